@@ -6,7 +6,7 @@ from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.outcome import Acked, OutcomeClass, Verdict
 from relay.domain.delivery.request import ErrorClass
 
-DELIVERY, RECEIPT = UUID(int=0xD), UUID(int=0xE)
+DELIVERY, RECEIPT, ENDPOINT = UUID(int=0xD), UUID(int=0xE), UUID(int=0xF)
 
 
 def attempt(
@@ -41,4 +41,5 @@ def attempt(
         forwarded=(),
         trace_entropy=bytes(range(1, 25)),
         display_url="https://example.test/hook?token=***",
+        endpoint_id=ENDPOINT,
     )

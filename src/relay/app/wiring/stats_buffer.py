@@ -1,23 +1,27 @@
-"""Buffer commit latencies and acknowledgment counts in memory, and write them to the database periodically and at
-shutdown.
+"""Buffer commit latencies and counts of attempts and acknowledgments in memory, and write them to the database
+periodically and at shutdown.
 
-Relay's health reports are calculated from these statistics. Counting never waits for the database, and an idle process
-writes nothing.
+Relay's health reports and charts are calculated from these statistics. Counting never waits for the database, and an
+idle process writes nothing.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
+from itertools import islice
 from typing import Any
+from uuid import UUID
 
 from relay.app.wiring.runtime import background_task
 from relay.dispatcher.supervisor import supervise
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry import signals
+from relay.domain.telemetry.attempt_stats import AttemptCounts
 from relay.domain.telemetry.events import (
     AppendCommitted,
     AttemptsRecorded,
@@ -36,6 +40,9 @@ FLUSH_INTERVAL_SECONDS = 10.0
 
 FINAL_FLUSH_SECONDS = 2.0
 
+ENDPOINTS_PER_WRITE = 500
+"""Limits how long one write of attempt counts occupies the event loop and a shared connection."""
+
 
 class StatsBuffer:
     """A telemetry listener that counts events in memory and flushes the counts to the database."""
@@ -45,6 +52,7 @@ class StatsBuffer:
         self._runtime = runtime
         self._commits = [0] * signals.BUCKETS
         self._acks: Counter[str] = Counter()
+        self._attempts: defaultdict[tuple[str, UUID], AttemptCounts] = defaultdict(AttemptCounts)
         self._has_commits = self._has_unrouted = False
         self._handlers: dict[type[TelemetryEvent], Callable[[Any], None]] = {
             AppendCommitted: self._committed,
@@ -66,6 +74,10 @@ class StatsBuffer:
 
     def _recorded(self, event: AttemptsRecorded) -> None:
         self._acks.update([each.tenant for each in event.attempts if each.delivery_seconds is not None])
+        counts, success, deferred = self._attempts, OutcomeClass.SUCCESS, OutcomeClass.DEFERRED
+        for each in event.attempts:
+            if each.outcome_class is not deferred:
+                counts[each.tenant, each.endpoint_id].count(each.send_seconds, each.outcome_class is not success)
 
     def _acked(self, event: DeliveriesAcked) -> None:
         self._acks.update([each.tenant for each in event.acks])
@@ -103,6 +115,18 @@ class StatsBuffer:
         if self._has_unrouted:
             # Update the dead-letter statistics here too, because there may be no dispatcher to do it.
             self._has_unrouted = await self._store.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE
+        # Endpoints that are first counted during these writes wait for the next flush.
+        for _ in range(0, len(self._attempts), ENDPOINTS_PER_WRITE):
+            await self._flush_attempts()
+
+    async def _flush_attempts(self) -> None:
+        batch = {key: self._attempts.pop(key) for key in list(islice(self._attempts, ENDPOINTS_PER_WRITE))}
+        try:
+            await self._store.attempts.add(batch)
+        except BaseException:
+            for key, counts in batch.items():
+                self._attempts[key].add(counts)
+            raise
 
 
 @asynccontextmanager

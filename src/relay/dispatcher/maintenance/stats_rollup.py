@@ -1,4 +1,4 @@
-"""Roll up per-minute health statistics into daily rows, and delete expired per-minute and daily rows.
+"""Roll up per-minute health statistics into daily rows, compact the attempt counts, and delete expired rows.
 
 The rollup runs at startup and then hourly. It shares a connection with the pruner but is a separate loop, so that its
 failures do not stop retention.
@@ -38,6 +38,8 @@ class StatsRollup:
         while True:
             if self._runtime.monotonic() >= due:
                 await self._days.roll_up()
+                while await self._days.compact_attempts(batch=BATCH) >= BATCH:
+                    self._emit(LoopSucceeded(Loop.CONDENSER))
                 while await self._days.prune(batch=BATCH) >= BATCH:
                     pass
                 due = self._runtime.monotonic() + self._days_every_seconds

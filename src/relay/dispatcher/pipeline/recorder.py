@@ -376,6 +376,7 @@ def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
         forwarded=outcome.forwarded,
         trace_entropy=outcome.trace_entropy,
         display_url=record.display_url,
+        endpoint_id=record.endpoint_id,
     )
 
 

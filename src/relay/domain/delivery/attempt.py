@@ -81,6 +81,7 @@ class AttemptTelemetry(NamedTuple):
     trace_entropy: bytes
     # The URL without credentials.
     display_url: str
+    endpoint_id: UUID
 
 
 class AckTelemetry(NamedTuple):

@@ -31,7 +31,7 @@ begin
     if not delete_tenant_rows(
         p_tenant,
         '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
-          dead_letters_noted, dead_letter_minutes, dead_letter_days, portal_tokens, portal_usage}',
+          dead_letters_noted, dead_letter_minutes, dead_letter_days, attempt_stats, portal_tokens, portal_usage}',
         p_batch
     ) then
         return false;

@@ -14,6 +14,7 @@ from relay.domain.telemetry import signals
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.history.signals import delete_tenant_signals
+from relay.store.stats.attempts import compact_attempt_stats
 
 INTERVAL = timedelta(minutes=5)
 
@@ -46,6 +47,11 @@ class SignalRollup:
             for (tenant,) in await connection.fetch(statements.text("lately_removed_tenants")):
                 await delete_tenant_signals(connection, tenant)
             return deleted
+
+    async def compact_attempts(self, *, batch: int) -> int:
+        """Merge or delete a batch of old attempt counts. Return their number, or 0 if another process holds the lock."""
+        async with self._try_lock() as connection:
+            return 0 if connection is None else await compact_attempt_stats(connection, batch)
 
     @asynccontextmanager
     async def _try_lock(self) -> AsyncIterator[Connection | None]:

@@ -20,6 +20,8 @@ from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Threshold
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
+from relay.store.stats.attempts import AttemptStatsStore
+from relay.store.stats.customers import CustomerHealthReader
 
 GATEWAY_SESSION = "relay gateway checks"
 """The `application_name` used to count gateway workers. Each worker has exactly one database session with this name."""
@@ -124,11 +126,13 @@ class SignalsSnapshot:
 
 
 class SignalStore:
-    """Storage for the health signals. All methods can raise `StoreUnavailable`."""
+    """Storage for the health signals, and the stores of related statistics. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> None:
         self._database = database
         self._deadlines = deadlines
+        self.attempts = AttemptStatsStore(database)
+        self.customers = CustomerHealthReader(database)
 
     async def read(self, tenant: str) -> SignalsSnapshot:
         async with self._database.connection() as connection:

@@ -159,7 +159,7 @@ select t.id from tenants t where t.removed_at > now() - interval '1 day';
 
 -- name: forget_signals_of_tenant
 -- parameters: tenant
--- index: dead_letter_minutes_pkey, dead_letter_days_pkey, open_receipt_days_pkey, acks_counted_pkey
+-- index: dead_letter_minutes_pkey, dead_letter_days_pkey, open_receipt_days_pkey, acks_counted_pkey, attempt_stats_pkey
 -- Records that are not aggregated yet are dropped by add_up_dead_letters.
 with minutes as (
     delete from dead_letter_minutes m where m.tenant = $1
@@ -167,6 +167,8 @@ with minutes as (
     delete from dead_letter_days d where d.tenant = $1
 ), open_days as (
     delete from open_receipt_days o where o.tenant = $1
+), attempts as (
+    delete from attempt_stats s where s.tenant = $1
 )
 delete from acks_counted a where a.tenant = $1;
 

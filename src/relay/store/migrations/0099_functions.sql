@@ -839,7 +839,7 @@ begin
     if not delete_tenant_rows(
         p_tenant,
         '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
-          dead_letters_noted, dead_letter_minutes, dead_letter_days, portal_tokens, portal_usage}',
+          dead_letters_noted, dead_letter_minutes, dead_letter_days, attempt_stats, portal_tokens, portal_usage}',
         p_batch
     ) then
         return false;
@@ -1118,6 +1118,25 @@ $$;
 create or replace function subject_hash(p_tenant text, p_digest bytea) returns bytea language sql stable as $$
     select sha256(k.key || p_digest || convert_to(p_tenant, 'UTF8')) from subject_key k
 $$;
+
+-- Add up the rows of a two-dimensional array, bucket by bucket. A bucket that is null in every row stays null.
+create or replace function sum_histograms(p_histograms bigint[]) returns bigint[] language plpgsql immutable as $$
+declare
+    total bigint[];
+    histogram bigint[];
+begin
+    foreach histogram slice 1 in array p_histograms loop
+        if total is null then
+            total := histogram;
+            continue;
+        end if;
+        for bucket in 1 .. cardinality(histogram) loop
+            continue when histogram[bucket] is null;
+            total[bucket] := coalesce(total[bucket], 0) + histogram[bucket];
+        end loop;
+    end loop;
+    return total;
+end $$;
 
 -- Delete the receipts, deliveries, subjects and past generations of a day's pruned events.
 --

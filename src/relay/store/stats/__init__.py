@@ -1,0 +1,1 @@
+"""Rollups of delivery attempts, and the health of customers."""

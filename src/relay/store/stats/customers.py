@@ -1,0 +1,56 @@
+"""Find the customers whose endpoints are failing, and summarize the health of a page of customers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+
+@dataclass(frozen=True, slots=True)
+class FailingCustomer:
+    """A customer, and its endpoint that started to fail most recently."""
+
+    id: str
+    name: str
+    uid: str | None
+    failing_since: datetime
+    endpoint_id: UUID
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerHealth:
+    """The numbers of a customer's endpoints by condition, and of its attempts in the last 24 hours."""
+
+    tenant: str
+    endpoints: int
+    failing: int
+    disabled: int
+    failing_since: datetime | None
+    attempts: int
+    failed: int
+
+
+class CustomerHealthReader:
+    """Reads the health of customers. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def failing(
+        self, organization: str | None, *, before: tuple[datetime, UUID] | None, limit: int
+    ) -> list[FailingCustomer]:
+        """List the failing customers of one organization or of all, most recent first."""
+        position = before or (None, UUID(int=0))
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("failing_customers"), organization, *position, limit)
+        return [FailingCustomer(**row) for row in rows]
+
+    async def get_many(self, tenants: Sequence[str]) -> dict[str, CustomerHealth]:
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("customer_health"), tenants)
+        return {row["tenant"]: CustomerHealth(**row) for row in rows}
