@@ -12,7 +12,11 @@ from relay.ui.rendering import Renderer
 
 NAVIGATION_GROUPS = {
     "Monitor": (("/console/", "Overview"), ("/console/events", "Events"), ("/console/tail", "Live tail")),
-    "Deliver": (("/console/endpoints", "Endpoints"), ("/console/dead-letters", "Dead letters")),
+    "Deliver": (
+        ("/console/endpoints", "Endpoints"),
+        ("/console/dead-letters", "Dead letters"),
+        ("/console/customers", "Customer health"),
+    ),
     "Catalog": (("/console/settings/event-types", "Event types"), ("/console/settings/schemas", "Schemas")),
     "Manage": (
         ("/console/settings/tenants", "Tenants"),
@@ -31,8 +35,6 @@ def current_section(path: str) -> str:
     """Return the navigation link that a page belongs to."""
     if path.startswith(("/console/receipts", "/console/erasures")):
         return "/console/events"
-    if path.startswith("/console/customers"):
-        return "/console/settings/tenants"
     return max((href for href, _ in NAVIGATION if path == href or path.startswith(f"{href}/")), key=len, default="")
 
 

@@ -226,6 +226,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "actor": None if caller is None else caller.actor,
         "tenant": None if caller is None else caller.tenant,
         "has_customers": visit is not None and visit.own_client.caller.is_organization,
+        "is_operator": visit is not None and visit.is_operator,
         "home": None if caller is None else caller.home,
     }
 

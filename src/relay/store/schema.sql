@@ -172,6 +172,16 @@ CREATE TABLE public.acks_counted (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.attempt_stats (
+    endpoint_id uuid NOT NULL,
+    at timestamp with time zone NOT NULL,
+    attempts bigint NOT NULL,
+    failed bigint NOT NULL,
+    seconds integer NOT NULL,
+    tenant text NOT NULL,
+    latencies bigint[] NOT NULL
+);
+
 CREATE TABLE public.audit (
     id uuid NOT NULL,
     at timestamp with time zone DEFAULT now() NOT NULL,
@@ -748,6 +758,9 @@ ALTER TABLE ONLY public.journal ATTACH PARTITION public.journal_default DEFAULT;
 ALTER TABLE ONLY public.acks_counted
     ADD CONSTRAINT acks_counted_pkey PRIMARY KEY (tenant, at);
 
+ALTER TABLE ONLY public.attempt_stats
+    ADD CONSTRAINT attempt_stats_pkey PRIMARY KEY (tenant, endpoint_id, at, seconds);
+
 ALTER TABLE ONLY public.audit
     ADD CONSTRAINT audit_pkey PRIMARY KEY (id);
 
@@ -894,6 +907,8 @@ ALTER TABLE ONLY public.versions
 
 CREATE INDEX acks_counted_at ON public.acks_counted USING btree (at);
 
+CREATE INDEX attempt_stats_age ON public.attempt_stats USING btree (seconds, at);
+
 CREATE INDEX audit_of_all ON public.audit USING btree (at, id);
 
 CREATE INDEX audit_page ON public.audit USING btree (tenant, at, id);
@@ -933,6 +948,8 @@ CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, 
 CREATE INDEX endpoint_state_breaker ON public.endpoint_state USING btree (endpoint_id) WHERE (breaker <> 'closed'::public.breaker_status);
 
 CREATE INDEX endpoint_state_failing ON public.endpoint_state USING btree (endpoint_id) WHERE (failing_since IS NOT NULL);
+
+CREATE INDEX endpoint_state_failing_since ON public.endpoint_state USING btree (failing_since, endpoint_id) WHERE (failing_since > '-infinity'::timestamp with time zone);
 
 CREATE INDEX endpoints_config_secret ON public.endpoints USING btree (config_secret_id) WHERE (config_secret_id IS NOT NULL);
 

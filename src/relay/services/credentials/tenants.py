@@ -6,7 +6,7 @@ An operator manages every tenant. An organization manages its customers, and its
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
@@ -56,12 +56,21 @@ async def get_tenant(ctx: Context, reference: str) -> TenantShown:
 
 @query()
 async def list_tenants(ctx: Context, params: TenantQuery) -> TenantPage:
+    tenants, cursor = await load_tenant_page(ctx, params)
+    return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
+
+
+def visible_tenant(ctx: Context) -> str | None:
+    """Return the tenant that the caller can list together with its customers, or None if it can list all tenants."""
+    return None if ctx.is_operator and not ctx.manages_own_customers else ctx.tenant
+
+
+async def load_tenant_page(ctx: Context, params: TenantQuery) -> tuple[Sequence[TenantRow], str | None]:
     listing = paging.Paginator("tenants", _BY_ID, () if params.kind is None else (params.kind,))
     after = "" if params.cursor is None else listing.read_cursor(params.cursor)
-    only = None if ctx.is_operator and not ctx.manages_own_customers else ctx.tenant
+    only = visible_tenant(ctx)
     rows = await ctx.tenants.page(only, kind=params.kind, search=params.search, after=after, limit=params.limit + 1)
-    tenants, cursor = listing.page(rows, params.limit, lambda tenant: tenant.id)
-    return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
+    return listing.page(rows, params.limit, lambda tenant: tenant.id)
 
 
 @command()

@@ -49,7 +49,7 @@ class SignalRollup:
             return deleted
 
     async def compact_attempts(self, *, batch: int) -> int:
-        """Merge or delete a batch of old attempt counts. Return their number, or 0 if another process holds the lock."""
+        """Merge or delete a batch of old attempt counts. Return its size, or 0 if another process holds the lock."""
         async with self._try_lock() as connection:
             return 0 if connection is None else await compact_attempt_stats(connection, batch)
 

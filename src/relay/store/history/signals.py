@@ -126,7 +126,7 @@ class SignalsSnapshot:
 
 
 class SignalStore:
-    """Storage for the health signals, and the stores of related statistics. All methods can raise `StoreUnavailable`."""
+    """Storage for the health signals and related statistics. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> None:
         self._database = database

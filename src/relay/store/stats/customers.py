@@ -15,9 +15,7 @@ from relay.store.db.database import Database
 class FailingCustomer:
     """A customer, and its endpoint that started to fail most recently."""
 
-    id: str
-    name: str
-    uid: str | None
+    tenant: str
     failing_since: datetime
     endpoint_id: UUID
 
@@ -27,6 +25,8 @@ class CustomerHealth:
     """The numbers of a customer's endpoints by condition, and of its attempts in the last 24 hours."""
 
     tenant: str
+    name: str
+    uid: str | None
     endpoints: int
     failing: int
     disabled: int
@@ -50,7 +50,7 @@ class CustomerHealthReader:
             rows = await connection.fetch(statements.text("failing_customers"), organization, *position, limit)
         return [FailingCustomer(**row) for row in rows]
 
-    async def get_many(self, tenants: Sequence[str]) -> dict[str, CustomerHealth]:
+    async def get_many(self, tenants: Sequence[str]) -> list[CustomerHealth]:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("customer_health"), tenants)
-        return {row["tenant"]: CustomerHealth(**row) for row in rows}
+        return [CustomerHealth(**row) for row in rows]

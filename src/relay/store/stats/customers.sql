@@ -4,13 +4,13 @@
 -- parameters: organization or null, before timestamptz, before endpoint uuid, limit
 -- index: endpoint_state_failing_since, endpoints_pkey, tenants_pkey
 -- List each customer once, at the endpoint that started to fail most recently. The scan stops when the page is full.
-select t.id, t.name, t.uid, s.failing_since, s.endpoint_id
+select t.id as tenant, s.failing_since, s.endpoint_id
 from endpoint_state s
 cross join lateral (
     select e0.tenant from endpoints e0 where e0.id = s.endpoint_id and e0.removed_at is null offset 0
 ) e
 cross join lateral (
-    select t0.id, t0.name, t0.uid from tenants t0
+    select t0.id from tenants t0
     where t0.id = e.tenant and t0.parent = coalesce($1, t0.parent) and t0.removed_at is null offset 0
 ) t
 where s.failing_since > '-infinity'
@@ -26,10 +26,11 @@ limit $4;
 
 -- name: customer_health
 -- parameters: tenants text[]
--- index: endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey
+-- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey
 -- The attempts are those that a customer's 24-hour chart shows.
-select c.tenant, e.endpoints, e.failing, e.disabled, e.failing_since, a.attempts, a.failed
-from unnest($1::text[]) as c (tenant)
+select c.tenant, t.name, t.uid, e.endpoints, e.failing, e.disabled, e.failing_since, a.attempts, a.failed
+from unnest($1::text[]) with ordinality as c (tenant, place)
+cross join lateral (select t0.name, t0.uid from tenants t0 where t0.id = c.tenant offset 0) t
 cross join lateral (
     select count(*) as endpoints, count(s.failing_since) as failing, max(s.failing_since) as failing_since,
            count(*) filter (where e0.status = 'disabled') as disabled
@@ -42,4 +43,5 @@ cross join lateral (
     from attempt_stats a0
     where a0.tenant = c.tenant and a0.endpoint_id > '00000000-0000-0000-0000-000000000000'
       and a0.at >= date_bin('1 hour', now(), 'epoch') - interval '23 hours'
-) a;
+) a
+order by c.place;

@@ -5,8 +5,8 @@ from __future__ import annotations
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.charts import RANGE, load_charts
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
-from relay.console.pages.endpoints.charts import attempts_chart, bucket_width
 from relay.console.pages.endpoints.view import (
     PATH,
     blocked_reason,
@@ -90,6 +90,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         snippets=snippets(endpoint.signature),
         dead_href=dead_letters_url(endpoint.name),
         **_health_view(health),
+        charts=await load_charts(visit, endpoint_id),
         listing=listing,
         errors=errors,
         deliveries=deliveries,
@@ -107,14 +108,12 @@ def _health_view(health: EndpointHealthShown) -> dict[str, object]:
         "success": format_rate(rates.success_rate),
         "p50": format_milliseconds(rates.p50_ms),
         "p95": format_milliseconds(rates.p95_ms),
-        "chart": attempts_chart(rates.slots),
         "breaker_summary": describe_breaker(health.breaker),
-        "bucket_width": bucket_width(health.bucket),
         "failures": [failure_row(each) for each in health.failures],
     }
 
 
 routes = [
     Route(PATH, page_endpoint(show_endpoints, "state", FROM), methods=["GET"]),
-    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", RANGE, FROM), methods=["GET"]),
 ]

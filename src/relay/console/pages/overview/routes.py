@@ -7,19 +7,32 @@ from collections.abc import Iterator
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.charts import RANGE, load_charts
 from relay.console.feeds import ServerSentEvent
 from relay.console.pages.overview.view import Overview, overview
 from relay.console.rendering import render
 from relay.console.requests import PageVisit, page_endpoint
+from relay.services.fields import PageQuery
+from relay.services.signals.customers import list_failing_customers
 from relay.services.signals.service import read_signals
 
 PATH = "/console/"
 
 POLL_SECONDS = 2.0
 
+_FAILING_COUNTED = PageQuery(limit=20)
+
 
 async def show_overview(visit: PageVisit) -> Response:
-    return visit.page("overview/page.html", title="Overview", now=overview(await read_signals(visit.client)))
+    is_organization = visit.caller.is_organization
+    return visit.page(
+        "overview/page.html",
+        title="Overview",
+        now=overview(await read_signals(visit.client)),
+        charts=await load_charts(visit),
+        is_organization=is_organization,
+        failing=await list_failing_customers(visit.client, _FAILING_COUNTED) if is_organization else None,
+    )
 
 
 async def watch_overview(visit: PageVisit) -> Response:
@@ -27,12 +40,13 @@ async def watch_overview(visit: PageVisit) -> Response:
         return overview(await read_signals(visit.client))
 
     def write(snapshot: Overview) -> Iterator[ServerSentEvent]:
+        yield ServerSentEvent("alerts", render("overview/alerts.html", {"now": snapshot}))
         yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
 
     return visit.stream("overview", poll, interval=POLL_SECONDS, write=write)
 
 
 routes = [
-    Route(PATH, page_endpoint(show_overview), methods=["GET"]),
+    Route(PATH, page_endpoint(show_overview, RANGE), methods=["GET"]),
     Route(f"{PATH}overview/live", page_endpoint(watch_overview), methods=["GET"]),
 ]

@@ -1,0 +1,42 @@
+"""Report the health of an organization's customers. An operator sees the customers of every organization."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from relay.domain.auth.tenants import TenantKind
+from relay.services.context import Context, query
+from relay.services.credentials.tenant_models import TenantQuery
+from relay.services.credentials.tenants import load_tenant_page, visible_tenant
+from relay.services.fields import PageQuery
+from relay.store.stats.customers import CustomerHealth
+from relay.web import paging
+
+_FAILING = paging.Paginator("failing customers", paging.by_timestamp(lambda at, endpoint: (at, endpoint)))
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerPage:
+    """A page of customers with their health."""
+
+    data: Sequence[CustomerHealth]
+    next_cursor: str | None
+
+
+@query()
+async def list_failing_customers(ctx: Context, params: PageQuery) -> CustomerPage:
+    """List the customers that have a failing endpoint, starting with the one that began to fail most recently."""
+    store = ctx.deps.signals.customers
+    before = None if params.cursor is None else _FAILING.read_cursor(params.cursor)
+    rows = await store.failing(visible_tenant(ctx), before=before, limit=params.limit + 1)
+    failing, cursor = _FAILING.page(rows, params.limit, lambda each: (each.failing_since, each.endpoint_id))
+    return CustomerPage(await store.get_many([each.tenant for each in failing]), cursor)
+
+
+@query()
+async def list_customers(ctx: Context, params: TenantQuery) -> CustomerPage:
+    """List customers by id. Within a page, the failing ones come first."""
+    tenants, cursor = await load_tenant_page(ctx, params.model_copy(update={"kind": TenantKind.CUSTOMER}))
+    customers = await ctx.deps.signals.customers.get_many([each.id for each in tenants])
+    return CustomerPage(sorted(customers, key=lambda each: not each.failing), cursor)
