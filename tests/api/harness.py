@@ -48,6 +48,8 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.messages.attempts import AttemptStore
+from relay.store.messages.listing import MessageStore
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
@@ -275,6 +277,8 @@ class Harness:
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),
                 stored_events=StoredEvents(database),
+                messages=MessageStore(database),
+                attempts=AttemptStore(database),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
                 portal_sessions=PortalSessions(database),
                 deletions=CustomerDeletions(database),

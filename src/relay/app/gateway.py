@@ -72,6 +72,8 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.messages.attempts import AttemptStore
+from relay.store.messages.listing import MessageStore
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
@@ -262,6 +264,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         dead_letters=DeadLetters(pools.api),
         replays=ReplayStore(pools.api),
         stored_events=StoredEvents(pools.api),
+        messages=MessageStore(pools.api),
+        attempts=AttemptStore(pools.api),
         redrives=RedriveStore(
             pools.api,
             entropy=gateway.runtime.entropy,

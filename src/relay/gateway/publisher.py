@@ -6,18 +6,19 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
+from relay.domain.events.idempotency import ANY_CONTENT, InvalidIdempotencyKey, check_key, message_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
-from relay.gateway.append.submission import NOT_VALIDATED, Replayed, Validated
+from relay.gateway.append.submission import NOT_VALIDATED, Replayed, Stored, Submission, Validated
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
-from relay.gateway.parsing.headers import CONTENT_TYPE, read_any_content_type
+from relay.gateway.parsing.headers import CONTENT_TYPE, HOPS, read_any_content_type, read_hops
+from relay.gateway.routes.responses import receipt_of
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.validation import PayloadValidator, ValidationRequest
 from relay.services.fields import Idempotent
-from relay.services.publisher import EventAccepted, NewEvent
+from relay.services.publisher import EventAccepted, NewEvent, NewMessage, Published
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
@@ -34,42 +35,71 @@ class JournalPublisher:
     max_payload_bytes: int
 
     async def publish(self, caller: Caller, event: NewEvent) -> Idempotent[EventAccepted]:
-        if len(event.payload) > self.max_payload_bytes:
-            detail = f"The payload can be at most {self.max_payload_bytes} bytes."
-            raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=self.max_payload_bytes)
+        self._check_size(event.payload)
         posted = _parse(event)
-        validated = await self.validator.validate(
-            ValidationRequest(
-                caller.tenant, caller.source, posted.key, event.type, event.schema, event.payload, caller.organization
-            )
+        return await self._accept(self._build(caller, posted, await self._validate(caller, posted)))
+
+    async def publish_message(self, caller: Caller, message: NewMessage) -> Published:
+        self._check_size(message.payload)
+        hops = 0 if message.hops is None else read_hops({HOPS: message.hops})
+        posted = PostedEvent(
+            message.type,
+            message.event_id,
+            None if message.idempotency_key is None else message_key(message.idempotency_key),
+            message.content_type,
+            message.payload,
+            (),
+            channels=message.channels,
+            has_unique_id=message.event_id is not None,
         )
-        if isinstance(validated, Problem):
-            await self.senders.recheck(caller)
-            raise ProblemError(validated)
-        return await self._append(caller, posted, validated, None)
+        submission = self._build(caller, posted, await self._validate(caller, posted), hops)
+        if posted.key is not None:
+            submission.fingerprint = ANY_CONTENT
+        receipt_id = receipt_of((await self._append(submission)).body)
+        return Published(receipt_id, receipt_id != submission.envelope.receipt_id)
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
         """Publish an event to one endpoint, without schema validation.
 
         If the endpoint has been removed, store nothing and raise `ProblemError` (`not_found`).
         """
-        return await self._append(caller, _parse(event), NOT_VALIDATED, endpoint)
+        submission = self._build(caller, _parse(event), NOT_VALIDATED)
+        submission.target_endpoint = endpoint
+        return await self._accept(submission)
 
-    async def _append(
-        self, caller: Caller, posted: PostedEvent, validated: Validated, target_endpoint: UUID | None
-    ) -> Idempotent[EventAccepted]:
+    def _check_size(self, payload: bytes) -> None:
+        if len(payload) > self.max_payload_bytes:
+            detail = f"The payload can be at most {self.max_payload_bytes} bytes."
+            raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=self.max_payload_bytes)
+
+    async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
+        validated = await self.validator.validate(
+            ValidationRequest(
+                caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload, caller.organization
+            )
+        )
+        if isinstance(validated, Problem):
+            await self.senders.recheck(caller)
+            raise ProblemError(validated)
+        return validated
+
+    def _build(self, caller: Caller, posted: PostedEvent, validated: Validated, hops: int = 0) -> Submission:
         arrived = self.runtime.monotonic()
-        request = RequestInfo(caller, self.runtime.now(), arrived, arrived, 0)
-        submission = build_submission(request, posted, validated, self.runtime.entropy(ids.ENTROPY_BYTES), self.runtime)
-        submission.target_endpoint = target_endpoint
+        request = RequestInfo(caller, self.runtime.now(), arrived, arrived, hops)
+        return build_submission(request, posted, validated, self.runtime.entropy(ids.ENTROPY_BYTES), self.runtime)
+
+    async def _accept(self, submission: Submission) -> Idempotent[EventAccepted]:
+        outcome = await self._append(submission)
+        return Idempotent(EventAccepted, outcome.body, isinstance(outcome, Replayed))
+
+    async def _append(self, submission: Submission) -> Stored | Replayed:
         self.appender.submit(submission)
         outcome = await submission.outcome
         if isinstance(outcome, Problem):
             raise ProblemError(outcome)
-        replayed = isinstance(outcome, Replayed)
-        if replayed:
+        if isinstance(outcome, Replayed):
             self.emit(IdempotentReplay())
-        return Idempotent(EventAccepted, outcome.body, replayed)
+        return outcome
 
 
 def _parse(event: NewEvent) -> PostedEvent:

@@ -33,6 +33,8 @@ from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
+from relay.store.messages.attempts import AttemptStore
+from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.replays.jobs import ReplayStore
@@ -78,6 +80,8 @@ class ServiceDeps:
     deletions: CustomerDeletions
     replays: ReplayStore
     stored_events: StoredEvents
+    messages: MessageStore
+    attempts: AttemptStore
     acks: AckStore
     audit: AuditLog
     queue: Queue

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Protocol
+from typing import NamedTuple, Protocol
 from uuid import UUID
 
 from pydantic import BaseModel
@@ -29,6 +29,27 @@ class NewEvent:
     schema: SchemaName | None = None
 
 
+class NewMessage(NamedTuple):
+    """An event with Svix's rules: `event_id` is unique in the tenant, and a repeated `idempotency_key` returns the first
+    event whatever the content. The caller has validated the fields. `hops` is the value of the `Relay-Hops` header.
+    """
+
+    type: str
+    payload: bytes
+    content_type: str
+    event_id: str | None = None
+    channels: tuple[str, ...] = ()
+    idempotency_key: bytes | None = None
+    hops: bytes | None = None
+
+
+class Published(NamedTuple):
+    """A durably stored message. `is_earlier` means that an earlier request with the same idempotency key supplied it."""
+
+    receipt_id: UUID
+    is_earlier: bool
+
+
 class AcceptedDelivery(BaseModel):
     """A delivery that was created for an event."""
 
@@ -51,11 +72,14 @@ class EventAccepted(BaseModel):
 class Publisher(Protocol):
     """Appends events to the journal.
 
-    Both methods return after the quorum has confirmed the event. They raise `ProblemError` on failure.
+    All methods return after the quorum has confirmed the event. They raise `ProblemError` on failure.
     """
 
     async def publish(self, caller: Caller, event: NewEvent) -> Idempotent[EventAccepted]:
         """Validate an event and route it to every subscribed endpoint."""
+
+    async def publish_message(self, caller: Caller, message: NewMessage) -> Published:
+        """Like `publish`. Fail with `idempotency_key_reused` if the event id is taken."""
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
         """Send an event that Relay generated to one endpoint, without validating or routing it."""

@@ -44,6 +44,7 @@ class AuditAction(StrEnum):
     EVENT_TYPE_PUT = "event_type.put"
     EVENT_TYPE_REMOVE = "event_type.remove"
     PAYLOAD_ERASE = "payload.erase"
+    RESPONSE_ERASE = "response.erase"
     ERASURE_CREATE = "erasure.create"
     RECEIPT_REDRIVE = "receipt.redrive"
     REPLAY_CREATE = "replay.create"

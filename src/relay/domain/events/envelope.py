@@ -66,3 +66,7 @@ class Envelope(NamedTuple):
     assigned_us: int = 0
     # The SHA-256 of the event's subject, if it has one.
     subject_digest: bytes | None = None
+    # The channels that endpoints can subscribe to. A channel contains no comma.
+    channels: tuple[str, ...] = ()
+    # Whether the event is rejected if its tenant already has an event with this `event_id`.
+    has_unique_id: bool = False

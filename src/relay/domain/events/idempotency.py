@@ -10,6 +10,9 @@ import re
 
 MAX_KEY_CHARACTERS = 255
 
+ANY_CONTENT = b""
+"""The fingerprint of requests whose content is not compared."""
+
 _QUOTED = re.compile(r'"((?:[ !#-\[\]-~]|\\["\\])*)"')
 _ESCAPED = re.compile(r"\\(.)")
 _KEY = re.compile(rf"[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
@@ -43,6 +46,14 @@ def check_key(text: str) -> str:
             f"an Idempotency-Key must be 1 to {MAX_KEY_CHARACTERS} visible ASCII characters without spaces"
         )
     return text
+
+
+def message_key(header: bytes) -> str:
+    """Return the key to store for a Svix message, whose header may have any length and content.
+
+    The space keeps it apart from the keys of `POST /v1/events`.
+    """
+    return f"msg {hashlib.blake2b(header, digest_size=16).hexdigest()}"
 
 
 def fingerprint(event_type: str, payload_sha256: bytes) -> bytes:

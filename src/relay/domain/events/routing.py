@@ -69,18 +69,22 @@ def check_pattern(text: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`."""
+    """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`.
+
+    A rule with `channels` accepts only events that are in at least one of them.
+    """
 
     endpoint_id: UUID
     consumer: str
     tenant: str
     patterns: tuple[str, ...]
     filter: Filter | None = None
+    channels: frozenset[str] | None = None
 
     @property
     def is_conditional(self) -> bool:
         """Whether `accepts` can reject an event that a sender posted."""
-        return self.filter is not None
+        return self.filter is not None or self.channels is not None
 
     def accepts(self, event: FilterInput) -> bool:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
@@ -88,6 +92,8 @@ class Rule:
             # Replays follow the rule by which the database routes operational events. It does not apply filters.
             patterns = set(self.patterns).intersection(matching_patterns(event.type))
             return any(pattern.startswith(RESERVED_PREFIX) for pattern in patterns)
+        if self.channels is not None and self.channels.isdisjoint(event.channels):
+            return False
         return self.filter is None or self.filter.matches(event)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import NoReturn
@@ -33,6 +33,7 @@ class FilterInput:
     received_at: datetime
     payload: bytes
     steps_left: int = MAX_STEPS
+    channels: Sequence[str] = ()
     _data: object = field(default=_UNPARSED, init=False)
 
     def data(self) -> object:

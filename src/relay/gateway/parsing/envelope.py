@@ -41,6 +41,8 @@ class PostedEvent(NamedTuple):
     forwarded: Forwarded
     requested_schema: SchemaName | None = None
     subject_digest: bytes | None = None
+    channels: tuple[str, ...] = ()
+    has_unique_id: bool = False
 
 
 def build_submission(
@@ -68,6 +70,8 @@ def build_submission(
         forwarded=posted.forwarded,
         hops=request.hops,
         subject_digest=posted.subject_digest,
+        channels=posted.channels,
+        has_unique_id=posted.has_unique_id,
         checked_us=_microseconds(request.validated - request.arrived),
         assigned_us=_microseconds(assigned - request.arrived),
     )

@@ -18,6 +18,9 @@ from relay.domain.events.routing import Rule
 from relay.store.replication.barrier import Durability
 from relay.web import timestamps
 
+_RECEIPT_START = len(f'{{"receipt_id":"{ids.RECEIPT}')
+_RECEIPT_DIGITS = slice(_RECEIPT_START, _RECEIPT_START + 32)
+
 
 def head(envelope: Envelope) -> bytes:
     """Return the part of the 202 response body that comes before the journal position."""
@@ -25,6 +28,11 @@ def head(envelope: Envelope) -> bytes:
         f'{{"receipt_id":"{ids.write(ids.RECEIPT, envelope.receipt_id)}",'
         f'"event_id":{_json_string(envelope.event_id)},"journal_pos":"'
     ).encode()
+
+
+def receipt_of(body: bytes) -> UUID:
+    """Return the receipt ID in a 202 response body."""
+    return UUID(body[_RECEIPT_DIGITS].decode())
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:

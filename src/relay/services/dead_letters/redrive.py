@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 from uuid import UUID
 
-from pydantic import BaseModel
+from pydantic import BaseModel, RootModel
 
 from relay.domain import ids
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
@@ -19,6 +19,7 @@ from relay.domain.telemetry.events import IdempotentReplay
 from relay.services.context import Context, command, known_consumer
 from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWanted
 from relay.services.dead_letters.service import listing_of, store_filter
+from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import Idempotent
 from relay.services.parsing import not_found
 from relay.services.receipts.models import DeliveryListed, ReceiptRedriven, ReceiptToRedrive, RedrivenShown
@@ -90,6 +91,19 @@ async def redrive_delivery(
         return list_delivery(delivery)
 
     return await _run_once(ctx, key, DeliveryListed, work)
+
+
+@command(portal=True)
+async def resend_event(ctx: Context, receipt_id: UUID, endpoint_id: UUID) -> None:
+    """Send an event to an endpoint now, even if it was delivered before or the endpoint does not subscribe to it."""
+    await load_endpoint(ctx, endpoint_id)
+
+    async def work(redrive: RedriveTransaction) -> RootModel[None]:
+        if not await redrive.send_to(receipt_id, endpoint_id):
+            raise not_found("receipt")
+        return RootModel[None](None)
+
+    await _run_once(ctx, None, RootModel[None], work)
 
 
 @command(portal=True)

@@ -195,6 +195,30 @@ class RedriveTransaction:
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 
+    async def send_to(self, receipt: UUID, endpoint: UUID) -> bool:
+        """Send an event to one of the tenant's endpoints, whatever it subscribes to. Return False for an unknown receipt.
+
+        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased.
+        """
+        connection, tenant = self._connection, self._tenant
+        await connection.execute(statements.text("lock_replayed_deliveries"), tenant, endpoint, [receipt])
+        await self._lock({receipt})
+        if await self._find(receipt) is None:
+            return False
+        delivery = await connection.fetchval(
+            statements.text("deliveries_of_receipt"), tenant, receipt, *ids.delivery_range(receipt), [endpoint]
+        )
+        if delivery is not None:
+            await self._redrive([delivery], "any")
+        else:
+            delivery = ids.delivery_id(receipt, self._entropy(ids.SIBLING_BYTES))
+            columns = ([delivery], [receipt], [endpoint], [ids.day_of(receipt)])
+            await connection.execute(statements.text("insert_routed_deliveries"), tenant, *columns)
+            await connection.execute(statements.text("expect_replayed"), tenant, [receipt])
+            self._progress.has_new_deliveries = True
+        await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
+        return True
+
     async def redrive_dead_letters(
         self,
         filters: DeadLetterFilter,

@@ -12,7 +12,8 @@
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
 --
--- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one.
+-- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one. Likewise, `e_channels` has each
+-- event's comma-separated channels, and `e_unique` marks the events that are a `conflict` if their event id is taken.
 --
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
@@ -26,7 +27,7 @@ create or replace function append_events(
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
     p_quorum boolean default true,
     c_id text[] default null, c_uid text[] default null,
-    e_subject bytea[] default null
+    e_subject bytea[] default null, e_channels text[] default null, e_unique boolean[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -35,6 +36,7 @@ language plpgsql as $$
 declare
     taken integer[] := '{}';
     limited integer[] := '{}';
+    duplicates integer[];
     waits bigint[];
     revived uuid[] := '{}';
     firsts bigint[] := array_fill(0::bigint, array[16]);
@@ -109,6 +111,16 @@ begin
     end if;
 
     taken := taken || limited;
+    if e_unique is not null then
+        duplicates := duplicate_events(e_partition, e_tenant, e_event_id, e_unique, taken);
+        if duplicates <> '{}' then
+            delete from idempotency_keys i using unnest(duplicates) as d (o)
+            where i.tenant = e_tenant[d.o] and i.source = e_source[d.o] and i.key = k_key[d.o];
+            return query select d.o, 'conflict'::text, null::bigint, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                         from unnest(duplicates) as d (o);
+            taken := taken || duplicates;
+        end if;
+    end if;
     if cardinality(taken) = cardinality(e_receipt) then
         return;
     end if;
@@ -156,13 +168,14 @@ begin
           from unnest(e_partition) with ordinality as x (partition, o)) e;
 
     insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
-                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us)
+                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us, channels)
     select e.day, e.receipt, e.partition, e.number, e.tenant, e.source, e.event_id, e.type, e.schema, e.received,
-           e.content_type, e.payload, e.sha256, e.forwarded::jsonb, e.hops, e.checked_us, e.assigned_us
+           e.content_type, e.payload, e.sha256, e.forwarded::jsonb, e.hops, e.checked_us, e.assigned_us,
+           string_to_array(e.channels, ',')
     from unnest(e_receipt, e_day, e_partition, numbers, e_tenant, e_source, e_event_id, e_type, e_schema, e_received,
-                e_content_type, e_payload, e_sha256, e_forwarded, e_hops, e_checked_us, e_assigned_us)
+                e_content_type, e_payload, e_sha256, e_forwarded, e_hops, e_checked_us, e_assigned_us, e_channels)
         as e (receipt, day, partition, number, tenant, source, event_id, type, schema, received,
-              content_type, payload, sha256, forwarded, hops, checked_us, assigned_us)
+              content_type, payload, sha256, forwarded, hops, checked_us, assigned_us, channels)
     where e.number is not null;
 
     return query

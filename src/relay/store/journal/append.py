@@ -69,6 +69,7 @@ class AppendResult(StrEnum):
     """The event had been canceled because it was not replicated in time, and this retry of the request restored it."""
     REPLAYED = "replayed"
     CONFLICT = "conflict"
+    """The idempotency key was used for other content, or an event id that must be unique is taken."""
     RATE_LIMITED = "rate_limited"
 
 
@@ -149,7 +150,7 @@ class Journal:
         checked = ([each.id for each in customers], [each.uid for each in customers]) if customers else (None, None)
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("append_events"), *arguments, quorum, *checked, _subjects(group)
+                statements.text("append_events"), *arguments, quorum, *checked, *_optional_arguments(group)
             )
         if rows and rows[0]["ordinal"] == 0:
             if rows[0]["result"] == "stale":
@@ -215,9 +216,15 @@ class Journal:
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 
-def _subjects(group: Sequence[NewEvent]) -> list[bytes | None] | None:
-    subjects = [event.envelope.subject_digest for event in group]
-    return subjects if any(subjects) else None
+def _optional_arguments(group: Sequence[NewEvent]) -> list[Sequence[object] | None]:
+    """Return the arrays that most appends do not need. Each is None unless an event has a value in it."""
+    envelopes = [event.envelope for event in group]
+    arrays: list[Sequence[object]] = [
+        [e.subject_digest for e in envelopes],
+        [",".join(e.channels) if e.channels else None for e in envelopes],
+        [e.has_unique_id for e in envelopes],
+    ]
+    return [array if any(array) else None for array in arrays]
 
 
 def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]) -> tuple[object, ...]:

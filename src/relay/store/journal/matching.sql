@@ -5,13 +5,13 @@
 -- index: journal_pkey
 -- Return events in the given order until their payloads reach the size limit. `found` counts the events beyond the
 -- limit too. Reading an event blocks the pruning of its day until the transaction ends.
-select e.ordinal, e.found, e.receipt_id, e.event_id, e.type, e.source, e.received_at, e.payload
+select e.ordinal, e.found, e.receipt_id, e.event_id, e.type, e.source, e.received_at, e.payload, e.channels
 from (
     select w.ordinal, j.*, count(*) over () as found,
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before
     from unnest($2::uuid[], $3::date[]) with ordinality as w (receipt, day, ordinal)
     cross join lateral (
-        select j0.receipt_id, j0.event_id, j0.type, j0.source, j0.received_at, j0.payload
+        select j0.receipt_id, j0.event_id, j0.type, j0.source, j0.received_at, j0.payload, j0.channels
         from journal j0 where j0.day = w.day and j0.receipt_id = w.receipt and j0.tenant = $1 and j0.erased_at is null
         offset 0
     ) j

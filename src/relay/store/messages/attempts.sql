@@ -1,0 +1,68 @@
+-- Lists of attempts, in the order of their times. See functions/attempts_of.sql.
+
+-- name: list_attempts
+-- parameters: tenant, low id, high id, is ascending, limit, types text[], channel, receipt, endpoint, is success,
+--             status class, max deliveries, newest delivery id
+-- index: deliveries_pkey, deliveries_of_endpoint, deliveries_troubled, delivery_attempts_pkey, journal_pkey
+-- List the attempts of one event, optionally to one endpoint, or else those of one endpoint.
+--
+-- Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's attempts are those of its
+-- latest deliveries in each status, and of the deliveries that it most recently failed or repeated.
+with candidates as (
+    select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null as is_late
+    from deliveries d
+    where d.id between overlay($8::uuid::text placing '00000000' from 29)::uuid
+                   and overlay($8::text placing 'ffffffff' from 29)::uuid
+      and d.receipt_id = $8 and ($9::uuid is null or d.endpoint_id is not distinct from $9)
+    union
+    select d.* from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+    cross join lateral (
+        select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d
+        where $8 is null and (d.endpoint_id, d.status, d.id) <= ($9, s.status, $13::uuid)
+          and (d.endpoint_id, d.status, d.id) >= ($9, s.status, '00000000-0000-0000-0000-000000000000'::uuid)
+        order by d.endpoint_id desc, d.status desc, d.id desc limit $12
+    ) d
+    union
+    (select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d
+     where $8 is null and d.endpoint_id = $9 and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
+     order by d.claimed_at desc limit $12)
+)
+select a.*, c.id as delivery_id, c.receipt_id, c.endpoint_id
+from candidates c
+cross join lateral attempts_of(c.id, c.journal_day, c.is_late) a
+where c.tenant = $1 and a.id > $2::uuid and a.id < $3::uuid
+  and ($10::boolean is null or a.is_success = $10)
+  and ($11::integer is null or coalesce(a.status_code, 0) / 100 * 100 = $11)
+  and ($6::text[] is null and $7::text is null or exists (
+      select from journal j
+      where j.day = c.journal_day and j.receipt_id = c.receipt_id and ($6 is null or j.type = any ($6))
+        and ($7 is null or $7 = any (j.channels))
+      offset 0))
+order by case when $4::boolean then a.id end, a.id desc limit $5;
+
+-- name: attempted_endpoints
+-- parameters: tenant, receipt, low endpoint id, high endpoint id, is ascending, limit
+-- index: deliveries_pkey, delivery_attempts_pkey, endpoints_pkey
+select d.endpoint_id, a.is_success, case when d.status = 'pending' then d.due_at end as next_attempt
+from (
+    select d0.* from deliveries d0
+    where d0.id between overlay($2::uuid::text placing '00000000' from 29)::uuid
+                    and overlay($2::text placing 'ffffffff' from 29)::uuid
+    offset 0
+) d
+cross join lateral (select from endpoints e where e.id = d.endpoint_id and e.removed_at is null offset 0) e
+cross join lateral (select a0.is_success from attempts_of(d.id, d.journal_day, false) a0 order by a0.at desc limit 1) a
+where d.tenant = $1 and d.receipt_id = $2 and d.endpoint_id > $3::uuid and d.endpoint_id < $4::uuid
+order by case when $5::boolean then d.endpoint_id end, d.endpoint_id desc limit $6;
+
+-- name: erase_response
+-- parameters: tenant, delivery, attempt's time, replacement
+-- index: deliveries_pkey, delivery_attempts_pkey
+-- `reason` and `last_error` can quote the response.
+with held as materialized (
+    select d.id from deliveries d where d.id = $2 and d.tenant is not distinct from $1 order by d.id for no key update
+), cleared as (
+    update deliveries d set last_error = null where d.id = (select h.id from held h)
+)
+update delivery_attempts a set snippet = $4, reason = null
+where a.delivery_id = (select h.id from held h) and a.at = $3 and a.outcome_class <> 'deferred';

@@ -1,0 +1,113 @@
+"""Read and list messages. A message is an event, identified by its receipt."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import NamedTuple
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.db.paging import WINDOWS, Page, scan_page
+
+MAX_PAGE_BYTES = 16 * 1024 * 1024
+"""Payload bytes after which a page ends."""
+
+ALL_STATUSES = ("pending", "in_flight", "delivered", "dead")
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The first `limit` rows between the IDs `low` and `high`, which are both excluded.
+
+    `types` and `channel` apply to the row's event.
+    """
+
+    limit: int
+    low: UUID = UUID(int=0)
+    high: UUID = UUID(int=(1 << 128) - 1)
+    is_ascending: bool = False
+    types: Sequence[str] | None = None
+    channel: str | None = None
+
+
+class Message(NamedTuple):
+    """A stored event. `event_id` is None if Relay generated it, and `payload` is None if it was not requested.
+
+    `status` and `next_attempt` describe the delivery to the endpoint whose messages were listed.
+    """
+
+    id: UUID
+    event_id: str | None
+    type: str
+    channels: Sequence[str] | None
+    payload: bytes | None
+    is_erased: bool = False
+    status: str | None = None
+    next_attempt: datetime | None = None
+
+
+class MessageStore:
+    """The messages of all tenants. All methods can raise `StoreUnavailable`."""
+
+    def __init__(
+        self, database: Database, *, windows: Sequence[int] = WINDOWS, page_bytes: int = MAX_PAGE_BYTES
+    ) -> None:
+        self._database = database
+        self._windows = windows
+        self._page_bytes = page_bytes
+
+    async def get(self, tenant: str, reference: UUID | str, *, with_payload: bool) -> Message | None:
+        """Return the message with this receipt ID, or the latest one with this event id."""
+        receipt = reference
+        if isinstance(reference, str):
+            async with self._database.connection() as connection:
+                receipt = await connection.fetchval(statements.text("receipt_of_event"), tenant, reference)
+        if not isinstance(receipt, UUID):
+            return None
+        page = await self._read(tenant, Page((receipt,), None), with_payload, None)
+        return next(iter(page.items), None)
+
+    async def list(
+        self,
+        tenant: str,
+        selection: Selection,
+        *,
+        with_payload: bool,
+        endpoint: UUID | None = None,
+        statuses: Sequence[str] = ALL_STATUSES,
+    ) -> Page[Message, UUID]:
+        """List a tenant's messages, or those with an attempted delivery to `endpoint` that has one of `statuses`."""
+        name, extra = ("walk_messages", ()) if endpoint is None else ("walk_endpoint_messages", (endpoint, statuses))
+        is_ascending, filters = selection.is_ascending, (selection.types, selection.channel, *extra)
+
+        async def scan(cursor: UUID, window: int, wanted: int) -> tuple[UUID | None, Sequence[UUID]]:
+            bounds = (cursor, selection.high) if is_ascending else (selection.low, cursor)
+            async with self._database.connection() as connection:
+                (row,) = await connection.fetch(
+                    statements.text(name), tenant, *bounds, is_ascending, window, wanted, *filters
+                )
+            return row["reached"], row["found"]
+
+        start = selection.low if is_ascending else selection.high
+        page = await scan_page(scan, start, selection.limit, self._windows)
+        return await self._read(tenant, page, with_payload, endpoint)
+
+    async def _read(
+        self, tenant: str, page: Page[UUID, UUID], with_payload: bool, endpoint: UUID | None
+    ) -> Page[Message, UUID]:
+        max_bytes = self._page_bytes if with_payload else None
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("read_messages"), tenant, page.items, max_bytes, endpoint)
+        is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
+        return Page(tuple(map(_message, rows)), rows[-1]["id"] if is_cut_short else page.next)
+
+
+def _message(row: asyncpg.Record) -> Message:
+    message = Message(**{name: row[name] for name in Message._fields})
+    return message._replace(event_id=None) if message.event_id == ids.write(ids.EVENT, message.id) else message

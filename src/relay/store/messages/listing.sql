@@ -1,0 +1,98 @@
+-- Lists of messages.
+--
+-- Each walk_* statement scans up to `window` index entries between two receipt ids, which are both excluded, and
+-- returns one row. `found` holds the first `wanted` matching receipts. `reached` is the last receipt that it scanned, or
+-- null at the end. Only the branch for the requested direction runs.
+
+-- name: walk_messages
+-- parameters: tenant, low id, high id, is ascending, window, wanted, types text[], channel
+-- index: receipts_page, journal_pkey
+with seen as materialized (
+    select r.*, row_number() over () as place from (
+        (select r.id, r.type, r.journal_day, r.void_at from receipts r
+         where $4::boolean and (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) < ($1, $3::uuid)
+         order by r.tenant, r.id limit $5)
+        union all
+        (select r.id, r.type, r.journal_day, r.void_at from receipts r
+         where not $4 and (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) < ($1, $3::uuid)
+         order by r.tenant desc, r.id desc limit $5)
+    ) r
+)
+select (select s.id from seen s where s.place = $5::bigint) as reached,
+       array(select s.id from (select * from seen order by place offset 0) s
+             cross join lateral (
+                 select j0.channels from journal j0 where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
+             ) j
+             where s.void_at is null and ($7::text[] is null or s.type = any ($7))
+               and ($8::text is null or $8 = any (j.channels))
+             order by s.place limit $6) as found;
+
+-- name: walk_endpoint_messages
+-- parameters: tenant, low id, high id, is ascending, window, wanted, types text[], channel, endpoint, statuses text[]
+-- index: deliveries_of_endpoint, journal_pkey, delivery_attempts_pkey
+-- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are omitted.
+with seen as materialized (
+    select d.*, row_number() over (order by case when $4::boolean then d.id end, d.id desc) as place
+    from unnest($10::text[]::delivery_status[]) as s (status)
+    cross join lateral (
+        (select d.id, d.receipt_id, d.journal_day from deliveries d
+         where $4 and (d.endpoint_id, d.status, d.id) > ($9::uuid, s.status, overlay($2::uuid::text placing 'ffffffff' from 29)::uuid)
+           and (d.endpoint_id, d.status, d.id) < ($9, s.status, overlay($3::uuid::text placing '00000000' from 29)::uuid)
+         order by d.endpoint_id, d.status, d.id limit $5)
+        union all
+        (select d.id, d.receipt_id, d.journal_day from deliveries d
+         where not $4 and (d.endpoint_id, d.status, d.id) > ($9, s.status, overlay($2::text placing 'ffffffff' from 29)::uuid)
+           and (d.endpoint_id, d.status, d.id) < ($9, s.status, overlay($3::text placing '00000000' from 29)::uuid)
+         order by d.endpoint_id desc, d.status desc, d.id desc limit $5)
+    ) d
+)
+select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
+       array(select s.receipt_id from (select * from seen where place <= $5::bigint order by place offset 0) s
+             cross join lateral (
+                 select j0.tenant, j0.type, j0.channels from journal j0
+                 where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
+             ) j
+             cross join lateral (
+                 select from delivery_attempts a
+                 where a.delivery_id = s.id and a.at >= s.journal_day - 2 and a.outcome_class <> 'deferred' limit 1
+             ) a
+             where j.tenant = $1 and ($7::text[] is null or j.type = any ($7))
+               and ($8::text is null or $8 = any (j.channels))
+             order by s.place limit $6) as found;
+
+-- name: read_messages
+-- parameters: tenant, receipts uuid[], max payload bytes (null: no payloads), endpoint or null
+-- index: receipts_pkey, journal_pkey, deliveries_pkey
+-- Return messages in the given order until their payloads reach the size limit. `found` counts those beyond the limit
+-- too. With an endpoint, also return the state of the delivery to it.
+select m.found, m.id, m.event_id, m.type, m.channels, m.erased_at is not null as is_erased,
+       case when $3::bigint is not null then m.payload end as payload, d.status::text,
+       case when d.status = 'pending' then d.due_at end as next_attempt
+from (
+    select w.ordinal, w.id, j.*, count(*) over () as found,
+           sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before
+    from unnest($2::uuid[]) with ordinality as w (id, ordinal)
+    cross join lateral (
+        select r0.journal_day from receipts r0
+        where r0.id = w.id and r0.tenant is not distinct from $1 and r0.void_at is null offset 0
+    ) r
+    cross join lateral (
+        select j0.event_id, j0.type, j0.channels, j0.erased_at, j0.payload
+        from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
+    ) j
+) m
+left join lateral (
+    select d0.status, d0.due_at from deliveries d0
+    where $4::uuid is not null
+      and d0.id between overlay(m.id::text placing '00000000' from 29)::uuid
+                    and overlay(m.id::text placing 'ffffffff' from 29)::uuid
+      and d0.receipt_id = m.id and d0.endpoint_id is not distinct from $4
+    limit 1
+) d on true
+where $3 is null or m.bytes_before < $3
+order by m.ordinal;
+
+-- name: receipt_of_event
+-- parameters: tenant, event id
+-- index:
+select receipt_of_event($1, $2);
