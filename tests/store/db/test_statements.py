@@ -35,6 +35,7 @@ UNFENCED_WRITES = {
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",
     "sweep_pruned_day": "skips outstanding deliveries",
+    "erase_response": "only clears the last error",
     "reap_expired": "changes only leases that have expired by the database's clock",
 }
 
@@ -130,6 +131,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "history/signals.sql",
         "journal/matching.sql",
         "journal/schemas.sql",
+        "messages/attempts.sql",
         "replays/jobs.sql",
     )
     for file in user_facing_files:

@@ -38,7 +38,7 @@ MAX_FAN_OUT = 20_000
 At least one event is always routed, even if it alone exceeds this limit.
 """
 
-_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None]])
+_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None, list[str]]])
 
 _ERASED = "the event's payload was erased"
 
@@ -446,8 +446,8 @@ class RedriveTransaction:
         return RuleSet(
             row["rules"],
             tuple(
-                read_rule(endpoint, name, self._tenant, patterns, filter_text)
-                for endpoint, name, patterns, filter_text in _RULES.decode(row["rules_json"] or "[]")
+                read_rule(endpoint, name, self._tenant, patterns, filter_text, channels)
+                for endpoint, name, patterns, filter_text, channels in _RULES.decode(row["rules_json"] or "[]")
             ),
         )
 

@@ -163,7 +163,7 @@ returning r.id, r.outcome is not null as closed;
 -- index: endpoints_page or endpoints_pkey
 -- Return the current routing rules in the order that the gateway uses.
 select v.rules,
-       (select jsonb_agg(jsonb_build_array(e.id, e.name, active_patterns(e), e.filter::text) order by e.id)
+       (select jsonb_agg(jsonb_build_array(e.id, e.name, active_patterns(e), e.filter::text, e.channels) order by e.id)
         from endpoints e where e.tenant = $1 and e.removed_at is null)::text as rules_json
 from versions v;
 

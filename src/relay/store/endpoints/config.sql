@@ -179,7 +179,7 @@ where e.id = any ($1::uuid[]);
 -- parameters: after id, limit
 -- index: endpoints_pkey
 -- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
-select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text
+select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text, e.channels
 from endpoints e
 where e.id > $1 order by e.id limit $2;
 
@@ -201,10 +201,10 @@ select n.rules, n.credentials, n.schemas, n.mark, n.follows,
             then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t where t.parent is null)::text
        end as tenants,
        case when n.follows then (
-           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text))
+           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c
            cross join lateral (
-               select e0.id, e0.tenant, e0.name, e0.filter,
+               select e0.id, e0.tenant, e0.name, e0.filter, e0.channels,
                       active_patterns(e0) as patterns
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e

@@ -6,7 +6,7 @@ therefore does not grow with the number of endpoints. The rules in a snapshot al
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -49,9 +49,9 @@ async def snapshot(
     return found
 
 
-def read_rule(endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None) -> Rule:
+def read_rule(endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None, channels: Sequence[str]) -> Rule:
     """Build a routing rule from an endpoint's columns."""
-    return Rule(endpoint, name, tenant, patterns, None if filter_text is None else Filter(filter_text))
+    return Rule(endpoint, name, tenant, patterns, None if filter_text is None else Filter(filter_text), frozenset(channels) or None)
 
 
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
@@ -67,12 +67,12 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     while rows == page_size:
         async with database.connection() as connection:
             page = await connection.fetch(statements.text("list_rules"), after, page_size)
-        for endpoint, tenant, name, event_types, filter_text in page:
+        for endpoint, tenant, name, event_types, filter_text, channels in page:
             if event_types is None:
                 continue
             patterns = tuple(event_types)
             patterns = interned_patterns.setdefault(patterns, patterns)
-            rules.append(read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text))
+            rules.append(read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text, channels))
         rows = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
@@ -92,11 +92,11 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     rules = known.rules.with_changes(
         row["rules"],
         [
-            read_rule(endpoint, name, tenant, patterns, filter_text)
-            for endpoint, tenant, name, patterns, filter_text in changes
+            read_rule(endpoint, name, tenant, patterns, filter_text, channels)
+            for endpoint, tenant, name, patterns, filter_text, channels in changes
             if patterns is not None
         ],
-        [(tenant, endpoint) for endpoint, tenant, _, patterns, _ in changes if patterns is None],
+        [(tenant, endpoint) for endpoint, tenant, _, patterns, *_ in changes if patterns is None],
     )
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = known.partitions if row["tenants"] is None else _partitions(row["tenants"])
@@ -107,5 +107,5 @@ def _partitions(tenants: str | None) -> Mapping[str, int]:
     return dict(_TENANTS.decode(tenants or "[]"))
 
 
-_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None]])
+_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None, list[str]]])
 _TENANTS = msgspec.json.Decoder(list[tuple[str, int]])

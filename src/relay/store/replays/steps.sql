@@ -5,7 +5,7 @@
 -- index: replays_running, endpoints_pkey, endpoint_state_pkey, deliveries_pending
 -- Lock the replay that has waited longest. `backlog` counts the pending deliveries in its endpoint's re-drive range (see
 -- functions/claim_order.sql), up to the limit.
-select p.*, e.name, e.event_types, e.filter::text, e.status::text as endpoint_status,
+select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as endpoint_status,
        e.removed_at is not null as is_removed,
        (select count(*) from (
             select from state_of(p.endpoint_id) s cross join lateral (
