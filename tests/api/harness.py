@@ -48,11 +48,11 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
-from relay.store.messages.attempts import AttemptStore
-from relay.store.messages.listing import MessageStore
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
+from relay.store.messages.attempts import AttemptStore
+from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.store.queue.wakeups import WakeupSender

@@ -72,12 +72,12 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
-from relay.store.messages.attempts import AttemptStore
-from relay.store.messages.listing import MessageStore
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
+from relay.store.messages.attempts import AttemptStore
+from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender

@@ -75,7 +75,13 @@ class JournalPublisher:
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
         validated = await self.validator.validate(
             ValidationRequest(
-                caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload, caller.organization
+                caller.tenant,
+                caller.source,
+                posted.key,
+                posted.type,
+                posted.requested_schema,
+                posted.payload,
+                caller.organization,
             )
         )
         if isinstance(validated, Problem):

@@ -37,7 +37,14 @@ class EventRoute:
 
     def narrowed_to(self, envelope: Envelope) -> EventRoute:
         """Return the route without the endpoints that do not accept this event. Requires `rules`."""
-        event = FilterInput(envelope.event_id, envelope.type, envelope.source, envelope.received_at, envelope.payload, channels=envelope.channels)
+        event = FilterInput(
+            envelope.event_id,
+            envelope.type,
+            envelope.source,
+            envelope.received_at,
+            envelope.payload,
+            channels=envelope.channels,
+        )
         accepted = [rule.accepts(event) for rule in self.rules]
         if all(accepted):
             return self

@@ -7,7 +7,7 @@ be null with a non-optional type and any default, and read only the fields that 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Annotated, Any, TypeVar
 
@@ -46,10 +46,10 @@ B = TypeVar("B", bound=Body)
 Q = TypeVar("Q", bound=Query)
 
 
-def parse_body(model: type[B], body: bytes) -> B:
+def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = msgspec.json.decode) -> B:
     """Parse and validate a JSON body. Raise `SvixError` (422) if it is invalid."""
     try:
-        return model.model_validate(decode_json(msgspec.json.decode, body))
+        return model.model_validate(decode_json(decode, body))
     except ProblemError as malformed:
         raise invalid(("body",), malformed.problem.detail, DECODE_ERROR) from None
     except msgspec.ValidationError:

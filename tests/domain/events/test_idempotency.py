@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.events.idempotency import InvalidIdempotencyKey, fingerprint, parse_key
+from relay.domain.events.idempotency import InvalidIdempotencyKey, fingerprint, message_key, parse_key
 
 KEYS = st.text(st.characters(min_codepoint=0x21, max_codepoint=0x7E), min_size=1, max_size=255)
 
@@ -73,3 +73,9 @@ def test_fingerprint_depends_on_type_and_body() -> None:
 def test_fingerprint_rejects_body_in_place_of_digest() -> None:
     with pytest.raises(ValueError, match="SHA-256"):
         fingerprint("invoice.paid", b"{}")
+
+
+def test_message_keys_are_distinct_and_cannot_be_sent_as_event_keys():
+    assert message_key(b"\xff" * 1000) != message_key(b"\xff" * 1001)
+    with pytest.raises(InvalidIdempotencyKey):
+        parse_key(message_key(b"k1"))

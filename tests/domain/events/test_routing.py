@@ -1,5 +1,6 @@
 """Event types, subscription patterns and routing."""
 
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from itertools import product
 from uuid import UUID
@@ -18,6 +19,8 @@ from relay.domain.events.routing import (
     check_pattern,
     matching_patterns,
 )
+from relay.domain.filters.event import FilterInput
+from relay.domain.ids import EPOCH
 
 TENANTS = ("acct_a", "acct_b")
 TYPES = [".".join(path) for length in (1, 2, 3) for path in product("ab", repeat=length)]
@@ -208,3 +211,12 @@ def test_changes_to_many_tenants_leave_earlier_rule_sets_alone():
     third = second.with_changes(3, added)
     assert [len(each.route("acct_a", "a")) for each in (first, second, third)] == [1, 0, 0]
     assert set(third.rules) == {*second.rules, *added}
+
+
+@pytest.mark.parametrize(("channels", "is_accepted"), [((), False), (("us",), False), (("us", "eu"), True)])
+def test_rule_with_channels_needs_an_overlap(channels, is_accepted):
+    event = FilterInput("evt_1", "a", "billing", EPOCH, b"{}", channels=channels)
+    with_channels = replace(rule(1, "*"), channels=frozenset({"eu", "uk"}))
+    assert with_channels.is_conditional
+    assert with_channels.accepts(event) is is_accepted
+    assert rule(1, "*").accepts(event)

@@ -24,7 +24,14 @@ async def read_events(
     days = [ids.day_of(receipt) for receipt in receipts]
     rows = await connection.fetch(statements.text("read_filter_inputs"), tenant, list(receipts), days, MAX_BYTES)
     events = {
-        row["receipt_id"]: FilterInput(row["event_id"], row["type"], row["source"], row["received_at"], row["payload"], channels=row["channels"] or ())
+        row["receipt_id"]: FilterInput(
+            row["event_id"],
+            row["type"],
+            row["source"],
+            row["received_at"],
+            row["payload"],
+            channels=row["channels"] or (),
+        )
         for row in rows
     }
     return events, receipts[rows[-1]["ordinal"] :] if rows and len(rows) < rows[0]["found"] else ()

@@ -49,9 +49,18 @@ async def snapshot(
     return found
 
 
-def read_rule(endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None, channels: Sequence[str]) -> Rule:
+def read_rule(
+    endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None, channels: Sequence[str]
+) -> Rule:
     """Build a routing rule from an endpoint's columns."""
-    return Rule(endpoint, name, tenant, patterns, None if filter_text is None else Filter(filter_text), frozenset(channels) or None)
+    return Rule(
+        endpoint,
+        name,
+        tenant,
+        patterns,
+        None if filter_text is None else Filter(filter_text),
+        frozenset(channels) or None,
+    )
 
 
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:

@@ -37,7 +37,8 @@ class Selection:
 
 
 class Message(NamedTuple):
-    """A stored event. `event_id` is None if Relay generated it, and `payload` is None if it was not requested.
+    """A stored event. `event_id` is None if Relay generated it. `payload` is None if it was not requested,
+    and empty if it was erased.
 
     `status` and `next_attempt` describe the delivery to the endpoint whose messages were listed.
     """
@@ -47,7 +48,6 @@ class Message(NamedTuple):
     type: str
     channels: Sequence[str] | None
     payload: bytes | None
-    is_erased: bool = False
     status: str | None = None
     next_attempt: datetime | None = None
 

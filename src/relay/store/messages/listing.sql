@@ -65,7 +65,7 @@ select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return messages in the given order until their payloads reach the size limit. `found` counts those beyond the limit
 -- too. With an endpoint, also return the state of the delivery to it.
-select m.found, m.id, m.event_id, m.type, m.channels, m.erased_at is not null as is_erased,
+select m.found, m.id, m.event_id, m.type, m.channels,
        case when $3::bigint is not null then m.payload end as payload, d.status::text,
        case when d.status = 'pending' then d.due_at end as next_attempt
 from (
@@ -77,7 +77,7 @@ from (
         where r0.id = w.id and r0.tenant is not distinct from $1 and r0.void_at is null offset 0
     ) r
     cross join lateral (
-        select j0.event_id, j0.type, j0.channels, j0.erased_at, j0.payload
+        select j0.event_id, j0.type, j0.channels, j0.payload
         from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
     ) j
 ) m

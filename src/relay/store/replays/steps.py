@@ -64,7 +64,12 @@ class ReplaySteps:
                 step = Step(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
             else:
                 rule = read_rule(
-                    replay.endpoint_id, row["name"], replay.tenant, tuple(row["event_types"]), row["filter"], row["channels"]
+                    replay.endpoint_id,
+                    row["name"],
+                    replay.tenant,
+                    tuple(row["event_types"]),
+                    row["filter"],
+                    row["channels"],
                 )
                 step = await self._examine_page(connection, replay, rule)
             progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds)

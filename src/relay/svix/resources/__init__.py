@@ -1,6 +1,6 @@
 """The operations of the Svix-compatible API, in one module per resource."""
 
-from relay.svix.resources import applications, authentication, event_types, health
+from relay.svix.resources import applications, authentication, event_types, health, messages
 
 _MODULES = (
     applications,
