@@ -207,6 +207,10 @@ bench-console: setup test-tools  ## Measure console pages with 1,000,000 stored 
 bench-retention: setup  ## Measure ingest while retention deletes old data
 	@$(BIN)/python -m benchmarks.retention
 
+.PHONY: bench-svix
+bench-svix: setup  ## Compare the CPU time of posting a Svix message and posting an event
+	@$(BIN)/python -m benchmarks.svix
+
 .PHONY: bench-claims
 bench-claims: setup  ## Measure the cost of a claim in a queue of 1,000,000 rows
 	@$(BIN)/python -m benchmarks.claim_costs

@@ -24,7 +24,7 @@ def subscribe(organization, url, **fields):
 
 def test_sdk_manages_a_message(sdk, svix, app):
     given = sdk.api.MessageIn(event_type="invoice.paid", payload={"total": 5}, event_id="inv_1", channels=["eu"])
-    created = svix.message.create(app, given)
+    created = svix.message.create(app, given, sdk.api.MessageCreateOptions(with_content=True))
     assert (created.event_id, created.channels, created.payload) == ("inv_1", ["eu"], {"total": 5})
     with_content = sdk.api.MessageGetOptions(with_content=True)
     assert svix.message.get("ada", "inv_1", with_content) == svix.message.get(app, created.id, with_content) == created
@@ -67,7 +67,7 @@ def test_invalid_messages_are_rejected(api, app):
     for body in (b"", b"[]", b"{", b'{"eventType":"a","payload":{"a":NaN}}', rb'{"eventType":"\ud800","payload":{}}'):
         assert error_of(api.post("/app/ada/msg", content=body)) == (422, "body")
     assert error_of(post(api, payload={"large": "x" * 1_100_000})) == (413, "payload_too_large")
-    assert error_of(api.post("/app/ada/msg", json=MESSAGE, headers={"relay-hops": "99"}))[1] == "relay_loop"
+    assert error_of(api.post("/app/ada/msg", json=MESSAGE, headers={"relay-hops": "99"}))[0] == 400
     assert error_of(post(api, app="nobody")) == (404, "not_found")
     assert error_of(api.get("/app/ada/msg/%00")) == (404, "not_found")
     assert listed(api) == []

@@ -30,8 +30,10 @@ class NewEvent:
 
 
 class NewMessage(NamedTuple):
-    """An event with Svix's rules: `event_id` is unique in the tenant, and a repeated `idempotency_key` returns the first
-    event whatever the content. The caller has validated the fields. `hops` is the value of the `Relay-Hops` header.
+    """An event to publish by Svix's rules. The caller has validated its fields.
+
+    `event_id` must be unique in the tenant. A repeated `idempotency_key` returns the first event, whatever the content.
+    `hops` is the value of the `Relay-Hops` header.
     """
 
     type: str
@@ -44,7 +46,7 @@ class NewMessage(NamedTuple):
 
 
 class Published(NamedTuple):
-    """A durably stored message. `is_earlier` means that an earlier request with the same idempotency key supplied it."""
+    """A durably stored message. `is_earlier` means that it comes from an earlier request with the same key."""
 
     receipt_id: UUID
     is_earlier: bool

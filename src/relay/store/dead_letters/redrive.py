@@ -196,7 +196,7 @@ class RedriveTransaction:
         return view
 
     async def send_to(self, receipt: UUID, endpoint: UUID) -> bool:
-        """Send an event to one of the tenant's endpoints, whatever it subscribes to. Return False for an unknown receipt.
+        """Send an event to one of the tenant's endpoints, ignoring its subscription. Return whether the event exists.
 
         A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased.
         """

@@ -13,7 +13,7 @@ from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.paging import Page
-from relay.store.messages.listing import Selection
+from relay.store.messages.listing import LAST_ID, Selection
 
 T = TypeVar("T")
 
@@ -84,7 +84,7 @@ class AttemptStore:
                 wanted.status_class,
                 self._max_deliveries,
                 # A delivery's ID has the gateway's time, which may be ahead of the database's.
-                UUID(int=min(selection.high.int + _CLOCK_MARGIN, _LAST)),
+                UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
             )
         return _page([Attempt(*row) for row in rows], selection.limit, lambda attempt: attempt.id)
 
@@ -104,7 +104,6 @@ class AttemptStore:
 
 
 _CLOCK_MARGIN = 1_000 << 80  # One second.
-_LAST = (1 << 128) - 1
 
 
 def _page(rows: Sequence[T], limit: int, key: Callable[[T], UUID]) -> Page[T, UUID]:

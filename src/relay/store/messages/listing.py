@@ -18,6 +18,8 @@ from relay.store.db.paging import WINDOWS, Page, scan_page
 MAX_PAGE_BYTES = 16 * 1024 * 1024
 """Payload bytes after which a page ends."""
 
+FIRST_ID, LAST_ID = UUID(int=0), UUID(int=(1 << 128) - 1)
+
 ALL_STATUSES = ("pending", "in_flight", "delivered", "dead")
 
 
@@ -29,8 +31,8 @@ class Selection:
     """
 
     limit: int
-    low: UUID = UUID(int=0)
-    high: UUID = UUID(int=(1 << 128) - 1)
+    low: UUID = FIRST_ID
+    high: UUID = LAST_ID
     is_ascending: bool = False
     types: Sequence[str] | None = None
     channel: str | None = None

@@ -168,7 +168,7 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
     `other_backlog` adds endpoints with pending deliveries before the load starts. The run does not wait for those
     deliveries.
     """
-    bind, record = f"127.0.0.1:{_free_port()}", env.directory / "arrivals"
+    bind, record = f"127.0.0.1:{free_port()}", env.directory / "arrivals"
     check_backlog = other_backlog is None
     with child_process("relay.tools.loadtest.sink", *_sink_arguments(load, record)) as sink, refusing_url() as refused:
         alive = sink_url(sink)
@@ -180,7 +180,7 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
             env.gateway(bind, load.gateways, quorum=load.quorum) as gateway,
             env.dispatcher(load.dispatchers, quorum=load.quorum) as dispatcher,
         ):
-            await _wait_until_ready(bind, gateway)
+            await wait_until_ready(bind, gateway)
             deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
             steady, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
     # The sink writes its arrival log only when it exits.
@@ -322,7 +322,7 @@ async def _wait_until_settled(
     return backlog
 
 
-async def _wait_until_ready(bind: str, gateway: ChildProcess) -> None:
+async def wait_until_ready(bind: str, gateway: ChildProcess) -> None:
     """Wait until the gateway is ready and sees a dispatcher, so that startup is not measured."""
     deadline = time.monotonic() + START_TIMEOUT_SECONDS
     while time.monotonic() < deadline:
@@ -342,7 +342,7 @@ def _is_ready(url: str) -> bool:
         return False
 
 
-def _free_port() -> int:
+def free_port() -> int:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port: int = probe.getsockname()[1]
