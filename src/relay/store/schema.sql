@@ -420,7 +420,8 @@ CREATE TABLE public.journal (
     checked_us integer NOT NULL,
     assigned_us integer NOT NULL,
     committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    erased_at timestamp with time zone
+    erased_at timestamp with time zone,
+    channels text[]
 )
 PARTITION BY RANGE (day);
 
@@ -443,7 +444,8 @@ CREATE TABLE public.journal_default (
     checked_us integer NOT NULL,
     assigned_us integer NOT NULL,
     committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    erased_at timestamp with time zone
+    erased_at timestamp with time zone,
+    channels text[]
 );
 
 CREATE TABLE public.journal_heads (

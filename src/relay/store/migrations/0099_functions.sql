@@ -52,7 +52,8 @@ $$;
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
 --
--- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one.
+-- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one. Likewise, `e_channels` has each
+-- event's comma-separated channels, and `e_unique` marks the events that are a `conflict` if their event id is taken.
 --
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
@@ -66,7 +67,7 @@ create or replace function append_events(
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
     p_quorum boolean default true,
     c_id text[] default null, c_uid text[] default null,
-    e_subject bytea[] default null
+    e_subject bytea[] default null, e_channels text[] default null, e_unique boolean[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -75,6 +76,7 @@ language plpgsql as $$
 declare
     taken integer[] := '{}';
     limited integer[] := '{}';
+    duplicates integer[];
     waits bigint[];
     revived uuid[] := '{}';
     firsts bigint[] := array_fill(0::bigint, array[16]);
@@ -149,6 +151,16 @@ begin
     end if;
 
     taken := taken || limited;
+    if e_unique is not null then
+        duplicates := duplicate_events(e_partition, e_tenant, e_event_id, e_unique, taken);
+        if duplicates <> '{}' then
+            delete from idempotency_keys i using unnest(duplicates) as d (o)
+            where i.tenant = e_tenant[d.o] and i.source = e_source[d.o] and i.key = k_key[d.o];
+            return query select d.o, 'conflict'::text, null::bigint, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                         from unnest(duplicates) as d (o);
+            taken := taken || duplicates;
+        end if;
+    end if;
     if cardinality(taken) = cardinality(e_receipt) then
         return;
     end if;
@@ -196,13 +208,14 @@ begin
           from unnest(e_partition) with ordinality as x (partition, o)) e;
 
     insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
-                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us)
+                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us, channels)
     select e.day, e.receipt, e.partition, e.number, e.tenant, e.source, e.event_id, e.type, e.schema, e.received,
-           e.content_type, e.payload, e.sha256, e.forwarded::jsonb, e.hops, e.checked_us, e.assigned_us
+           e.content_type, e.payload, e.sha256, e.forwarded::jsonb, e.hops, e.checked_us, e.assigned_us,
+           string_to_array(e.channels, ',')
     from unnest(e_receipt, e_day, e_partition, numbers, e_tenant, e_source, e_event_id, e_type, e_schema, e_received,
-                e_content_type, e_payload, e_sha256, e_forwarded, e_hops, e_checked_us, e_assigned_us)
+                e_content_type, e_payload, e_sha256, e_forwarded, e_hops, e_checked_us, e_assigned_us, e_channels)
         as e (receipt, day, partition, number, tenant, source, event_id, type, schema, received,
-              content_type, payload, sha256, forwarded, hops, checked_us, assigned_us)
+              content_type, payload, sha256, forwarded, hops, checked_us, assigned_us, channels)
     where e.number is not null;
 
     return query
@@ -285,6 +298,31 @@ begin
         perform pg_notify('relay_wakeups', '');
     end if;
 end $$;
+
+-- Return an id for an attempt. Like other ids, it starts with the time in milliseconds. The remaining microseconds and
+-- the second half of the delivery's id follow.
+create or replace function attempt_id(p_delivery uuid, p_at timestamptz) returns uuid language sql stable as $$
+    select encode(
+        int8send((extract(epoch from p_at) * 1000000)::bigint / 1000 << 16 | extract(microseconds from p_at)::bigint % 1000)
+            || substring(uuid_send(p_delivery) from 9),
+        'hex')::uuid
+$$;
+
+-- Return a delivery's attempts without its deferrals. `is_manual` marks the first attempt after a re-drive or replay.
+--
+-- `p_day` is the event's journal day. It rules out older partitions, with a margin for clocks and time zones. `p_is_late`
+-- means that a re-drive or replay created the delivery.
+create or replace function attempts_of(p_delivery uuid, p_day date, p_is_late boolean) returns table (
+    id uuid, at timestamptz, is_success boolean, is_manual boolean, status_code smallint, response text,
+    total_ms real, display_url text
+) language sql stable as $$
+    select attempt_id(a.delivery_id, a.at), a.at, a.outcome_class = 'success',
+           a.generation > lag(a.generation, 1, case when p_is_late then -1 else 0 end) over (order by a.at),
+           a.status_code, case when a.status_code is null then coalesce(nullif(a.snippet, ''), a.reason) else a.snippet end,
+           a.total_ms, a.display_url
+    from delivery_attempts a
+    where a.delivery_id = p_delivery and a.at >= p_day - 2 and a.outcome_class <> 'deferred'
+$$;
 
 -- Record that an endpoint's routing changed, which invalidates every gateway's routing snapshot at commit.
 --
@@ -517,6 +555,27 @@ begin
     from disabled d cross join lateral state_of(d.id) s;
     perform bump_rules(k.id) from unnest(skipping) as k (id);
     return coalesce(events, '[]');
+end $$;
+
+-- Return the 1-based positions of the events marked in `e_unique` whose tenant already has their event id, in a stored
+-- event or earlier in the arrays. Void events and the positions in `p_skipped` do not count.
+--
+-- Appends with unique ids take turns in each partition until they commit, so the check sees every competing event.
+create or replace function duplicate_events(
+    e_partition smallint[], e_tenant text[], e_event_id text[], e_unique boolean[], p_skipped integer[]
+) returns integer[] language plpgsql as $$
+begin
+    perform pg_advisory_xact_lock(hashtext('unique_event_ids'), p.partition)
+    from (select distinct e.partition from unnest(e_partition, e_unique) as e (partition, is_unique)
+          where e.is_unique order by e.partition) p;
+
+    return array(
+        select e.o::integer
+        from (select x.*, row_number() over (partition by x.tenant, x.event_id order by x.o) as place
+              from unnest(e_tenant, e_event_id, e_unique) with ordinality as x (tenant, event_id, is_unique, o)
+              where x.is_unique and x.o <> all (p_skipped)) e
+        where e.place > 1 or receipt_of_event(e.tenant, e.event_id) is not null
+    );
 end $$;
 
 -- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
@@ -853,6 +912,19 @@ begin
     update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null
     where t.id = p_tenant;
     return unused = '{}';
+end $$;
+
+-- Return the receipt of the tenant's latest event whose sender gave it this event id, or null.
+--
+-- The range and the order make the planner use receipts_event, even in a plan made for an empty table.
+create or replace function receipt_of_event(p_tenant text, p_event_id text) returns uuid language plpgsql stable as $$
+begin
+    return (
+        select r.id from receipts r
+        where r.tenant = p_tenant and r.event_id >= p_event_id and r.event_id <= p_event_id
+          and r.event_id <> 'evt_' || replace(r.id::text, '-', '') and r.void_at is null
+        order by r.event_id desc, r.id desc limit 1
+    );
 end $$;
 
 -- Store a batch of attempts and update their deliveries, receipts and endpoint states.

@@ -7,6 +7,7 @@ _MODULES = (
     authentication,
     event_types,
     health,
+    messages,
 )
 
 ROUTES = [route for module in _MODULES for route in module.router.routes]
