@@ -176,5 +176,7 @@ async def test_docs_page_loads_no_external_resources(harness: Harness) -> None:
     reply = await harness.get("/docs")
     assert "default-src 'none'" in reply.headers["content-security-policy"]
     assert "unsafe" not in reply.headers["content-security-policy"]
-    assert not re.search(rb"(?:src|href)=\"(?!/openapi\.json|#)", reply.body)
-    assert b"<script" not in reply.body
+    assert not re.search(rb"(?:src|href)=\"(?!/openapi\.json|/docs/static/|#)", reply.body)
+    assert not re.search(rb"<script(?! src=)|<style", reply.body)
+    assets = re.findall(r'"(/docs/static/[^"]+)"', reply.body.decode())
+    assert [(await harness.get(each)).status for each in assets] == [200] * 3

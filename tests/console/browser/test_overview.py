@@ -24,3 +24,16 @@ async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor,
     await expect(row.get_by_role("link")).to_have_attribute("href", unrouted)
     # On a busy machine, commit latency raises an alert of its own.
     await expect(page.locator(f'.why.stopped a[href="{unrouted}"]')).to_be_visible()
+
+
+@pytest.mark.slow
+async def test_charts_are_drawn_and_refreshed(visitor: Visitor, tenant: Showcase) -> None:
+    tenant.endpoint("hook", tenant.unused_url)
+    _, page = await visitor.open_page("/console/?range=24h", key=tenant.admin)
+    await expect(page.locator("#charts canvas")).to_have_count(3)
+
+    tenant.send("order.paid")
+
+    await expect(page.locator("#charts .throughput .big")).to_have_text("1", timeout=120_000)
+    await expect(page.locator("#charts canvas")).to_have_count(3)
+    await expect(page.locator("#charts [aria-current]")).to_have_attribute("href", "/console/?range=24h#charts")

@@ -1,16 +1,14 @@
 """Render the `/docs` page from the OpenAPI document.
 
-The page loads no scripts or external styles, so it works offline and under a strict content security policy. All text
-from the document is escaped.
+The page loads only Relay's own files, so it works offline and under a strict content security policy. All text from the
+document is escaped. `static/reference.js` adds the forms that send requests.
 """
 
 from __future__ import annotations
 
-import hashlib
 import json
 import re
 import shlex
-from base64 import b64encode
 from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from typing import Any
@@ -18,26 +16,23 @@ from urllib.parse import quote, urlencode
 
 from fastapi import APIRouter, Request, Response
 
+from relay.ui.assets import Assets
 from relay.web.problems import ERRORS
 
-router = APIRouter(include_in_schema=False)
+_ASSETS = Assets("/docs/static", "relay.api.openapi")
 
-_STYLE = """
-:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
-body { max-width: 60rem; margin: 0 auto; padding: 1.5rem }
-code, pre { font: .875rem/1.45 ui-monospace, monospace }
-pre { overflow-x: auto; padding: .75rem; background: color-mix(in srgb, currentColor 7%, transparent) }
-summary { padding: .35rem 0; cursor: pointer }
-summary b { display: inline-block; min-width: 4.5rem }
-summary span { margin-left: .75rem; opacity: .8 }
-details > *:not(summary) { margin-left: 1rem }
-table { border-collapse: collapse; width: 100% }
-th, td { text-align: left; vertical-align: top; padding: .3rem .75rem .3rem 0; border-bottom: 1px solid #8886 }
-"""
-_STYLE_HASH = b64encode(hashlib.sha256(_STYLE.encode()).digest()).decode()
+router = APIRouter(include_in_schema=False)
+router.routes.append(_ASSETS.route())
+
 _POLICY = (
-    f"default-src 'none'; style-src 'sha256-{_STYLE_HASH}'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; connect-src 'self'; base-uri 'none'; "
+    "form-action 'none'; frame-ancestors 'none'"
 )
+
+_CREDENTIALS = """<div id="credentials" class="card"><label for="api-key">API key</label>
+<input id="api-key" type="password" autocomplete="off" aria-describedby="api-key-hint">
+<p id="api-key-hint" class="hint">Open an operation to try it. Requests are real and go to this gateway.
+The key is forgotten when you leave the page.</p></div>"""
 
 _CODE = re.compile(r"`([^`]+)`")
 _BOUNDS = {
@@ -56,6 +51,7 @@ BASE = "http://127.0.0.1:8080"
 """The gateway's default address."""
 
 _JSON = "application/json"
+_END_TABLE = "</table></div>"
 
 
 @router.get("/docs")
@@ -67,48 +63,80 @@ async def docs(request: Request) -> Response:
 
 def _page(document: Mapping[str, Any]) -> Iterator[str]:
     info = document["info"]
-    yield f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{escape(info["title"])} API</title>'
-    yield f'<meta name="viewport" content="width=device-width"><style>{_STYLE}</style>'
-    yield f"<h1>{escape(info['title'])} API {escape(info['version'])}</h1><p>{_text(info['description'])}</p>"
-    yield '<p>OpenAPI document: <a href="/openapi.json">/openapi.json</a></p>'
+    title = f"{escape(info['title'])} API"
+    yield f'<!doctype html><html lang="en"><meta charset="utf-8"><title>{title}</title>'
+    yield '<meta name="viewport" content="width=device-width, initial-scale=1">'
+    yield from (f'<link rel="stylesheet" href="{_ASSETS.url(each)}">' for each in ("ui.css", "reference.css"))
+    yield f'<script src="{_ASSETS.url("reference.js")}" defer></script>'
+    yield f'<nav aria-label="Sections"><a href="#top">{title}</a>'
+    for name in (escape(tag["name"]) for tag in document["tags"]):
+        yield f'<a href="#tag-{name}">{name.capitalize()}</a>'
+    yield '<a href="#error-codes">Errors</a><a href="#objects">Objects</a></nav>'
+    yield f"<main><h1>{title} {escape(info['version'])}</h1><p>{_text(info['description'])}</p>"
+    yield f'<p>OpenAPI document: <a href="/openapi.json">/openapi.json</a></p>{_CREDENTIALS}'
     for tag in document["tags"]:
-        yield f"<h2>{escape(tag['name'].capitalize())}</h2><p>{_text(tag['description'])}</p>"
+        name = escape(tag["name"])
+        yield f'<h2 id="tag-{name}">{name.capitalize()}</h2><p>{_text(tag["description"])}</p>'
         for method, path, operation in operations(document):
             if operation["tags"] == [tag["name"]]:
                 yield from _operation(method, path, operation)
-    yield "<h2>Errors</h2><p>Each error is a problem document (RFC 9457) with one of these codes.</p>"
-    yield "<table><tr><th>code<th>status<th>meaning</tr>"
+    yield '<h2 id="error-codes">Errors</h2><p>Each error is a problem document (RFC 9457) with one of these codes.</p>'
+    yield _table("Code", "Status", "Meaning")
     for code, kind in ERRORS.items():
         yield f'<tr id="{code}"><td><code>{code}</code><td>{kind.status}<td>{_text(kind.meaning)}</tr>'
-    yield "</table><h2>Schemas</h2>"
+    yield f'{_END_TABLE}<h2 id="objects">Objects</h2>'
     for name, schema in sorted(document["components"]["schemas"].items()):
-        yield f'<details id="shape-{escape(name)}"><summary><b>{escape(name)}</b></summary>'
+        yield f'<details class="section" id="shape-{escape(name)}"><summary><strong>{escape(name)}</strong></summary>'
         yield from _schema(schema)
         yield "</details>"
-    yield "</html>"
+    yield "</main></html>"
 
 
 def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator[str]:
-    yield f'<details id="{escape(operation["operationId"])}"><summary><b>{method}</b> <code>{escape(path)}</code>'
+    yield f'<details class="section" id="{escape(operation["operationId"])}">'
+    yield f'<summary><b class="{method.lower()}">{method}</b> <code>{escape(path)}</code>'
     yield f"<span>{_text(operation['summary'])}</span></summary>"
     if "description" in operation:
         yield f"<p>{_text(operation['description'])}</p>"
     yield f"<pre>{escape(curl(method, path, operation))}</pre>"
+    yield f'<div data-operation="{escape(json.dumps(_form(method, path, operation)))}"></div>'
     if operation.get("parameters"):
-        yield "<h4>Parameters</h4><table><tr><th>name<th>in<th>value<th>meaning</tr>"
+        yield "<h3>Parameters</h3>" + _table("Name", "In", "Value", "Meaning")
         for each in operation["parameters"]:
             yield f"<tr><td><code>{escape(each['name'])}</code><td>{each['in']}<td>{_describe_type(each['schema'])}"
             yield f"<td>{_text(each.get('description', ''))}</tr>"
-        yield "</table>"
+        yield _END_TABLE
     if "requestBody" in operation:
-        yield "<h4>Body</h4>"
+        yield "<h3>Body</h3>"
         yield from _contents(operation["requestBody"]["content"])
-    yield "<h4>Responses</h4>"
+    yield "<h3>Responses</h3>"
     for status, response in operation["responses"].items():
         yield f"<p><b>{status}</b> {_text(response['description'])}</p>"
         if int(status) < 400:
             yield from _contents(response.get("content", {}))
     yield "</details>"
+
+
+def _form(method: str, path: str, operation: Mapping[str, Any]) -> dict[str, Any]:
+    """Describe the form that tries an operation. Example ids and filters match nothing, so they are placeholders."""
+    parameters = [
+        {
+            "name": each["name"],
+            "in": each["in"],
+            "required": each.get("required", False),
+            "placeholder": str(each.get("example", each["schema"].get("examples", [""])[0])),
+        }
+        for each in operation.get("parameters", ())
+    ]
+    media = operation.get("requestBody", {}).get("content", {}).get(_JSON)
+    body = None if media is None else json.dumps(media.get("example", {}), indent=2, ensure_ascii=False)
+    return {"method": method, "path": path, "parameters": parameters, "body": body}
+
+
+def _table(*columns: str) -> str:
+    """Start a table that can be scrolled with the keyboard. End it with `_END_TABLE`."""
+    headers = "".join(f'<th scope="col">{each}' for each in columns)
+    return f'<div class="scroll" tabindex="0"><table><thead><tr>{headers}<tbody>'
 
 
 def _contents(content: Mapping[str, Any]) -> Iterator[str]:
@@ -127,11 +155,11 @@ def _schema(schema: Schema) -> Iterator[str]:
         yield f"<p>{_describe_type(schema)}</p>"
         return
     required = schema.get("required", ())
-    yield "<table><tr><th>field<th>value<th>meaning</tr>"
+    yield _table("Field", "Value", "Meaning")
     for name, field in schema["properties"].items():
         kind = _describe_type(field) + ("" if name in required else ", optional")
         yield f"<tr><td><code>{escape(name)}</code><td>{kind}<td>{_text(field.get('description', ''))}</tr>"
-    yield "</table>"
+    yield _END_TABLE
 
 
 def _describe_type(schema: Schema) -> str:

@@ -1,0 +1,136 @@
+"""Test the charts and the health of customers, from recorded attempts to the page."""
+
+from __future__ import annotations
+
+import json
+from html import unescape
+
+import pytest
+
+from relay.app.wiring.stats_buffer import StatsBuffer
+from relay.domain import ids
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.events import attempts_recorded
+from relay.services.parsing import parse_id
+from relay.store.db.errors import StoreUnavailable
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from tests.support.attempt_facts import attempt
+from tests.support.organizations import create_organization
+from tests.support.runtime import real_runtime
+
+SUCCESS, RETRYABLE = OutcomeClass.SUCCESS, OutcomeClass.RETRYABLE
+
+
+def recorded(tenant, endpoint, *outcomes):
+    endpoint_id = parse_id(ids.ENDPOINT, endpoint)
+    attempts = [attempt(outcome=each)._replace(tenant=tenant, endpoint_id=endpoint_id) for each in outcomes]
+    return attempts_recorded(attempts, 0.0)
+
+
+async def record(harness, tenant, endpoint, *outcomes):
+    stats = StatsBuffer(SignalStore(harness.relay.database), real_runtime())
+    stats(recorded(tenant, endpoint, *outcomes))
+    await stats.flush()
+
+
+async def series(browser, path):
+    """Return the values of the succeeded, failed, p50 and p95 lines."""
+    markup = (await browser.get(path)).markup
+    return [line for each in markup.split("data-series='")[1:] for line in json.loads(unescape(each.split("'")[0]))]
+
+
+async def totals(browser, path):
+    succeeded, failed, _, _ = await series(browser, path)
+    return sum(succeeded), sum(failed)
+
+
+async def customer_endpoints(harness, organization, *uids):
+    endpoints = []
+    for uid in uids:
+        organization.act_in(uid)
+        endpoints.append((await harness.relay.create(name=f"hook-{len(endpoints)}"))["id"])
+    organization.act_in()
+    return endpoints
+
+
+async def test_counts_move_to_longer_intervals_and_then_expire(harness, browser):
+    endpoint = (await harness.relay.create())["id"]
+    for age in ("31 days", "1 day", "2 hours", "0"):
+        for _ in range(2):
+            await record(harness, "acct_default", endpoint, SUCCESS, SUCCESS, RETRYABLE, OutcomeClass.DEFERRED)
+        await harness.relay.sql("update attempt_stats set at = at - $1::text::interval", age)
+        while await SignalRollup(harness.relay.database).compact_attempts(batch=1):
+            pass
+
+    for path in ("/console/", f"/console/endpoints/{endpoint}"):
+        found = [await totals(browser, f"{path}?range={each}") for each in ("1h", "24h", "30d")]
+        assert found == [(4, 2), (8, 4), (12, 6)]
+    rows = await harness.relay.sql("select seconds, sum(attempts)::integer from attempt_stats group by 1 order by 1")
+    assert [tuple(each) for each in rows] == [(60, 12), (3600, 12), (86_400, 12)]
+    _, _, p50, _ = await series(browser, "/console/?range=30d")
+    assert len(p50) == 30
+    assert max(each or 0 for each in p50) == pytest.approx(20, rel=0.26)
+    assert (await browser.get("/console/?range=1y")).status == 400
+
+
+async def test_counts_survive_a_failed_write(harness, browser, monkeypatch):
+    async def unavailable(_):
+        raise StoreUnavailable("away")
+
+    store = SignalStore(harness.relay.database)
+    stats = StatsBuffer(store, real_runtime())
+    stats(recorded("acct_default", (await harness.relay.create())["id"], SUCCESS, RETRYABLE))
+    with monkeypatch.context() as patch:
+        patch.setattr(store.attempts, "add", unavailable)
+        with pytest.raises(StoreUnavailable):
+            await stats.flush()
+    await stats.flush()
+    await stats.flush()
+    assert await totals(browser, "/console/") == (1, 1)
+
+
+async def test_organization_sees_its_customers_and_a_customer_only_itself(harness, browser):
+    organization = await create_organization(harness.relay)
+    first, second, bobs = await customer_endpoints(harness, organization, "ada", "ada", "bob")
+    ada, bob = organization.customers["ada"], organization.customers["bob"]
+    for tenant, endpoint in ((ada, first), (ada, second), (bob, bobs), ("acct_default", bobs)):
+        await record(harness, tenant, endpoint, SUCCESS, RETRYABLE)
+    await browser.sign_in(organization.secret)
+    assert await totals(browser, "/console/") == (3, 3)
+    await browser.get("/console/customers")
+    await browser.post("/console/settings/tenants/look", {"tenant": ada})
+    assert await totals(browser, "/console/") == (2, 2)
+    assert await totals(browser, f"/console/endpoints/{first}") == (1, 1)
+
+    assert (await harness.relay.send("DELETE", f"/v1/tenants/{bob}")).status in {202, 204}
+    await record(harness, bob, bobs, SUCCESS)
+    while not (await harness.relay.sql("select purge_customer($1, 100)", bob))[0][0]:
+        pass
+    assert await harness.relay.sql("select from attempt_stats where tenant = $1", bob) == []
+
+
+async def test_failing_customers_are_listed_first_and_once(harness, browser):
+    other = await create_organization(harness.relay, "acct_other", ("zed",))
+    failing = await customer_endpoints(harness, other, "zed")
+    organization = await create_organization(harness.relay)
+    failing += await customer_endpoints(harness, organization, "cyd", "bob", "cyd")
+    for endpoint in failing:
+        await harness.relay.sql(
+            "update endpoint_state set failing_since = now() where endpoint_id = $1", parse_id(ids.ENDPOINT, endpoint)
+        )
+    await browser.sign_in(organization.secret)
+
+    async def listed(path):
+        return (await browser.get(path)).texts('class="below mono quiet"')
+
+    assert await listed("/console/customers/failing") == ["cyd", "bob"]
+    everyone = await listed("/console/customers")
+    assert (everyone[:2], sorted(everyone[2:4]), everyone[4:]) == (["cyd", "bob"], ["bob", "cyd"], ["ada"])
+    assert await listed("/console/customers?search=CY") == ["cyd"]
+    assert (await browser.get("/console/customers?search=%00")).status == 400
+    assert (await browser.get("/console/customers/failing?from=x")).status == 400
+
+    await browser.sign_in((await harness.relay.credentials.key(tenant=organization.customers["ada"])).secret)
+    assert await listed("/console/customers/failing") == []
+    assert await listed("/console/customers") == ["ada"]
