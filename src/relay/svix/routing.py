@@ -84,6 +84,9 @@ class Request:
             switched = in_tenant(caller, credentials, candidates[0].id, candidates[0])
             if isinstance(switched, Caller):
                 return Client(deps, switched)
+        if cached:
+            # No append will check the cached credentials, and a revoked key must not go on to create the application.
+            await deps.authenticator.authenticate_digest(caller.presented.bearer, None)
         raise ProblemError(NO_SUCH_APPLICATION)
 
 
