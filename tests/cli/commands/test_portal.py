@@ -25,7 +25,7 @@ def test_guide_and_a_token_work_against_a_real_relay(tmp_path):
     script = "\n".join(each.text for each in all_blocks() if each.page.endswith("guides/portal-sessions.md"))
     installation = Installation(tmp_path, None)
     try:
-        relay = installation.up()
+        relay = installation.up("--dev")
         url = relay.url
         key = Shell(RELAY_URL=url).run_json("keys", "create", "ops", "--scope", "operator")["secret"]
         operator = Shell(RELAY_URL=url, RELAY_API_KEY=key)
