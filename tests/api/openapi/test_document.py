@@ -110,6 +110,10 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
         value = body
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"]}
+        if name == "create_portal_session":
+            await harness.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
+            await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": "ada"})
+            path = operation["path"].format(id="ada")
         for each in operation.get("parameters", ()):
             if each["in"] == "path" and each["name"] != "id":
                 path = path.replace(f"{{{each['name']}}}", each["schema"]["examples"][0])
@@ -146,7 +150,7 @@ async def test_only_expected_schemas_have_secret_field(harness: Harness) -> None
     schemas = (await document(harness))["components"]["schemas"]
     with_a_secret = {name for name, schema in schemas.items() if "secret" in schema.get("properties", {})}
     assert with_a_secret == {
-        *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated"),
+        *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated", "SecretShown"),
         *("KeyCreated", "SourceChanged", "SourceCreated", "SourceRotated"),
     }
 

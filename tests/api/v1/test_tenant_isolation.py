@@ -89,6 +89,8 @@ OPERATOR_ONLY: dict[str, object] = {
     "remove_tenant": None,
 }
 OWN_TENANT_ONLY = {"list_tenants", "get_tenant", "read_signals"}
+ORGANIZATIONS_ONLY = {"create_portal_session", "revoke_portal_sessions", "get_secret"}
+"""Operations that a standard tenant cannot use. test_customer_isolation.py covers them."""
 PROCESS_ROUTES = {"healthz", "readyz", "metrics"}
 
 
@@ -180,6 +182,7 @@ def test_every_route_has_a_case() -> None:
         *CREATES,
         *OPERATOR_ONLY,
         *OWN_TENANT_ONLY,
+        *ORGANIZATIONS_ONLY,
         *PROCESS_ROUTES,
     }
 
