@@ -61,6 +61,8 @@ def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
     columns = (
         "delivery",
         "receipt",
+        "type",
+        "event id",
         "status",
         "attempts",
         "waiting for",
@@ -72,6 +74,8 @@ def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
         (
             each["id"],
             each["receipt_id"],
+            each.get("type"),
+            each.get("event_id"),
             status(each),
             each["attempts"],
             wait_reason(each),
@@ -81,7 +85,7 @@ def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
         )
         for each in deliveries
     ]
-    return table(columns, rows, wrappable=("last error",), optional=columns[5:])
+    return table(columns, rows, wrappable=("last error",), optional=("type", "event id", *columns[7:]), shorten=("type", "event id", "waiting for", "last error"), omit=("receipt", "next attempt", "dead-letter reason", "attempts", "waiting for", "event id"))
 
 
 def _show(delivery: dict[str, Any], streams: Streams) -> None:

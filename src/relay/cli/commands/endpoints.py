@@ -62,7 +62,7 @@ def list_all(streams: Streams) -> None:
             (*(each[name] for name in (*first, "id", "name", "url")), ", ".join(each["event_types"]), state_text(each))
             for each in endpoints
         ]
-        show(streams, table((*first, "id", "name", "url", "events", "state"), rows))
+        show(streams, table((*first, "id", "name", "url", "events", "state"), rows, shorten=("tenant", "name", "url", "events", "state"), omit=("events",)))
 
 
 @command.command(
@@ -247,7 +247,7 @@ def test_filter(streams: Streams, endpoint: str, filter_text: str | None, filter
     streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
     if tested["samples"] and not streams.json:
         rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
-        show(streams, table(("receipt", "type", "received"), rows))
+        show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))
 
 
 @command.command("secret", epilog=example("relay endpoints secret shop --tenant cus_42"))

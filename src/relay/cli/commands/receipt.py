@@ -5,11 +5,12 @@ Watching stops when the receipt closes, when it cannot progress without an opera
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 import click
 
@@ -37,6 +38,9 @@ POLL_INTERVAL_SECONDS = 1.0
 
 NOT_FOUND, OVERLOADED = 404, 503
 
+_RECEIPT_ID = re.compile("rcp_[0-9a-f]{32}")
+_MAX_EVENT_ID = 255
+
 
 @click.command(
     "receipt",
@@ -48,7 +52,8 @@ NOT_FOUND, OVERLOADED = 404, 503
 @click.argument("receipt_id", metavar="[ID]", required=False)
 @click.option("--watch", is_flag=True, help="Show progress until the receipt closes. Requires ID.")
 @click.option("--timeout", type=FiniteFloat(0), default=3600.0, show_default=True, help="Maximum seconds to watch.")
-@click.option("--state", type=click.Choice(["open", "closed"]), help="Filter by state.")
+@click.option("--state", type=click.Choice(["open", "closed", "failed"]), help="Filter by state.")
+@click.option("--search", metavar="TEXT", help="Search payloads and event IDs. Covers 7 days unless --since is set.")
 @click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'.")
 @click.option("--event-id", metavar="ID", help="Filter by the sender's event ID.")
 @click.option("--consumer", metavar="NAME", help="Filter by endpoint name.")
@@ -65,26 +70,45 @@ def command(
 ) -> None:
     """Show an event's receipt. Without ID, list receipts, newest first.
 
+    ID is a receipt ID or an event ID. If several events have that ID, the newest is shown.
+
     A receipt shows the event's progress, a timeline of attempts for each endpoint, and the reason for any delay.
 
     With --watch, exits with 1 if the receipt does not close in time or needs your action, for example because of a dead
     letter or a paused or disabled endpoint. The output says what to do.
     """
     if receipt_id is None and watch:
-        raise click.UsageError("--watch requires a receipt ID.")
+        raise click.UsageError("--watch requires a receipt ID or an event ID.")
     if receipt_id is not None and any(filters.values()):
         raise click.UsageError("Filters apply only when listing receipts. Omit the ID or the filters.")
-    if receipt_id is not None and "/" in receipt_id:  # Even when encoded, a slash would select a different route.
-        raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, such as rcp_01a2...")
     with connect(read_settings()) as relay:
         if receipt_id is None:
             _list(relay, streams, limit, filters)
             return
-        path = f"{PATH}/{quote(receipt_id, safe='')}"
+        receipt = _find(relay, receipt_id, streams)
         if watch:
-            _watch(relay, path, streams, timeout)
+            _watch(relay, receipt, streams, timeout)
         else:
-            _show(relay, relay.call("GET", path), streams)
+            _show(relay, receipt, streams)
+
+
+def _find(relay: ApiClient, reference: str, streams: Streams) -> dict[str, Any]:
+    """Return the receipt with this ID, or else that of the newest event with this ID."""
+    try:
+        if _RECEIPT_ID.fullmatch(reference):
+            return dict(relay.call("GET", f"{PATH}/{reference}"))
+    except ApiError as error:
+        if error.status != NOT_FOUND:
+            raise
+    is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
+    query = {"event_id": reference, "limit": 2, "deliveries": 0}
+    found = relay.call("GET", f"{PATH}?{urlencode(query)}")["data"] if is_event_id else []
+    if len(found) > 1:
+        streams.note("Several events have this ID. This is the newest. List them with `relay receipt --event-id`.")
+    if not found and "/" in reference:  # Even when encoded, a slash would select a different route.
+        raise click.UsageError("No event has this ID, and a receipt ID cannot contain a slash. Pass only the ID.")
+    # Without a match, the API reports that the receipt was not found.
+    return dict(relay.call("GET", f"{PATH}/{quote(found[0]['receipt_id'] if found else reference, safe='')}"))
 
 
 def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
@@ -129,10 +153,10 @@ def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
     return found
 
 
-def _watch(relay: ApiClient, path: str, streams: Streams, timeout: float) -> None:
+def _watch(relay: ApiClient, receipt: dict[str, Any], streams: Streams, timeout: float) -> None:
     """Print a receipt's progress until it closes. Raise `CommandFailed` on timeout, or if an operator must act."""
     deadline = time.monotonic() + timeout
-    receipt = relay.call("GET", path)
+    path = f"{PATH}/{receipt['receipt_id']}"
     wait, printed = FIRST_WAIT_SECONDS, 0
     blockers: set[tuple[str, int, str]] = set()
     while True:

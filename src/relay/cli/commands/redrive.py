@@ -70,7 +70,7 @@ def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
         streams.line("Nothing was re-driven.")
     else:
         rows = [(each["id"], each["consumer"], each["generation"]) for each in redriven]
-        show(streams, table(("re-driven", "consumer", "generation"), rows))
+        show(streams, table(("re-driven", "consumer", "generation"), rows, shorten=("consumer",)))
         streams.line(f"relay receipt {response['receipt_id']} --watch")
 
 

@@ -54,7 +54,7 @@ def list_all(streams: Streams, limit: int | None, event_type: str | None) -> Non
         return
     names = ("name", "size_bytes", "sha256", "created_at")
     rows = [[schema[name] for name in names] for schema in schemas]
-    show(streams, table(("schema", "bytes", "sha256", "created at"), rows))
+    show(streams, table(("schema", "bytes", "sha256", "created at"), rows, shorten=("schema", "sha256")))
 
 
 @command.command("put", epilog=example("relay schemas put invoice.paid/v3 invoice.schema.json"))

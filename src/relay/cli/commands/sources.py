@@ -59,7 +59,7 @@ def list_all(streams: Streams) -> None:
             )
             for each in sources
         ]
-        show(streams, table(("id", "name", "authentication", "certificate", "type from"), rows))
+        show(streams, table(("id", "name", "authentication", "certificate", "type from"), rows, shorten=("name", "certificate", "type from")))
 
 
 @command.command(

@@ -1,7 +1,8 @@
 """Render tables and colored text on a terminal.
 
 Untrusted text is escaped and never interpreted as markup. Terminals without color or UTF-8 show the same words. IDs,
-URLs, names and times are never split across lines, so that users can copy them.
+URLs, names and times are never split across lines, so that users can copy them. A list that is too wide keeps one row
+per item by shortening and omitting columns, but never shortens an ID.
 """
 
 from __future__ import annotations
@@ -21,6 +22,11 @@ EMPTY_CELL = "-"
 
 _GAP = 2
 """Spaces between table columns."""
+
+FITTED_WIDTH = 100
+"""The narrowest terminal in which a list's columns are shortened and omitted. A narrower one gets a block per item."""
+
+_MIN_SHORTENED = 14
 
 
 def show(streams: Streams, *renderables: RenderableType) -> None:
@@ -46,9 +52,13 @@ class ResponsiveTable:
     rows: Sequence[Sequence[Text]]
     wrappable: Collection[str]
     fallback: RenderableType | None
+    shorten: Collection[str] = ()
+    omit: Sequence[str] = ()
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        if self._min_width() <= options.max_width:
+        if self.shorten and options.max_width >= FITTED_WIDTH:
+            yield self._fitted(options.max_width, ellipsis="..." if options.ascii_only else "…")._table()
+        elif self._min_width() <= options.max_width:
             yield self._table()
         elif self.fallback is not None:
             yield self.fallback
@@ -56,6 +66,26 @@ class ResponsiveTable:
             for row in self.rows:
                 yield KeyValueList([(name, cell) for name, cell in zip(self.columns, row, strict=True) if cell.plain])
                 yield Text("")
+
+    def _fitted(self, width: int, ellipsis: str) -> ResponsiveTable:
+        """Return a table with one line per row. Omit columns until the rest can fit, then shorten the widest."""
+        cells = {name: [row[number] for row in self.rows] for number, name in enumerate(self.columns)}
+        widths = {name: max([len(name), *(cell.cell_len for cell in each)]) for name, each in cells.items()}
+
+        def capped(cap: int) -> dict[str, int]:
+            return {
+                name: min(full, max(cap, len(name))) if name in self.shorten else full for name, full in widths.items()
+            }
+
+        def fits(cap: int) -> bool:
+            return sum(capped(cap).values()) + _GAP * (len(widths) - 1) <= width
+
+        for name in self.omit:
+            if not fits(_MIN_SHORTENED):
+                widths.pop(name, None)
+        final = capped(next(filter(fits, range(width, 0, -1)), _MIN_SHORTENED))
+        columns = [[_shortened(cell, limit, ellipsis) for cell in cells[name]] for name, limit in final.items()]
+        return ResponsiveTable(list(final), list(zip(*columns, strict=True)), (), None)
 
     def _min_width(self) -> int:
         """Return the minimum width at which no value has to be split."""
@@ -101,11 +131,16 @@ def table(
     wrappable: Collection[str] = (),
     optional: Collection[str] = (),
     fallback: RenderableType | None = None,
+    shorten: Collection[str] = (),
+    omit: Sequence[str] = (),
 ) -> ResponsiveTable:
     """Build a table. Cells that are already `Text` keep their style.
 
     Columns in `wrappable` may wrap between words. Columns in `optional` are omitted if they are empty in every row.
     `fallback` replaces the default layout for narrow terminals.
+
+    To keep each row on one line, name the columns whose values may be cut in `shorten`, and the columns that may be
+    left out in `omit`, least important first.
     """
     cells = [[_cell("" if value is None else value) for value in row] for row in rows]
     kept = [
@@ -118,6 +153,8 @@ def table(
         [[row[number] for number in kept] for row in cells],
         wrappable,
         fallback,
+        shorten,
+        omit,
     )
 
 
@@ -127,6 +164,14 @@ def key_values(pairs: Iterable[tuple[str, object]]) -> KeyValueList:
 
 def _cell(value: object) -> Text:
     return value if isinstance(value, Text) else escaped_text(EMPTY_CELL if value is None else value)
+
+
+def _shortened(cell: Text, width: int, ellipsis: str) -> Text:
+    if cell.cell_len <= width:
+        return cell
+    start = cell.copy()
+    start.truncate(max(width - len(ellipsis), 0), overflow="crop")
+    return start.append(ellipsis)
 
 
 def _no_wrap(line: Text) -> Text:
