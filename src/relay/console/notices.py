@@ -34,6 +34,8 @@ NOTICES: Mapping[str, str] = {
     "schema_put": "Schema saved. Events of this type are now validated against it.",
     "redriven": "Event re-driven. Relay sends it as soon as its endpoints are available.",
     "nothing_redriven": "There was nothing to re-drive.",
+    "resent": "Event queued to be sent again.",
+    "nothing_resent": "There was no successful delivery to resend.",
     "discarded": "Dead letters discarded. They will not be sent.",
     "nothing_discarded": "Nothing was discarded. The dead letters were already re-driven, acknowledged or discarded.",
     "payload_erased": "Payload erased. The event cannot be sent again.",

@@ -12,7 +12,7 @@ from tests.support.asgi import call
 
 
 async def post(harness, event_id, body):
-    headers = [("Relay-Event-Type", "a.b"), ("Relay-Event-Id", event_id), ("Content-Type", "application/octet-stream")]
+    headers = [("Relay-Event-Type", "a.b"), ("Idempotency-Key", event_id), ("Content-Type", "application/octet-stream")]
     reply = await call(harness.app, "POST", "/v1/events", headers=headers, body=body)
     assert reply.status == 202, reply
     return reply.json()

@@ -49,7 +49,17 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     optional = () if filters["tenant"] else ("tenant",)
     if not filters["tenant"]:
         rows = [(row[0], None, *row[2:]) for row in rows]
-    show(streams, table(columns, rows, wrappable=("details",), optional=(*optional, "subject", "name", "details"), shorten=("tenant", "actor", "name", "details"), omit=("subject", "details", "name")))
+    show(
+        streams,
+        table(
+            columns,
+            rows,
+            wrappable=("details",),
+            optional=(*optional, "subject", "name", "details"),
+            shorten=("tenant", "actor", "name", "details"),
+            omit=("subject", "details", "name"),
+        ),
+    )
 
 
 def _describe_changes(entry: dict[str, Any]) -> str:

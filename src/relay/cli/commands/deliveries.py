@@ -85,7 +85,14 @@ def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
         )
         for each in deliveries
     ]
-    return table(columns, rows, wrappable=("last error",), optional=("type", "event id", *columns[7:]), shorten=("type", "event id", "waiting for", "last error"), omit=("receipt", "next attempt", "dead-letter reason", "attempts", "waiting for", "event id"))
+    return table(
+        columns,
+        rows,
+        wrappable=("last error",),
+        optional=("type", "event id", *columns[7:]),
+        shorten=("type", "event id", "waiting for", "last error"),
+        omit=("receipt", "next attempt", "dead-letter reason", "attempts", "waiting for", "event id"),
+    )
 
 
 def _show(delivery: dict[str, Any], streams: Streams) -> None:

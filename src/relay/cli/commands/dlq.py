@@ -126,7 +126,17 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
     names = ("dead_at", "receipt_id", "delivery_id", "consumer", "type", "reason", "attempts", "last_error")
     first = ("tenant",) if everywhere else ()
     rows = [[letter[name] for name in (*first, *names)] for letter in letters]
-    show(streams, table((*first, *columns), rows, wrappable=("last error",), optional=columns[2:], shorten=("tenant", "consumer", "type", "last error"), omit=("delivery", "attempts", "dead at", "last error", "type")))
+    show(
+        streams,
+        table(
+            (*first, *columns),
+            rows,
+            wrappable=("last error",),
+            optional=columns[2:],
+            shorten=("tenant", "consumer", "type", "last error"),
+            omit=("delivery", "attempts", "dead at", "last error", "type"),
+        ),
+    )
 
 
 @command.command("redrive", epilog=example("relay dlq redrive --consumer ledger --reason exhausted"))

@@ -62,7 +62,15 @@ def list_all(streams: Streams) -> None:
             (*(each[name] for name in (*first, "id", "name", "url")), ", ".join(each["event_types"]), state_text(each))
             for each in endpoints
         ]
-        show(streams, table((*first, "id", "name", "url", "events", "state"), rows, shorten=("tenant", "name", "url", "events", "state"), omit=("events",)))
+        show(
+            streams,
+            table(
+                (*first, "id", "name", "url", "events", "state"),
+                rows,
+                shorten=("tenant", "name", "url", "events", "state"),
+                omit=("events",),
+            ),
+        )
 
 
 @command.command(

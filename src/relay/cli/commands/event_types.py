@@ -45,7 +45,10 @@ def list_all(streams: Streams, limit: int | None) -> None:
         streams.line("No event types yet. Add one with `relay event-types put TYPE --description TEXT`.")
     else:
         rows = [(t["type"], t["newest"] or "", "yes" if t["archived"] else "", t["description"]) for t in types]
-        show(streams, table(("type", "schema", "archived", "description"), rows, shorten=("type", "schema", "description")))
+        show(
+            streams,
+            table(("type", "schema", "archived", "description"), rows, shorten=("type", "schema", "description")),
+        )
 
 
 @command.command("put", epilog=example("relay event-types put invoice.paid --description 'An invoice was paid.'"))

@@ -52,7 +52,15 @@ def list_all(streams: Streams) -> None:
         rows = [
             (k["id"], k["name"], ", ".join(k["scopes"]), k["source"] or "", k.get("expires_at") or "") for k in keys
         ]
-        show(streams, table(("id", "name", "scopes", "source", "expires"), rows, shorten=("name", "scopes", "source"), omit=("source",)))
+        show(
+            streams,
+            table(
+                ("id", "name", "scopes", "source", "expires"),
+                rows,
+                shorten=("name", "scopes", "source"),
+                omit=("source",),
+            ),
+        )
 
 
 @command.command(

@@ -82,7 +82,15 @@ def list_all(streams: Streams, endpoint: str, limit: int | None) -> None:
     if streams.json:
         streams.document(replays)
     elif replays:
-        show(streams, table(_COLUMNS, [[str(each[name]) for name in _COLUMNS] for each in replays], shorten=("status",), omit=("until", "since")))
+        show(
+            streams,
+            table(
+                _COLUMNS,
+                [[str(each[name]) for name in _COLUMNS] for each in replays],
+                shorten=("status",),
+                omit=("until", "since"),
+            ),
+        )
     else:
         streams.line("This endpoint has no replays.")
 

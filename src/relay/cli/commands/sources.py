@@ -59,7 +59,14 @@ def list_all(streams: Streams) -> None:
             )
             for each in sources
         ]
-        show(streams, table(("id", "name", "authentication", "certificate", "type from"), rows, shorten=("name", "certificate", "type from")))
+        show(
+            streams,
+            table(
+                ("id", "name", "authentication", "certificate", "type from"),
+                rows,
+                shorten=("name", "certificate", "type from"),
+            ),
+        )
 
 
 @command.command(

@@ -47,7 +47,16 @@ def list_all(streams: Streams, kind: str | None) -> None:
             (each["id"], each["name"], each["kind"], each["uid"], _mode(each), each["created_at"]) for each in tenants
         ]
         columns = ("id", "name", "kind", "uid", _STRICT_LABEL, "created at")
-        show(streams, table(columns, rows, optional=columns[2:], shorten=("name", "uid"), omit=("created at", _STRICT_LABEL, "kind", "uid")))
+        show(
+            streams,
+            table(
+                columns,
+                rows,
+                optional=columns[2:],
+                shorten=("name", "uid"),
+                omit=("created at", _STRICT_LABEL, "kind", "uid"),
+            ),
+        )
 
 
 @command.command("show", epilog=example("relay tenants show acct_acme", "relay tenants show cus_42"))

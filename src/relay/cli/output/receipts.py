@@ -50,7 +50,13 @@ def receipts_table(receipts: Iterable[Receipt]) -> RenderableType:
         )
         for each in receipts
     ]
-    return table(columns, rows, optional=("not delivered",), shorten=("type", "state", "not delivered"), omit=("deliveries", "received"))
+    return table(
+        columns,
+        rows,
+        optional=("not delivered",),
+        shorten=("type", "state", "not delivered"),
+        omit=("deliveries", "received"),
+    )
 
 
 def _undelivered(receipt: Receipt) -> str:

@@ -1,34 +1,34 @@
-"""List and search events. A search for an unknown id reports an error instead of showing an empty list."""
+"""List and search events. A search for an exact id opens its receipt, and any other text is looked for in events."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from urllib.parse import quote
 
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.lists import FROM, ListRequest, filter_errors
 from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.context import Client
+from relay.services.event_types import list_event_types
+from relay.services.fields import PageQuery
 from relay.services.parsing import parse_delivery_id, parse_id
-from relay.services.receipts.models import ReceiptShown
-from relay.services.receipts.service import ReceiptQuery, get_delivery, get_receipt, list_receipts
+from relay.services.receipts.models import ReceiptPage, ReceiptShown
+from relay.services.receipts.service import SEARCH_RANGE, ReceiptQuery, get_delivery, get_receipt, list_receipts
 from relay.store.journal.tail import EventStatus
 from relay.ui.rendering import as_json
+from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.story.limits import DISABLED, LIMIT_DESCRIPTIONS, PAUSED, wait_reason
 
 PATH = "/console/events"
-FIELDS = ("state", "type", "event_id", "consumer", "since", "until")
+FIELDS = ("q", "state", "type", "event_id", "consumer", "since", "until")
 TIME_FIELDS = ("since", "until")
 
 PAGE_SIZE = 50
-
-_SEARCH = "q"
-_MAX_SEARCH_CHARACTERS = 300
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,36 +111,41 @@ def _row(receipt: ReceiptShown, statuses: EventStatus, limits: Collection[str]) 
 
 
 async def show_events(visit: PageVisit) -> Response:
-    search_text = (visit.query(_SEARCH) or "").strip()[:_MAX_SEARCH_CHARACTERS]
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
-    if not search_text:
-        return await _show(visit, listing)
-    found = await find(visit.client, search_text)
-    if found is not None:
+    text = listing.fields["q"]
+    if listing.given.keys() == {"q"} and not listing.cursors and (found := await find(visit.client, text)):
         return visit.with_cookie(RedirectResponse(found, 303))
-    unknown = f"No receipt, delivery, event id or event type matches {search_text}"
-    return await _show(visit, listing, search_text, unknown)
-
-
-async def _show(visit: PageVisit, listing: ListRequest, search_text: str = "", unknown: str | None = None) -> Response:
-    errors: dict[str, str] = {} if unknown is None else {"q": unknown}
-    rows, links = list[EventRow](), PageLinks()
-    try:
-        result = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=PAGE_SIZE, deliveries=0))
-    except ProblemError as rejection:
-        errors |= filter_errors(rejection, FIELDS)
-    else:
-        rows, links = await _rows(visit, result.data), listing.links(result.next_cursor)
+    result, errors = await _list(visit.client, listing)
+    if text.startswith(ids.RECEIPT) and not (result.data or errors):
+        errors = {"q": f"No receipt has the id {text}. Its event may be past the retention period."}
     return visit.page(
         "events/list.html",
         status=400 if errors else 200,
         title="Events",
         listing=listing,
-        search_text=search_text,
         errors=errors,
-        rows=rows,
-        links=links,
+        rows=await _rows(visit, result.data),
+        links=listing.links(result.next_cursor),
+        searched_to=result.searched_to,
+        search_days=SEARCH_RANGE.days,
+        event_types=await catalog_types(visit.client),
     )
+
+
+async def _list(client: Client, listing: ListRequest) -> tuple[ReceiptPage, dict[str, str]]:
+    """Return a page of events, or an empty page and the filter's errors. The API's `search` is the form's `q`."""
+    fields = {"search" if name == "q" else name: text for name, text in listing.fields.items()}
+    try:
+        params = replace(listing, fields=fields).params(ReceiptQuery, limit=PAGE_SIZE, deliveries=0)
+        return await list_receipts(client, params), {}
+    except ProblemError as rejection:
+        errors = {"q" if name == "search" else name: text for name, text in filter_errors(rejection, fields).items()}
+        return ReceiptPage(data=[], next_cursor=None, searched_to=None), errors
+
+
+async def catalog_types(client: Client) -> list[str]:
+    """Return the first types of the event catalog, to suggest in a filter."""
+    return [each.type for each in (await list_event_types(client, PageQuery(limit=MAX_LIMIT, cursor=None))).data]
 
 
 async def find(client: Client, search_text: str) -> str | None:
@@ -175,4 +180,4 @@ def receipt_url(receipt_id: str) -> str:
     return f"/console/receipts/{quote(receipt_id, safe='')}"
 
 
-routes = [Route(PATH, page_endpoint(show_events, *FIELDS, _SEARCH, FROM), methods=["GET"])]
+routes = [Route(PATH, page_endpoint(show_events, *FIELDS, FROM), methods=["GET"])]

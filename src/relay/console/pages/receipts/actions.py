@@ -1,4 +1,4 @@
-"""Re-drive an event, discard its dead letters or acknowledge a delivery.
+"""Re-drive or resend an event, discard its dead letters or acknowledge a delivery.
 
 Each action has a confirmation page that lists the affected deliveries. A discard skips dead letters created after that
 page was rendered. Submitting a form twice has no further effect.
@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import quote
+from uuid import UUID
 
 from pydantic import BaseModel
 from starlette.responses import Response
@@ -17,13 +18,13 @@ from starlette.routing import Route
 from relay.console.pages.events.routes import receipt_url
 from relay.console.pages.receipts.loader import load_endpoints, require_consumer
 from relay.console.pages.receipts.routes import PATH
-from relay.console.pages.receipts.view import can_redrive, redrive_button
+from relay.console.pages.receipts.view import can_redrive, can_resend, redrive_button
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import new_token
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
-from relay.services.dead_letters.redrive import discard_dead_letters, redrive_receipt, request_key
+from relay.services.dead_letters.redrive import discard_dead_letters, redrive_delivery, redrive_receipt, request_key
 from relay.services.parsing import parse_body, parse_filter
 from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown, ReceiptToRedrive
 from relay.services.receipts.service import acknowledge, get_receipt
@@ -141,6 +142,40 @@ async def redrive(visit: PageVisit) -> Response:
     )
 
 
+def resend_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
+    """Preview sending successful deliveries again. One resend covers at most `MAX_LISTED` of them."""
+    affected: list[DeliveryEffect] = []
+    unaffected = []
+    for each in receipt.deliveries:
+        if consumer not in (None, each.consumer):
+            unaffected.append(DeliveryEffect(each.consumer, each.id, "not selected"))
+        elif not can_resend(receipt, each):
+            reason = "endpoint removed or payload erased" if each.status == "delivered" else "not delivered yet"
+            unaffected.append(DeliveryEffect(each.consumer, each.id, reason))
+        elif len(affected) == MAX_LISTED:
+            unaffected.append(DeliveryEffect(each.consumer, each.id, "resend it from the receipt's deliveries"))
+        else:
+            affected.append(DeliveryEffect(each.consumer, each.id, _send_time(each, None)))
+    return _plan(affected, unaffected)
+
+
+async def confirm_resend(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
+    title = "Resend" if consumer is None else f"Resend to {consumer}"
+    plan = resend_plan(receipt, consumer)
+    return _confirm(visit, receipt, consumer, title=title, action="resend", button="Resend", plan=plan)
+
+
+async def resend(visit: PageVisit) -> Response:
+    receipt = await _receipt(visit)
+    target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
+    affected = resend_plan(receipt, target.consumer).affected
+    for each in affected:
+        await redrive_delivery(visit.client, UUID(each.delivery_id), _idempotency_key(visit, target, each.delivery_id))
+    return visit.redirect_with_notice(receipt_url(receipt.receipt_id), "resent" if affected else "nothing_resent")
+
+
 def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
     affected, unaffected = [], []
     for each in receipt.deliveries:
@@ -236,7 +271,7 @@ def _confirm(
         button=button,
         plan=plan,
         until=until,
-        is_unrouted=not receipt.deliveries and (action == "redrive" or receipt.state == "open"),
+        is_unrouted=not receipt.deliveries and action != "resend" and (action == "redrive" or receipt.state == "open"),
         once=new_token(visit.deps),
     )
 
@@ -252,15 +287,17 @@ async def _receipt(visit: PageVisit) -> ReceiptShown:
     return await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
 
 
-def _idempotency_key(visit: PageVisit, body: BaseModel) -> RequestKey:
+def _idempotency_key(visit: PageVisit, body: BaseModel, suffix: str = "") -> RequestKey:
     """Derive an idempotency key from the form's one-time token."""
     token = quote(visit.form.text("once")[:100], safe="") or new_token(visit.deps)
-    return request_key(token, visit.request.url.path.encode(), body.model_dump_json().encode())
+    return request_key(token + suffix, visit.request.url.path.encode(), body.model_dump_json().encode())
 
 
 routes = [
     Route(f"{PATH}/redrive", page_endpoint(confirm_redrive, "consumer"), methods=["GET"]),
     Route(f"{PATH}/redrive", page_endpoint(redrive), methods=["POST"]),
+    Route(f"{PATH}/resend", page_endpoint(confirm_resend, "consumer"), methods=["GET"]),
+    Route(f"{PATH}/resend", page_endpoint(resend), methods=["POST"]),
     Route(f"{PATH}/discard", page_endpoint(confirm_discard, "consumer"), methods=["GET"]),
     Route(f"{PATH}/discard", page_endpoint(discard), methods=["POST"]),
     Route(f"{PATH}/ack", page_endpoint(confirm_ack, "consumer"), methods=["GET"]),

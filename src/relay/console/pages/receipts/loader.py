@@ -13,11 +13,12 @@ from uuid import UUID
 
 from relay.console.requests import if_found
 from relay.domain import ids
+from relay.domain.delivery.curl import MAX_INLINE_BYTES
 from relay.services.context import Client
 from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoint
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
-from relay.services.receipts.service import get_delivery, get_receipt
+from relay.services.receipts.service import get_delivery, get_payload, get_receipt
 from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.story.limits import PAUSED
@@ -77,12 +78,13 @@ class ReceiptSnapshot:
     """The data for a receipt's page.
 
     `attempts` has the attempts of each delivery in the diagram, by delivery id. `endpoints` has the paused or disabled
-    endpoints, by endpoint id.
+    endpoints, by endpoint id. `body` is the payload if it is small enough for a `curl` command.
     """
 
     receipt: ReceiptShown
     attempts: Mapping[str, list[AttemptShown]]
     endpoints: Mapping[str, EndpointShown]
+    body: bytes | None = None
 
 
 class TimedSnapshot(NamedTuple):
@@ -117,7 +119,10 @@ async def _load_details(client: Client, receipt: ReceiptShown, selection: Select
     # A delivery may have been pruned since the receipt was read.
     details = await asyncio.gather(*(if_found(get_delivery(client, UUID(each.id))) for each in drawn))
     attempts = {each.id: each.attempts for each in details if each is not None}
-    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused))
+    payload = None
+    if receipt.payload_bytes <= MAX_INLINE_BYTES and not receipt.erased_at and any(attempts.values()):
+        payload = await if_found(get_payload(client, ids.parse(ids.RECEIPT, receipt.receipt_id)))
+    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused), payload and payload.body)
 
 
 async def load_endpoints(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:

@@ -78,7 +78,7 @@ async def watch_receipt(visit: PageVisit) -> Response:
         if watched.read_by < joined_at and snapshot.receipt != current:
             return  # The shared snapshot is stale. The next poll sends a new one.
         view = {**layout_context(visit.request, visit), **_story_context(visit, snapshot, selection)}
-        yield ServerSentEvent("story", render("receipts/story.html", view))
+        yield ServerSentEvent("story", render("receipts/update.html", view))
         if snapshot.receipt.state == "closed":
             yield END
 

@@ -7,37 +7,29 @@ are.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_status, receipt_url
+from relay.console.pages.receipts.attempts import AttemptList, attempt_lists, delivery_state
 from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
-from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
+from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
-from relay.ui.timeline.diagram import PHASES, DeliveryTimeline, Diagram, draw
+from relay.ui.timeline.diagram import DeliveryTimeline, Diagram, draw
 from relay.web import timestamps
 from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import due_time, explain
-from relay.web.story.limits import DISABLED, PAUSED, deferral_reason, describe_limit, wait_reason
-from relay.web.story.stages import has_no_endpoint, is_complete, is_dead, is_outstanding
-from relay.web.story.timeline import attempt_result, steps
+from relay.web.story.limits import DISABLED, PAUSED, describe_limit, wait_reason
+from relay.web.story.stages import has_no_endpoint, is_complete, is_dead
+from relay.web.story.timeline import steps
 
 Json = Mapping[str, Any]
 
 MAX_TIMELINE_ROWS = 200
-
-FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
-FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE = 20, 80
-"""The number of earliest and latest attempts listed per delivery. The `_SINGLE` limits apply when the page is filtered
-to one endpoint.
-"""
-
-PHASE_BAR_WIDTH = 120.0
-"""Width of the timing bar for the longest attempt, in SVG units."""
 
 _FILTER_LABELS = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
 
@@ -69,46 +61,7 @@ class ConsumerRow:
     can_redrive: bool
     can_discard: bool
     can_ack: bool
-
-
-@dataclass(frozen=True, slots=True)
-class Phase:
-    """A phase of an attempt, drawn as a bar that starts at `x`."""
-
-    kind: str
-    label: str
-    x: float
-    width: float
-    height: float
-
-
-@dataclass(frozen=True, slots=True)
-class AttemptRow:
-    """A table row for one delivery attempt, or for a period in which a limit delayed the delivery."""
-
-    number: int
-    redrives: int
-    at: str
-    after: str
-    state: StatusBadge
-    summary: str
-    phases: tuple[Phase, ...]
-    total: str
-    snippet: str | None
-    display_url: str | None
-
-
-@dataclass(frozen=True, slots=True)
-class AttemptList:
-    """The table of a delivery's attempts. A long table omits `left_out` attempts from the middle, at row `before`."""
-
-    consumer: str
-    delivery_id: str
-    state: StatusBadge
-    rows: tuple[AttemptRow, ...]
-    before: int
-    left_out: int
-    is_open: bool
+    can_resend: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,6 +107,7 @@ class StoryView:
     swimlanes_left_out: int
     can_redrive: bool
     can_discard: bool
+    can_resend: bool
 
 
 class Buttons:
@@ -206,14 +160,15 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
         moments=tuple(moments[:MAX_TIMELINE_ROWS]),
         timeline_left_out=max(len(moments) - MAX_TIMELINE_ROWS, 0),
         links=tuple(_filter_links(receipt, selection, url)),
-        consumers=tuple(_consumer(each, acked.get(each.id), url) for each in chosen),
+        consumers=tuple(_consumer(receipt, each, acked.get(each.id), url) for each in chosen),
         consumer=selection.consumer,
         newer=_page_url(url, selection, selection.start - ROWS) if selection.start else None,
         older=_page_url(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,
-        swimlanes=tuple(_attempt_lists(drawn, snapshot, selection, received_at)),
+        swimlanes=tuple(attempt_lists(drawn, snapshot, selection, received_at)),
         swimlanes_left_out=total - len(drawn),
         can_redrive=not receipt.erased_at and (not receipt.deliveries or any(map(can_redrive, receipt.deliveries))),
         can_discard=_has_dead_letters(receipt),
+        can_resend=any(can_resend(receipt, each) for each in receipt.deliveries),
     )
 
 
@@ -248,6 +203,11 @@ def can_redrive(delivery: DeliveryShown) -> bool:
             return status == "dead"
 
 
+def can_resend(receipt: ReceiptShown, delivery: DeliveryShown) -> bool:
+    """Return whether the delivery succeeded and can be sent again."""
+    return delivery.status == "delivered" and not receipt.erased_at and not has_no_endpoint(as_json(delivery))
+
+
 def status_text(delivery: DeliveryShown, acked: str | None) -> str:
     """Return a short status. `acked` is the formatted time from the request to the acknowledgment."""
     match delivery.status, wait_reason(as_json(delivery)):
@@ -266,17 +226,6 @@ def status_text(delivery: DeliveryShown, acked: str | None) -> str:
             return f"waiting: {limit}" + (f", next attempt at {due[11:19]}" if due else "")
 
 
-def _state(delivery: DeliveryShown) -> StatusBadge:
-    if delivery.status == "delivered":
-        return StatusBadge("acked", "good")
-    if delivery.status == "dead":
-        return StatusBadge("discarded" if delivery.discarded_at else "dead letter", "bad")
-    if delivery.waiting_for == PAUSED:
-        return StatusBadge("on hold", "warn")
-    waits = delivery.waiting_for
-    return StatusBadge(f"waiting: {waits}", "warn") if waits else StatusBadge("in progress", "wait")
-
-
 def _is_stopped(receipt: ReceiptShown) -> bool:
     if receipt.state == "closed":
         return not is_complete(as_json(receipt))
@@ -284,7 +233,7 @@ def _is_stopped(receipt: ReceiptShown) -> bool:
     return not receipt.deliveries or any(stopped)
 
 
-def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
+def _consumer(receipt: ReceiptShown, delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
     waits = wait_reason(as_json(delivery))
     dead = f"{delivery.reason} at {delivery.boundary}" if delivery.status == "dead" else ""
     is_done = delivery.status == "delivered"
@@ -292,7 +241,7 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
         consumer=delivery.consumer,
         url=f"{url}?{urlencode({'consumer': delivery.consumer})}",
         endpoint_url=f"/console/endpoints/{quote(delivery.endpoint_id, safe='')}",
-        state=_state(delivery),
+        state=delivery_state(delivery),
         attempts=delivery.attempts,
         redrives=delivery.generation,
         acked=acked if is_done and acked is not None else "",
@@ -303,6 +252,7 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
         can_redrive=can_redrive(delivery),
         can_discard=is_dead(as_json(delivery)),
         can_ack=not is_done and waits == "ack",
+        can_resend=can_resend(receipt, delivery),
     )
 
 
@@ -341,71 +291,6 @@ def _text_alternative(drawing: Diagram) -> str:
     passed = (f"{each.name}: {each.passage}, {each.summary}" for each in drawing.stations)
     swimlanes = (f"{each.full_name}: {each.status_text}" for each in drawing.swimlanes)
     return ". ".join([*passed, *swimlanes]) + ". The tables below contain the same information."
-
-
-def _attempt_lists(
-    drawn: Sequence[DeliveryShown], snapshot: ReceiptSnapshot, selection: Selection, received_at: datetime
-) -> Iterator[AttemptList]:
-    first, last = (
-        (FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE) if selection.consumer else (FIRST_ATTEMPTS, LAST_ATTEMPTS)
-    )
-    longest = max((_duration_ms(each) for swimlane in drawn for each in snapshot.attempts[swimlane.id]), default=0.0)
-    for delivery in drawn:
-        attempts = snapshot.attempts[delivery.id]
-        left_out = max(len(attempts) - first - last, 0)
-        kept = attempts if not left_out else [*attempts[:first], *attempts[-last:]]
-        yield AttemptList(
-            consumer=delivery.consumer,
-            delivery_id=delivery.id,
-            state=_state(delivery),
-            rows=tuple(_attempt(each, received_at, longest) for each in kept),
-            before=first,
-            left_out=left_out,
-            is_open=is_outstanding(as_json(delivery)) or len(drawn) == 1,
-        )
-
-
-def _duration_ms(attempt: AttemptShown) -> float:
-    return float((attempt.wait_ms or 0.0) + (attempt.total_ms or 0.0))
-
-
-_OUTCOMES = {
-    "success": StatusBadge("2xx", "good"),
-    "retryable": StatusBadge("failed, retryable", "warn"),
-    "permanent": StatusBadge("failed permanently", "bad"),
-    "deferred": StatusBadge("deferred", "wait"),
-}
-
-
-def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> AttemptRow:
-    is_wait = attempt.outcome_class == "deferred"
-    summary = attempt_result(as_json(attempt))
-    if is_wait:
-        summary = f"{deferral_reason(str(attempt.reason))} for {format_duration(float(attempt.deferred_for_ms or 0))}"
-    return AttemptRow(
-        number=attempt.attempt,
-        redrives=attempt.generation,
-        at=attempt.at,
-        after=f"+{format_duration(max(milliseconds_between(received_at, parse_timestamp(attempt.at)), 0.0))}",
-        state=_OUTCOMES.get(attempt.outcome_class, StatusBadge(str(attempt.outcome_class), "wait")),
-        summary=escape_controls(summary),
-        phases=tuple(_phases(attempt, longest)),
-        total="" if attempt.total_ms is None else format_duration(float(attempt.total_ms)),
-        snippet=None if attempt.snippet is None else escape_controls(attempt.snippet),
-        display_url=attempt.display_url,
-    )
-
-
-def _phases(attempt: AttemptShown, longest: float) -> Iterator[Phase]:
-    """Yield a bar for each phase of an attempt, such as connecting. `longest` milliseconds fill the full width."""
-    x = 0.0
-    for kind, name, field, height in PHASES:
-        duration = getattr(attempt, field)
-        if duration is None:
-            continue
-        width = round(PHASE_BAR_WIDTH * duration / longest, 2) if longest else 0.0
-        yield Phase(kind, f"{name} {format_duration(duration)}", round(x, 2), width, height)
-        x += width
 
 
 def envelope(receipt: ReceiptShown) -> list[EnvelopeField]:
