@@ -40,6 +40,7 @@ nav:
       - guides/operational-events.md
       - guides/authentication.md
       - guides/console.md
+      - guides/troubleshooting-deliveries.md
       - guides/migrating-from-svix.md
   - Operations:
       - operations/deployment.md

@@ -16,7 +16,7 @@ async def test_request_is_reconstructed_and_response_headers_are_erased(harness)
 
     shown = await attempt()
     headers = shown["request"]["headers"]
-    destination = (await harness.resources_destinations.read([claimed.endpoint_id]))[claimed.endpoint_id]
+    destination = (await harness.destinations.read([claimed.endpoint_id]))[claimed.endpoint_id]
     prepared = prepare(destination, user_agent=headers["User-Agent"], timeout_seconds=1, platforms=None)
     sent = dict(prepared.request(claimed, timestamp=int(headers["Relay-Timestamp"]), entropy=b"1" * 24).headers)
     del sent["traceparent"]

@@ -129,3 +129,37 @@ def test_second_rotation_asks_for_confirmation(relay: Service, shell: Shell, key
     question, _, result = shown.partition("[y/N]")
     assert until in question
     assert ("whsec_" in result) is rotates
+
+
+@pytest.mark.parametrize("columns", [100, 120, 400])
+def test_list_keeps_one_row_per_item(columns: int) -> None:
+    row = ("i" * 36, "n" * 63, "界" * 40, "t" * 60)
+    console = Console(width=columns, color_system=None)
+    with console.capture() as capture:
+        console.print(table(("id", "name", "url", "at"), [row] * 2, shorten=("name", "url"), omit=("at",)), crop=False)
+    _, _, *lines = capture.get().splitlines()
+    assert [line.split()[0] for line in lines] == [row[0]] * 2
+    assert all(Text(line).cell_len <= columns for line in lines)
+    assert (tuple(lines[0].split()) == row) is (columns == 400)
+
+
+@pytest.mark.slow
+def test_main_lists_fit_100_columns_and_receipt_accepts_an_event_id(relay: Service, shell: Shell) -> None:
+    name, event_type = "accounting-reconciliation-production-eu-west", "customer.subscription.trial_will_end.soon"
+    url = receiver_url(relay, "/status/400?tenant=a-rather-long-query-value")
+    endpoint = shell.run_json("endpoints", "add", url, "--name", name, "--type", event_type)
+    accepted = shell.run_json("send", event_type, "--key", "billing/2026-11/invoice-4711")
+    shell.run("receipt", accepted["event_id"], "--watch")
+    receipt = shell.run_json("receipt", accepted["event_id"])
+    assert receipt["receipt_id"] == accepted["receipt_id"]
+    for command, item in {
+        ("endpoints", "list"): endpoint["id"],
+        ("receipt",): receipt["receipt_id"],
+        ("dlq", "list"): receipt["receipt_id"],
+        ("deliveries", name): receipt["deliveries"][0]["id"],
+        ("audit",): "endpoint.create",
+    }.items():
+        shown = run_on_terminal(shell, *command, columns=100)
+        lines = Text.from_ansi(shown.replace("\r", "")).plain.splitlines()
+        assert max(map(len, lines)) <= 100, shown
+        assert len(next(line for line in lines if item in line).split()) >= 4, shown

@@ -154,12 +154,25 @@ async def test_search_by_type_redirects_to_filtered_list(harness: ConsoleHarness
     assert (await get_page(browser, q="invoice.*")).location == f"{PATH}?type={quote('invoice.*', safe='')}"
 
 
-@pytest.mark.parametrize("sought", ["rcp_" + "0" * 32, "rcp_../../x", "00000000-0000-7000-8000-000000000000", HOSTILE])
-async def test_search_without_match_shows_escaped_error(browser: Browser, sought: str) -> None:
+@pytest.mark.parametrize("sought", ["rcp_" + "0" * 32, "rcp_../../x", f"rcp_{HOSTILE}"])
+async def test_unknown_receipt_id_shows_escaped_error(browser: Browser, sought: str) -> None:
     page = await get_page(browser, q=sought)
     assert page.status == 400
     assert sought in page.texts('id="q-error"')[0]
     assert HOSTILE not in page.markup
+
+
+async def test_search_finds_text_and_combines_with_filters(harness: ConsoleHarness, browser: Browser) -> None:
+    unrouted = await harness.relay.post_event("order.made", idempotency_key="order-4711")
+    await harness.relay.create(name="ledger")
+    waiting = await harness.relay.post_event("order.paid")
+    assert listed(await get_page(browser, q="ORDER.pa")) == [waiting["receipt_id"]]
+    assert listed(await get_page(browser, q="r-471")) == [unrouted["receipt_id"]]
+    assert listed(await get_page(browser, q="rder", state="failed")) == [unrouted["receipt_id"]]
+    nothing = await get_page(browser, q=HOSTILE)
+    assert (listed(nothing), len(nothing.values("data-searched-to"))) == ([], 1)
+    assert HOSTILE not in nothing.markup
+    assert (await get_page(browser, q="a\0b")).texts('id="q-error"')
 
 
 async def test_other_tenants_events_are_hidden(harness: ConsoleHarness, browser: Browser) -> None:
@@ -169,6 +182,7 @@ async def test_other_tenants_events_are_hidden(harness: ConsoleHarness, browser:
     await browser.sign_in(key.secret)
     assert accepted["receipt_id"] not in (await browser.get(PATH)).markup
     assert (await get_page(browser, q=accepted["receipt_id"])).status == 400
+    assert listed(await get_page(browser, q="invoice")) == []
 
 
 async def test_untrusted_text_is_escaped(harness: ConsoleHarness, browser: Browser) -> None:

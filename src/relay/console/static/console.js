@@ -120,12 +120,13 @@ const nameOf = (each) => each.dataset.key ?? each.getAttribute("href") ?? each.g
 document.addEventListener("htmx:sseBeforeMessage", (event) => {
   const part = event.target;
   if (!part.matches("[data-keeps]")) return;
-  const found = (selector) => [...part.querySelectorAll(selector)];
+  // A message may also replace the section's siblings, with out-of-band swaps.
+  const found = (selector) => [...part.parentElement.querySelectorAll(selector)];
   const open = new Map(found("details[data-key]").map((each) => [each.dataset.key, each.open]));
   const scrolled = new Map(found(".scroll[aria-label]").map((each) => [nameOf(each), each.scrollLeft]));
-  const focused = part.contains(document.activeElement) ? nameOf(document.activeElement) : null;
+  const focused = part.parentElement.contains(document.activeElement) ? nameOf(document.activeElement) : null;
   // Several links may have the same target.
-  const sameName = () => found("a, summary, [tabindex]").filter((each) => nameOf(each) === focused);
+  const sameName = () => found("a, button, summary, [tabindex]").filter((each) => nameOf(each) === focused);
   const nth = sameName().indexOf(document.activeElement);
   part.addEventListener("htmx:sseMessage", () => {
     for (const each of found("details[data-key]")) each.open = open.get(each.dataset.key) ?? each.open;

@@ -66,7 +66,7 @@ def visible_tenant(ctx: Context) -> str | None:
 
 
 async def load_tenant_page(ctx: Context, params: TenantQuery) -> tuple[Sequence[TenantRow], str | None]:
-    listing = paging.Paginator("tenants", _BY_ID, () if params.kind is None else (params.kind,))
+    listing = paging.Paginator("tenants", _BY_ID, tuple(filter(None, (params.kind, params.search))))
     after = "" if params.cursor is None else listing.read_cursor(params.cursor)
     only = visible_tenant(ctx)
     rows = await ctx.tenants.page(only, kind=params.kind, search=params.search, after=after, limit=params.limit + 1)

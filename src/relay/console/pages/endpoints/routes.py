@@ -21,6 +21,7 @@ from relay.console.pages.endpoints.view import (
     format_capped,
     format_milliseconds,
     format_rate,
+    redacted_url,
 )
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
@@ -35,12 +36,13 @@ from relay.services.endpoints.service import (
 from relay.ui.snippets import snippets
 from relay.web.problems import ProblemError
 
+FILTERS = ("search", "state")
 STATES = ("active", "paused", "disabled")
 PAGE_SIZE = 25
 
 
 async def show_endpoints(visit: PageVisit) -> Response:
-    listing = ListRequest.read(PATH, visit.request.query_params, ("state",))
+    listing = ListRequest.read(PATH, visit.request.query_params, FILTERS)
     errors: dict[str, str] = {}
     rows, links = [], PageLinks()
     try:
@@ -48,7 +50,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
         result = await list_endpoints(visit.client, params)
         health = {each.id: each for each in (await list_endpoint_health(visit.client, params)).data}
     except ProblemError as rejection:
-        errors = filter_errors(rejection, ("state",))
+        errors = filter_errors(rejection, FILTERS)
     else:
         rows = [endpoint_row(each, health.get(each.id)) for each in result.data]
         links = listing.links(result.next_cursor)
@@ -84,6 +86,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         title=endpoint.name,
         endpoint=endpoint,
         url=endpoint_url(endpoint.id),
+        address=redacted_url(endpoint),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),
         facts=configuration_rows(endpoint),
@@ -114,6 +117,6 @@ def _health_view(health: EndpointHealthShown) -> dict[str, object]:
 
 
 routes = [
-    Route(PATH, page_endpoint(show_endpoints, "state", FROM), methods=["GET"]),
+    Route(PATH, page_endpoint(show_endpoints, *FILTERS, FROM), methods=["GET"]),
     Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", RANGE, FROM), methods=["GET"]),
 ]

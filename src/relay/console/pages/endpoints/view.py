@@ -13,7 +13,7 @@ from relay.domain.endpoints.config import OPTIONS, Transport, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
 from relay.services.endpoints.models import EndpointShown
-from relay.services.receipts.models import DeliveryListed
+from relay.services.receipts.models import EndpointDelivery
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.ui.rendering import as_json
 from relay.web.story.limits import describe_limit, wait_reason
@@ -78,6 +78,8 @@ class FailureRow:
 class DeliveryRow:
     """A row in an endpoint's list of deliveries."""
 
+    type: str
+    event_id: str
     receipt_id: str
     href: str
     state: StatusBadge
@@ -177,13 +179,15 @@ def failure_row(group: FailuresShown) -> FailureRow:
     )
 
 
-def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
+def delivery_row(delivery: EndpointDelivery) -> DeliveryRow:
     at, time_label = delivery.acked_at, "acked"
     if at is None and delivery.status in {"pending", "in_flight"}:
         at, time_label = delivery.next_attempt_at, "due"
     waiting_for = wait_reason(as_json(delivery))
     summary = delivery.last_error or delivery.reason or ""
     return DeliveryRow(
+        type=delivery.type,
+        event_id=delivery.event_id,
         receipt_id=delivery.receipt_id,
         href=receipt_url(delivery.receipt_id),
         state=StatusBadge("discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],

@@ -31,13 +31,14 @@ _JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", *_LIMITS)
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
-    listing = ListRequest.read(TENANTS, visit.request.query_params, ())
+    listing = ListRequest.read(TENANTS, visit.request.query_params, ("search",))
     result = await tenants.list_tenants(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
     return visit.page(
         "settings/tenants.html",
         status=422 if errors else 200,
         title="Customers" if visit.own_client.caller.is_organization and not visit.is_operator else "Tenants",
         tenants=result.data,
+        search=listing.fields["search"],
         links=listing.links(result.next_cursor),
         form=visit.form,
         errors=errors or {},
@@ -139,7 +140,7 @@ async def switch_tenant(visit: PageVisit) -> Response:
 
 
 routes = [
-    Route(TENANTS, page_endpoint(show_tenants, FROM), methods=["GET"]),
+    Route(TENANTS, page_endpoint(show_tenants, "search", FROM), methods=["GET"]),
     Route(TENANTS, page_endpoint(create_tenant), methods=["POST"]),
     Route(f"{TENANTS}/look", page_endpoint(switch_tenant, form_scope=Scope.READ), methods=["POST"]),
     Route(f"{TENANTS}/{{id}}/settings", page_endpoint(show_tenant), methods=["GET"]),

@@ -9,6 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import ListRequest, filter_errors
+from relay.console.pages.events.routes import catalog_types
 from relay.console.pages.tail.cursor import TailCursor
 from relay.console.pages.tail.follower import Listener, TailFilter, TailPoller
 from relay.console.pages.tail.rows import TailRow, to_arrival
@@ -37,6 +38,7 @@ async def show_tail(visit: PageVisit) -> Response:
         "tail/page.html",
         status=400 if errors else 200,
         title="Live tail",
+        event_types=await catalog_types(visit.client),
         listing=listing,
         errors=errors,
         rows=rows,
