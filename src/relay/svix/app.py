@@ -21,7 +21,7 @@ from relay.svix.hosted import reject_hosted_only
 from relay.svix.resources import ROUTES
 from relay.svix.routing import Request, Route
 from relay.web.auth import origin
-from relay.web.auth.authenticator import AUTHORIZATION
+from relay.web.auth.authenticator import AUTHORIZATION, TENANT
 from relay.web.auth.caller import Caller, require_permission
 from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
 from relay.web.middleware import INTERNAL_ERROR
@@ -34,7 +34,7 @@ INGEST_PREFIX = "/ingest/api/v1"
 
 logger = logging.getLogger(__name__)
 
-_AUTHENTICATION_HEADERS = (AUTHORIZATION, *origin.HEADERS)
+_AUTHENTICATION_HEADERS = (AUTHORIZATION, TENANT, *origin.HEADERS)
 _COMMON_HEADERS = ((b"access-control-allow-origin", b"*"), (b"cache-control", b"no-store"))
 """Any site may call the API, because it does not use cookies. Some responses contain secrets."""
 _NOBODY = Caller("", "", "", frozenset())

@@ -12,6 +12,9 @@ OPERATIONAL_SOURCE = "relay:operations"
 RESERVED_PREFIX = "relay."
 """Senders cannot post types with this prefix in customers, or in tenants that receive operational events."""
 
+SVIX_PREFIX = "relay.svix."
+"""The prefix of operational events in Svix's format. Only patterns with this prefix subscribe to them."""
+
 
 class OperationalType(StrEnum):
     """The type of an operational event."""

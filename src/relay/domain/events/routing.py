@@ -18,7 +18,7 @@ from itertools import chain
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX
+from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import Filter
 
@@ -91,7 +91,8 @@ class Rule:
         if event.source == OPERATIONAL_SOURCE:
             # Replays follow the rule by which the database routes operational events. It does not apply filters.
             patterns = set(self.patterns).intersection(matching_patterns(event.type))
-            return any(pattern.startswith(RESERVED_PREFIX) for pattern in patterns)
+            prefix = SVIX_PREFIX if event.type.startswith(SVIX_PREFIX) else RESERVED_PREFIX
+            return any(pattern.startswith(prefix) for pattern in patterns)
         if self.channels is not None and self.channels.isdisjoint(event.channels):
             return False
         return self.filter is None or self.filter.matches(event)

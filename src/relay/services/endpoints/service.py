@@ -61,13 +61,19 @@ _NAME_ATTEMPTS = 5
 _CHANGE_ATTEMPTS = 5
 _DEAD_LETTER_BATCH = 500
 
-UID_TAKEN = "Another endpoint already has this uid."
 _NAME_TAKEN = "Another endpoint already has this name."
 _UNREADABLE = "No encryption key can decrypt the stored value. Send the real value in the same request."
 _STALE = Problem(
     ErrorCode.PRECONDITION_FAILED,
     "If-Match does not match the endpoint's current ETag. Fetch the endpoint again and send its ETag, with the quotes.",
 )
+
+
+class UidTaken(ProblemError):
+    """The `invalid` error for a uid that another endpoint has."""
+
+    def __init__(self) -> None:
+        super().__init__(invalid_field("uid", "Another endpoint already has this uid.").problem)
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +106,9 @@ class DeliveryQuery(PageQuery):
 
 
 @command(portal=True)
-async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
+async def create_endpoint(
+    ctx: Context, new: EndpointNew, *, state: EndpointState = EndpointState.ACTIVE, svix_id: str | None = None
+) -> Versioned[EndpointCreated]:
     new = await with_defaults(ctx, new)
     portal.require_http(ctx, validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_portal else None
@@ -109,15 +117,21 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
         secret = new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
-        config = await portal.read_new(ctx, new)
+        config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
         try:
             endpoint = await ctx.endpoints.create(
-                ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret, default_limit=limit
+                ctx.tenant,
+                ctx.new_id(),
+                config,
+                secret_id=ctx.new_id(),
+                secret=secret,
+                default_limit=limit,
+                state=state,
             )
         except NameTaken:
             continue
         except EndpointUidTaken:
-            raise invalid_field("uid", UID_TAKEN) from None
+            raise UidTaken from None
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
@@ -164,7 +178,7 @@ async def change_endpoint(
     except NameTaken:
         raise invalid_field("name", _NAME_TAKEN) from None
     except EndpointUidTaken:
-        raise invalid_field("uid", UID_TAKEN) from None
+        raise UidTaken from None
     except CredentialsUnreadable as error:
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
     return _versioned(ctx, changed)
@@ -222,9 +236,17 @@ async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[Endpoint
 
 @command(portal=True)
 async def rotate_secret(
-    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None = None
+    ctx: Context,
+    endpoint_id: UUID,
+    given: SecretGiven,
+    revisions: frozenset[int] | None = None,
+    *,
+    overlap_seconds: float | None = None,
 ) -> Versioned[SecretRotated]:
-    endpoint, secret = await _retry_if_changed(partial(_rotate, ctx, endpoint_id, given, revisions), revisions)
+    """Replace the secret. The old one also signs for `overlap_seconds`, which defaults to the installation's."""
+    overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
+    rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
+    endpoint, secret = await _retry_if_changed(rotate, revisions)
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
@@ -235,7 +257,7 @@ async def rotate_secret(
 
 
 async def _rotate(
-    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None
+    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
 ) -> tuple[Endpoint | None, Secret]:
     endpoint = await _load_revision(ctx, endpoint_id, revisions)
     portal.require_http(ctx, endpoint.config.transport, "secret")
@@ -249,7 +271,7 @@ async def _rotate(
         # A concurrent change could select a profile that the secret does not fit.
         revisions = frozenset({endpoint.revision})
     secret = supplied or new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
-    overlap = ctx.deps.secret_overlap_seconds if signs else 0.0
+    overlap = overlap_seconds if signs else 0.0
     rotated = await ctx.endpoints.rotate_secret(
         ctx.tenant, endpoint_id, secret_id=ctx.new_id(), secret=secret, overlap_seconds=overlap, revisions=revisions
     )

@@ -44,13 +44,13 @@ async def change_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) 
             raise ProblemError(NO_SUCH_EVENT_TYPE)
         return replace(old, **fields)
 
-    await _find(ctx, name)  # An invalid name is not found, rather than rejected.
+    await load_event_type(ctx, name)  # An invalid name is not found, rather than rejected.
     return (await store_entry(ctx, name, decide))[0]
 
 
 @query(portal=True)
 async def get_event_type(ctx: Context, name: str) -> CatalogRow:
-    return await _find(ctx, name)
+    return await load_event_type(ctx, name)
 
 
 @query(portal=True)
@@ -68,7 +68,7 @@ async def list_event_types(
     )
 
 
-async def _find(ctx: Context, name: str) -> CatalogRow:
+async def load_event_type(ctx: Context, name: str) -> CatalogRow:
     try:
         found = await ctx.deps.event_types.entry(ctx.caller.organization or ctx.tenant, check_event_type(name))
     except InvalidEventType:

@@ -50,6 +50,8 @@ ConfigChange = Callable[[EndpointConfig], EndpointConfig]
 
 NEWEST = UUID(int=(1 << 128) - 1)
 
+CREATED_STOPPED = "it was created in this state"
+
 _STATE_ACTIONS = {
     EndpointState.ACTIVE: AuditAction.ENDPOINT_RESUME,
     EndpointState.PAUSED: AuditAction.ENDPOINT_PAUSE,
@@ -78,6 +80,7 @@ class EndpointStore:
         secret_id: UUID,
         secret: Secret,
         default_limit: int | None = None,
+        state: EndpointState = EndpointState.ACTIVE,
     ) -> Endpoint:
         """Store a new endpoint and its secret. Raise `LimitReached`, `NameTaken` or `NoSuchTenant` on failure.
 
@@ -99,6 +102,10 @@ class EndpointStore:
                 credential,
                 credentials_id,
             )
+            if state is not EndpointState.ACTIVE:
+                row = await _write_unique(
+                    connection, "set_endpoint_status", tenant, endpoint_id, state, CREATED_STOPPED
+                )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             # The previous statement serializes creations, so this count includes every concurrent one that succeeded.
             limit = await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant, default_limit)
@@ -128,6 +135,27 @@ class EndpointStore:
         )
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text(name), scope, before, limit, state, search)
+            return await self._read(connection, rows)
+
+    async def find(self, tenant: str, reference: str, endpoint_id: UUID | None) -> Endpoint | None:
+        """Return the endpoint with `endpoint_id`, or the one whose imported ID or uid is `reference`."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("find_endpoint"), tenant, reference, endpoint_id)
+            return await self._read_one(connection, row) if row else None
+
+    async def find_imported(self, tenant: str, svix_id: str) -> UUID | None:
+        """Return the ID of the current or removed endpoint that was imported with this Svix ID."""
+        async with self._database.connection() as connection:
+            found: UUID | None = await connection.fetchval(statements.text("find_imported_endpoint"), tenant, svix_id)
+        return found
+
+    async def page(
+        self, tenant: str, *, start: UUID | None, ascending: bool, type_prefix: str, limit: int
+    ) -> builtins.list[Endpoint]:
+        """List the endpoints whose first event type has a prefix, in ID order, starting just past `start`."""
+        name, edge = ("page_endpoints_ascending", UUID(int=0)) if ascending else ("page_endpoints_descending", NEWEST)
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text(name), tenant, start or edge, type_prefix, limit)
             return await self._read(connection, rows)
 
     async def update(

@@ -19,6 +19,9 @@ from relay.domain.endpoints.health import RecentAttempt
 from relay.store.db import statements
 from relay.store.db.database import Database
 
+MAX_STATS_DELIVERIES = 10_000
+"""Maximum number of deliveries of each status whose attempts `count_attempts` counts."""
+
 MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
 
@@ -80,6 +83,15 @@ class EndpointHealthReader:
     async def get_many(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
         """Return the health of the tenant's endpoints in the given order. Recent attempts exclude deferrals."""
         return await self._read(tenant, endpoints, LIST_SAMPLE_SIZE, LIST_SAMPLE_SIZE, with_deferrals=False)
+
+    async def count_attempts(self, tenant: str, endpoint: UUID, first: UUID, before: UUID) -> dict[str, int]:
+        """Count the attempts of a range of deliveries. Only the newest ones of each status are read."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(
+                statements.text("count_attempts"), tenant, endpoint, first, before, MAX_STATS_DELIVERIES
+            )
+        assert row is not None, "an aggregate returns one row"
+        return dict(row)
 
     async def _read(
         self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool

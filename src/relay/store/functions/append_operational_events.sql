@@ -6,6 +6,9 @@
 -- that starts with `relay.`, so it is never unrouted. Nothing is stored about the delivery of another operational
 -- event, so events cannot cause each other forever.
 --
+-- An event about a customer is stored a second time, in Svix's format, if an endpoint subscribes to it with a pattern that
+-- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
+--
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
 declare
@@ -20,7 +23,7 @@ declare
     assigned bigint;
 begin
     for event in
-        select n.fields, n.fields ->> 'type' as type, e.id as endpoint_id, e.name, e.tenant, t.uid,
+        select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid,
                o.id as owner, o.partition, s.subscribers
         from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
         -- Force lookups by key, regardless of the planner's row estimate.
@@ -33,20 +36,28 @@ begin
             where o0.id = coalesce(t.parent, e.tenant) and (o0.kind = 'organization' or o0.operational_events) offset 0
         ) o
         cross join lateral (
+            select x.type, array[x.type, 'relay.*', 'relay.' || split_part(x.type, '.', 2) || '.*'] as patterns
+            from (select n.fields ->> 'type') as x (type) where x.type not like 'relay.svix.%'
+            union all
+            select x.type, array[x.type, 'relay.svix.*']
+            from (select svix_event_type(n.fields)) as x (type) where x.type is not null and t.parent is not null
+        ) k
+        cross join lateral (
             select array_agg(s0.id order by s0.id) as subscribers from endpoints s0
-            where s0.tenant = o.id and s0.removed_at is null
-              and active_patterns(s0) && array[n.fields ->> 'type', 'relay.*',
-                                               'relay.' || split_part(n.fields ->> 'type', '.', 2) || '.*']
+            where s0.tenant = o.id and s0.removed_at is null and active_patterns(s0) && k.patterns
         ) s
         where s.subscribers is not null
         order by o.partition, n.ordinal
     loop
-        fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid);
-        continue when is_operational(fields ->> 'event_type');
-        body := convert_to((fields || jsonb_build_object(
-            'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
-            'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred)
-        ))::text, 'UTF8');
+        if event.type like 'relay.svix.%' then
+            fields := svix_event_payload(event.type, event.fields);
+        else
+            fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid) || jsonb_build_object(
+                'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
+                'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred));
+        end if;
+        continue when fields is null or is_operational(fields ->> 'event_type');
+        body := convert_to(fields::text, 'UTF8');
         -- A version 7 UUID, with the variant and random bits of a version 4 UUID.
         receipt := id_prefix || right(replace(gen_random_uuid()::text, '-', ''), 19);
 

@@ -185,6 +185,17 @@ begin
             from unnest(gone) as g (id);
     end if;
 
+    -- Svix reports a message whose fourth attempt fails, and reports it again if it then succeeds.
+    if 4 <= any (o_attempt) then
+        events := events || to_jsonb(array(
+            select jsonb_build_object(
+                'type', 'relay.svix.message.attempt.' || case when o.attempt = 4 then 'failing' else 'recovered' end,
+                'endpoint_id', o.endpoint, 'delivery_id', o.delivery)
+            from unnest(o_delivery, o_token, o_endpoint, o_attempt, o_class)
+                as o (delivery, token, endpoint, attempt, class)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where case when o.class = 'success' then o.attempt > 4 else o.attempt = 4 end));
+    end if;
     if 'exhausted' = any (o_dead_reason) then
         events := events || to_jsonb(array(
             select exhausted_event(o.endpoint, o.delivery, o.reason)

@@ -14,4 +14,6 @@ alter table endpoints
     add constraint endpoints_retry_on_check check (retry_on in ('transient', 'any', 'all'));
 
 create unique index endpoints_uid on endpoints (tenant, uid) where uid is not null and removed_at is null;
-create unique index endpoints_svix_id on endpoints (tenant, svix_id) where svix_id is not null and removed_at is null;
+-- Removed endpoints are included, because a list's iterator may name one.
+create unique index endpoints_svix_id on endpoints (tenant, svix_id, coalesce(removed_at, 'infinity'))
+    where svix_id is not null;

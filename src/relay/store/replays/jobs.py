@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict, fields
+from dataclasses import asdict, astuple, dataclass, fields
 from uuid import UUID
 
 import asyncpg
@@ -24,6 +24,16 @@ KEPT = 100
 
 class TooManyReplays(Exception):
     """The endpoint already has `MAX_RUNNING` running replays."""
+
+
+@dataclass(frozen=True, slots=True)
+class ReplayFilter:
+    """An inclusive range of replay IDs, and optionally a status and a mode."""
+
+    lowest: UUID
+    highest: UUID
+    status: ReplayStatus | None = None
+    mode: ReplayMode | None = None
 
 
 class ReplayStore:
@@ -71,6 +81,15 @@ class ReplayStore:
         """List an endpoint's replays older than `before`, newest first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_replays"), tenant, endpoint_id, before, limit)
+        return [read_replay(row) for row in rows]
+
+    async def of_customers(
+        self, organization: str, wanted: ReplayFilter, *, ascending: bool, limit: int
+    ) -> Sequence[Replay]:
+        """List the replays of an organization's customers, except dry runs."""
+        statement = "list_customer_replays_ascending" if ascending else "list_customer_replays_descending"
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text(statement), organization, *astuple(wanted), limit)
         return [read_replay(row) for row in rows]
 
     async def cancel(self, tenant: str, replay_id: UUID, author: AuditActor | None = None) -> Replay | None:

@@ -48,3 +48,22 @@ order by p.endpoint_id desc, p.id desc limit $4;
 update replays p set status = 'canceled', finished_at = now()
 where p.tenant = $1 and p.id = $2 and p.status = 'running'
 returning p.count;
+
+-- name: list_customer_replays_ascending
+-- parameters: organization, lowest id, highest id, status, mode, limit
+-- index: replays_pkey, tenants_pkey
+-- List the replays of an organization's customers, except dry runs. A replay of only some types has the mode `all` here.
+select p.* from replays p
+cross join lateral (select t0.parent from tenants t0 where t0.id = p.tenant and t0.removed_at is null offset 0) t
+where t.parent = $1 and p.id between $2 and $3 and not p.dry_run and p.status = coalesce($4, p.status)
+  and ($5::text is null or $5 = case when p.types is null then p.mode else 'all' end)
+order by p.id limit $6;
+
+-- name: list_customer_replays_descending
+-- parameters: organization, lowest id, highest id, status, mode, limit
+-- index: replays_pkey, tenants_pkey
+select p.* from replays p
+cross join lateral (select t0.parent from tenants t0 where t0.id = p.tenant and t0.removed_at is null offset 0) t
+where t.parent = $1 and p.id between $2 and $3 and not p.dry_run and p.status = coalesce($4, p.status)
+  and ($5::text is null or $5 = case when p.types is null then p.mode else 'all' end)
+order by p.id desc limit $6;

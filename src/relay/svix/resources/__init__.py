@@ -1,13 +1,29 @@
 """The operations of the Svix-compatible API, in one module per resource."""
 
-from relay.svix.resources import applications, authentication, event_types, health, messages
+from relay.svix.resources import (
+    applications,
+    authentication,
+    endpoint_activity,
+    endpoint_credentials,
+    endpoints,
+    event_types,
+    health,
+    imports,
+    messages,
+    tasks,
+)
 
 _MODULES = (
     applications,
     authentication,
+    endpoint_activity,
+    endpoint_credentials,
+    endpoints,
     event_types,
     health,
+    imports,
     messages,
+    tasks,
 )
 
 ROUTES = [route for module in _MODULES for route in module.router.routes]

@@ -1,0 +1,79 @@
+"""Svix's rules for endpoints, in terms of Relay's options."""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Mapping
+
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.events.operational import SVIX_PREFIX
+from relay.domain.events.routing import ALL
+
+UNTHROTTLED = 100_000
+"""The rate and burst that stand for no rate limit. They are the highest that an endpoint can have."""
+
+MAX_THROTTLE_RATE = 65_535
+TIMEOUT_SECONDS = 30.0
+
+BEHAVIOR: Mapping[str, object] = {
+    "signature": SignatureProfile.SVIX,
+    "retry_on": RetryOn.ALL,
+    "when_disabled": WhenDisabled.SKIP,
+}
+"""The options of every endpoint that is created through the Svix-compatible API."""
+
+LIMITS: Mapping[str, object] = {"retry": {"preset": "svix"}, "disable_after_seconds": 5 * 86_400.0}
+"""Further options of such an endpoint. A portal session gets its organization's defaults instead."""
+
+OPERATIONAL_TYPES = (
+    "endpoint.created",
+    "endpoint.deleted",
+    "endpoint.disabled",
+    "endpoint.updated",
+    "message.attempt.exhausted",
+    "message.attempt.failing",
+    "message.attempt.recovered",
+)
+
+_SENSITIVE_HEADERS = frozenset(
+    {"authorization", "proxy-authenticate", "proxy-authorization", "www-authenticate", "x-api-key", "x-auth-token"}
+)
+
+
+def throttle_rate(config: EndpointConfig) -> int | None:
+    """Return the endpoint's rate limit as a whole number, or None if it is too high for Svix's field."""
+    return None if config.rate_per_second > MAX_THROTTLE_RATE else math.ceil(config.rate_per_second)
+
+
+def is_operational(config: EndpointConfig) -> bool:
+    """Return whether an organization's endpoint is one of its operational webhook endpoints."""
+    return config.event_types[0].startswith(SVIX_PREFIX)
+
+
+def subscribed_types(config: EndpointConfig) -> list[str] | None:
+    """Return the names of the endpoint's event types, or None if it receives all of them."""
+    names = [pattern.removeprefix(SVIX_PREFIX) for pattern in config.event_types]
+    return None if ALL in names else names
+
+
+def schema_example(schemas: bytes | None) -> bytes | None:
+    """Return the first example in an event type's schemas, which are a JSON object with one schema per version."""
+    for _, schema in sorted(json.loads(schemas or "{}").items()):
+        if examples := schema.get("examples"):
+            return json.dumps(examples[0], ensure_ascii=False, separators=(",", ":")).encode()
+    return None
+
+
+def split_headers(headers: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:
+    """Return the headers whose values can be shown, and the names of the others."""
+    hidden = [name for name, value in headers.items() if value == MASK or name.lower() in _SENSITIVE_HEADERS]
+    return {name: value for name, value in headers.items() if name not in hidden}, hidden
+
+
+def patch_headers(headers: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
+    """Set the changed headers, and remove those whose new value is None. Names are case-insensitive."""
+    changed = {name.lower() for name in changes}
+    kept = {name: value for name, value in headers.items() if name.lower() not in changed}
+    return kept | {name: value for name, value in changes.items() if value is not None}

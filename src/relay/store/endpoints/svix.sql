@@ -1,0 +1,57 @@
+-- Endpoints, their statistics and their replays, as the Svix-compatible API reads them.
+
+-- name: find_endpoint
+-- parameters: tenant, uid or svix id, id
+-- index: endpoints_svix_id, endpoints_uid, endpoints_page or endpoints_pkey
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+where e.tenant = $1 and e.svix_id = $2 and coalesce(e.removed_at, 'infinity') = 'infinity'
+union all
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e where e.tenant = $1 and e.id = $3 and e.removed_at is null
+union all
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e where e.tenant = $1 and e.uid = $2 and e.removed_at is null
+limit 1;
+
+-- name: find_imported_endpoint
+-- parameters: tenant, svix id
+-- index: endpoints_svix_id
+-- The endpoint may have been removed.
+select e.id from endpoints e where e.tenant = $1 and e.svix_id = $2 order by coalesce(e.removed_at, 'infinity') desc limit 1;
+
+-- name: page_endpoints_ascending
+-- parameters: tenant, after id, prefix of the first event type, limit
+-- index: endpoints_page
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+where e.tenant = $1 and e.id > $2 and e.removed_at is null and starts_with(e.event_types[1], $3)
+order by e.id limit $4;
+
+-- name: page_endpoints_descending
+-- parameters: tenant, before id, prefix of the first event type, limit
+-- index: endpoints_page
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+where e.tenant = $1 and e.id < $2 and e.removed_at is null and starts_with(e.event_types[1], $3)
+order by e.id desc limit $4;
+
+-- name: count_attempts
+-- parameters: tenant, endpoint, lowest delivery, delivery to stop before, deliveries of each status
+-- index: deliveries_of_endpoint, delivery_attempts_pkey
+-- Count the attempts of the endpoint's newest deliveries. Most succeed at once, and their attempts are not read.
+select coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
+       count(*) filter (where s.status = 'pending' and d.attempts = 0) as pending,
+       count(*) filter (where s.status = 'in_flight') as sending,
+       coalesce(sum(a.failed), 0)::bigint as fail
+from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+cross join lateral (
+    select d0.id, d0.tenant, d0.endpoint_id, d0.status, d0.attempts, d0.journal_day,
+           d0.status = 'delivered' and d0.attempts = 1 and d0.last_error is null as succeeded_at_once
+    from deliveries d0
+    where (d0.endpoint_id, d0.status, d0.id) < ($2::uuid, s.status, $4::uuid)
+    order by d0.endpoint_id desc, d0.status desc, d0.id desc limit $5
+) d
+cross join lateral (
+    select count(*) filter (where a0.outcome_class = 'success') as succeeded,
+           count(*) filter (where a0.outcome_class in ('retryable', 'permanent')) as failed
+    from delivery_attempts a0
+    where d.attempts > 0 and not d.succeeded_at_once and a0.delivery_id = d.id
+      and a0.at >= d.journal_day::timestamp at time zone 'UTC' - interval '1 hour'
+) a
+where d.tenant = $1 and d.endpoint_id = $2 and d.status = s.status and d.id >= $3::uuid;

@@ -1,0 +1,42 @@
+-- Return the payload of an operational event in Svix's format, or null if there is nothing to report.
+--
+-- `p_type` is the result of svix_event_type for `p_event`. A delivery is reported only if it has an attempt and had never
+-- succeeded before that attempt.
+create or replace function svix_event_payload(p_type text, p_event jsonb) returns jsonb language plpgsql stable as $$
+declare
+    name text := replace(p_type, 'relay.svix.', '');
+    e endpoints;
+    t tenants;
+    d deliveries;
+    a delivery_attempts;
+    data jsonb;
+begin
+    select e0.* into e from endpoints e0 where e0.id = (p_event ->> 'endpoint_id')::uuid;
+    select t0.* into t from tenants t0 where t0.id = e.tenant;
+    data := jsonb_build_object(
+        'appId', coalesce(t.svix_id, encode_svix_id('app_', substring(t.id from '^acct_([0-9a-f]{32})$')), t.id),
+        'appUid', t.uid, 'endpointId', coalesce(e.svix_id, encode_svix_id('ep_', e.id::text)));
+    if name like 'endpoint.%' then
+        data := data || jsonb_build_object('endpointUid', e.uid);
+        if name = 'endpoint.disabled' then
+            data := data || jsonb_build_object('failSince', coalesce(p_event ->> 'failing_since', api_timestamp(now())));
+        end if;
+        return jsonb_build_object('type', name, 'data', data);
+    end if;
+
+    select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
+    select a0.* into a from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
+    order by a0.at desc limit 1;
+    if not found or name <> 'message.attempt.exhausted' and exists (
+        select from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
+    ) then
+        return null;
+    end if;
+    return jsonb_build_object('type', name, 'data', data || jsonb_build_object(
+        'msgId', encode_svix_id('msg_', d.receipt_id::text),
+        'msgEventId', (select nullif(r.event_id, 'evt_' || replace(r.id::text, '-', ''))
+                       from receipts r where r.id = d.receipt_id),
+        'lastAttempt', jsonb_build_object(
+            'id', encode_svix_id('atmpt_', d.id::text || lpad(to_hex(a.attempt), 8, '0')),
+            'responseStatusCode', coalesce(a.status_code, 0), 'timestamp', api_timestamp(a.at))));
+end $$;

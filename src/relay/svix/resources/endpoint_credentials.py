@@ -1,0 +1,97 @@
+"""The signing secrets and custom headers of endpoints and operational webhook endpoints."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import Field, SecretStr
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.svix.endpoints import patch_headers, split_headers
+from relay.services.endpoints import secret, service
+from relay.services.endpoints.models import EndpointChange, SecretGiven
+from relay.services.parsing import parse_body
+from relay.svix.errors import error, invalid
+from relay.svix.models import Body
+from relay.svix.resources.endpoints import ENDPOINT, OPERATIONAL_ENDPOINT, HeaderName, path_endpoint
+from relay.svix.routing import NO_CONTENT, Request, Router, respond
+from relay.web.problems import ErrorCode, ProblemError
+from relay.web.responses import HttpResponse
+
+DEFAULT_GRACE_SECONDS = 86_400
+
+_PATCH_ATTEMPTS = 20
+
+router = Router()
+
+
+class _RotationIn(Body):
+    key: str | None = None
+    grace_period_seconds: Annotated[int, Field(ge=0, le=7 * DEFAULT_GRACE_SECONDS)] | None = None
+
+
+class _HeadersIn(Body):
+    headers: dict[HeaderName, str]
+
+
+class _HeadersPatch(Body):
+    headers: dict[HeaderName, str | None]
+    delete_headers: list[str] | None = None
+
+
+@router.operation(f"GET {ENDPOINT}/secret", Scope.ADMIN, portal=True)
+@router.operation(f"GET {OPERATIONAL_ENDPOINT}/secret", Scope.ADMIN)
+async def get_secret(request: Request) -> HttpResponse:
+    client, endpoint = await path_endpoint(request)
+    return respond({"key": (await secret.get_secret(client, endpoint.id)).secret})
+
+
+@router.operation(f"POST {ENDPOINT}/secret/rotate", portal=True)
+@router.operation(f"POST {OPERATIONAL_ENDPOINT}/secret/rotate")
+async def rotate_secret(request: Request) -> HttpResponse:
+    """Rotate the secret. Svix's open-source server returns 204, but the 2.x SDKs need the new key."""
+    given = await request.json(_RotationIn)
+    client, endpoint = await path_endpoint(request)
+    new = SecretGiven() if given.key is None else SecretGiven(secret=SecretStr(given.key))
+    grace = DEFAULT_GRACE_SECONDS if given.grace_period_seconds is None else given.grace_period_seconds
+    try:
+        rotated = await service.rotate_secret(client, endpoint.id, new, overlap_seconds=grace)
+    except ProblemError as failure:
+        if failure.problem.code is ErrorCode.INVALID:
+            raise invalid(("body", "key"), failure.problem.detail) from None
+        raise
+    return respond({"key": rotated.value.secret})
+
+
+@router.operation(f"GET {ENDPOINT}/headers", portal=True)
+@router.operation(f"GET {OPERATIONAL_ENDPOINT}/headers")
+async def get_headers(request: Request) -> HttpResponse:
+    _, endpoint = await path_endpoint(request)
+    shown, hidden = split_headers(endpoint.config.headers)
+    return respond({"headers": shown, "sensitive": hidden})
+
+
+@router.operation(f"PUT {ENDPOINT}/headers", portal=True)
+@router.operation(f"PUT {OPERATIONAL_ENDPOINT}/headers")
+async def put_headers(request: Request) -> HttpResponse:
+    given = await request.json(_HeadersIn)
+    client, endpoint = await path_endpoint(request)
+    await service.change_endpoint(client, endpoint.id, parse_body(EndpointChange, {"headers": given.headers}))
+    return NO_CONTENT
+
+
+@router.operation(f"PATCH {ENDPOINT}/headers", portal=True)
+async def change_headers(request: Request) -> HttpResponse:
+    given = await request.json(_HeadersPatch)
+    changes = {**dict.fromkeys(given.delete_headers or ()), **given.headers}
+    for _ in range(_PATCH_ATTEMPTS):
+        client, endpoint = await path_endpoint(request)
+        change = parse_body(EndpointChange, {"headers": patch_headers(endpoint.config.headers, changes)})
+        try:
+            await service.change_endpoint(client, endpoint.id, change, frozenset({endpoint.revision}))
+        except ProblemError as failure:
+            if failure.problem.code is not ErrorCode.PRECONDITION_FAILED:
+                raise
+        else:
+            return NO_CONTENT
+    raise error(409, "Other requests keep changing the endpoint. Try again.")

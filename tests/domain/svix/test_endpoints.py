@@ -1,0 +1,34 @@
+"""Relay's endpoint options, as Svix shows them."""
+
+from dataclasses import replace
+
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.svix import endpoints
+
+CONFIG = EndpointConfig("ledger", "https://example.com/")
+
+
+def test_rates_are_whole_numbers_or_absent():
+    rates = [endpoints.throttle_rate(replace(CONFIG, rate_per_second=rate)) for rate in (0.5, 65_535, 100_000)]
+    assert rates == [1, 65_535, None]
+
+
+def test_operational_types_lose_their_prefix():
+    operational = replace(CONFIG, event_types=("relay.svix.endpoint.created",))
+    assert (endpoints.is_operational(operational), endpoints.is_operational(CONFIG)) == (True, False)
+    assert endpoints.subscribed_types(operational) == ["endpoint.created"]
+    assert endpoints.subscribed_types(replace(CONFIG, event_types=("relay.svix.*",))) is None
+
+
+def test_example_comes_from_the_first_version_that_has_one():
+    assert endpoints.schema_example(b'{"3": {"examples": [3]}, "1": {}, "2": {"examples": [{"a": 1}]}}') == b'{"a":1}'
+    assert endpoints.schema_example(None) is None
+
+
+def test_sensitive_and_masked_headers_are_hidden():
+    headers = {"X-API-Key": "k", "X-Masked": "***", "X-Token": "t"}
+    assert endpoints.split_headers(headers) == ({"X-Token": "t"}, ["X-API-Key", "X-Masked"])
+
+
+def test_header_patches_ignore_case():
+    assert endpoints.patch_headers({"A": "1", "B": "2", "C": "3"}, {"a": None, "b": "4"}) == {"C": "3", "b": "4"}
