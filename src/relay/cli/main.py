@@ -50,6 +50,7 @@ COMMANDS = {
     "event-types": _CommandEntry("event_types", "Manage the event catalog."),
     "erase": _CommandEntry("erase", "Erase an event's payload, or all payloads of a subject."),
     "schemas": _CommandEntry("schemas", "List, upload and show event schemas."),
+    "import": _CommandEntry("imports", "Copy the configuration of another webhook service."),
     "audit": _CommandEntry("audit", "List audit log entries."),
     "verify": _CommandEntry("admin.verify", "Verify that every event is intact and accounted for."),
     "backup": _CommandEntry("admin.backup", "Write a consistent backup of the database to FILE."),

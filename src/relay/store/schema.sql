@@ -971,7 +971,7 @@ CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (remov
 
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);
 
-CREATE UNIQUE INDEX endpoints_svix_id ON public.endpoints USING btree (tenant, svix_id) WHERE ((svix_id IS NOT NULL) AND (removed_at IS NULL));
+CREATE UNIQUE INDEX endpoints_svix_id ON public.endpoints USING btree (tenant, svix_id, COALESCE(removed_at, 'infinity'::timestamp with time zone)) WHERE (svix_id IS NOT NULL);
 
 CREATE UNIQUE INDEX endpoints_uid ON public.endpoints USING btree (tenant, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
 

@@ -232,6 +232,9 @@ end $$;
 -- that starts with `relay.`, so it is never unrouted. Nothing is stored about the delivery of another operational
 -- event, so events cannot cause each other forever.
 --
+-- An event about a customer is stored a second time, in Svix's format, if an endpoint subscribes to it with a pattern that
+-- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
+--
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
 declare
@@ -246,7 +249,7 @@ declare
     assigned bigint;
 begin
     for event in
-        select n.fields, n.fields ->> 'type' as type, e.id as endpoint_id, e.name, e.tenant, t.uid,
+        select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid,
                o.id as owner, o.partition, s.subscribers
         from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
         -- Force lookups by key, regardless of the planner's row estimate.
@@ -259,20 +262,28 @@ begin
             where o0.id = coalesce(t.parent, e.tenant) and (o0.kind = 'organization' or o0.operational_events) offset 0
         ) o
         cross join lateral (
+            select x.type, array[x.type, 'relay.*', 'relay.' || split_part(x.type, '.', 2) || '.*'] as patterns
+            from (select n.fields ->> 'type') as x (type) where x.type not like 'relay.svix.%'
+            union all
+            select x.type, array[x.type, 'relay.svix.*']
+            from (select svix_event_type(n.fields)) as x (type) where x.type is not null and t.parent is not null
+        ) k
+        cross join lateral (
             select array_agg(s0.id order by s0.id) as subscribers from endpoints s0
-            where s0.tenant = o.id and s0.removed_at is null
-              and active_patterns(s0) && array[n.fields ->> 'type', 'relay.*',
-                                               'relay.' || split_part(n.fields ->> 'type', '.', 2) || '.*']
+            where s0.tenant = o.id and s0.removed_at is null and active_patterns(s0) && k.patterns
         ) s
         where s.subscribers is not null
         order by o.partition, n.ordinal
     loop
-        fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid);
-        continue when is_operational(fields ->> 'event_type');
-        body := convert_to((fields || jsonb_build_object(
-            'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
-            'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred)
-        ))::text, 'UTF8');
+        if event.type like 'relay.svix.%' then
+            fields := svix_event_payload(event.type, event.fields);
+        else
+            fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid) || jsonb_build_object(
+                'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
+                'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred));
+        end if;
+        continue when fields is null or is_operational(fields ->> 'event_type');
+        body := convert_to(fields::text, 'UTF8');
         -- A version 7 UUID, with the variant and random bits of a version 4 UUID.
         receipt := id_prefix || right(replace(gen_random_uuid()::text, '-', ''), 19);
 
@@ -578,6 +589,24 @@ begin
     );
 end $$;
 
+-- Format a number, given in hexadecimal digits, as an ID of the Svix-compatible API. See relay.domain.svix.ids.
+create or replace function encode_svix_id(p_prefix text, p_hex text) returns text language plpgsql immutable strict as $$
+declare
+    alphabet constant text := '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+    bytes bytea := decode(replace(p_hex, '-', ''), 'hex');
+    number numeric := 0;
+    digits text := '';
+begin
+    for place in 0 .. length(bytes) - 1 loop
+        number := number * 256 + get_byte(bytes, place);
+    end loop;
+    for place in 1 .. 27 loop
+        digits := substr(alphabet, mod(number, 62)::integer + 1, 1) || digits;
+        number := div(number, 62);
+    end loop;
+    return p_prefix || digits;
+end $$;
+
 -- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
 --
 -- The caller has checked the tenant. An erased event gets the hash of its empty payload, because the original hash
@@ -804,7 +833,7 @@ end $$;
 
 -- Return whether an event type is one that Relay uses for operational events.
 create or replace function is_operational(p_type text) returns boolean language sql immutable as $$
-    select p_type like 'relay.endpoint.%' or p_type like 'relay.delivery.%'
+    select p_type like 'relay.endpoint.%' or p_type like 'relay.delivery.%' or p_type like 'relay.svix.%'
 $$;
 
 -- Lock the deliveries and receipts of the given events in the standard order, and return the deliveries' ids.
@@ -1114,6 +1143,17 @@ begin
             from unnest(gone) as g (id);
     end if;
 
+    -- Svix reports a message whose fourth attempt fails, and reports it again if it then succeeds.
+    if 4 <= any (o_attempt) then
+        events := events || to_jsonb(array(
+            select jsonb_build_object(
+                'type', 'relay.svix.message.attempt.' || case when o.attempt = 4 then 'failing' else 'recovered' end,
+                'endpoint_id', o.endpoint, 'delivery_id', o.delivery)
+            from unnest(o_delivery, o_token, o_endpoint, o_attempt, o_class)
+                as o (delivery, token, endpoint, attempt, class)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where case when o.class = 'success' then o.attempt > 4 else o.attempt = 4 end));
+    end if;
     if 'exhausted' = any (o_dead_reason) then
         events := events || to_jsonb(array(
             select exhausted_event(o.endpoint, o.delivery, o.reason)
@@ -1209,6 +1249,63 @@ begin
     end loop;
     return total;
 end $$;
+
+-- Return the payload of an operational event in Svix's format, or null if there is nothing to report.
+--
+-- `p_type` is the result of svix_event_type for `p_event`. A delivery is reported only if it has an attempt and had never
+-- succeeded before that attempt.
+create or replace function svix_event_payload(p_type text, p_event jsonb) returns jsonb language plpgsql stable as $$
+declare
+    name text := replace(p_type, 'relay.svix.', '');
+    e endpoints;
+    t tenants;
+    d deliveries;
+    a delivery_attempts;
+    data jsonb;
+begin
+    select e0.* into e from endpoints e0 where e0.id = (p_event ->> 'endpoint_id')::uuid;
+    select t0.* into t from tenants t0 where t0.id = e.tenant;
+    data := jsonb_build_object(
+        'appId', coalesce(t.svix_id, encode_svix_id('app_', substring(t.id from '^acct_([0-9a-f]{32})$')), t.id),
+        'appUid', t.uid, 'endpointId', coalesce(e.svix_id, encode_svix_id('ep_', e.id::text)));
+    if name like 'endpoint.%' then
+        data := data || jsonb_build_object('endpointUid', e.uid);
+        if name = 'endpoint.disabled' then
+            data := data || jsonb_build_object('failSince', coalesce(p_event ->> 'failing_since', api_timestamp(now())));
+        end if;
+        return jsonb_build_object('type', name, 'data', data);
+    end if;
+
+    select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
+    select a0.* into a from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
+    order by a0.at desc limit 1;
+    if not found or name <> 'message.attempt.exhausted' and exists (
+        select from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
+    ) then
+        return null;
+    end if;
+    return jsonb_build_object('type', name, 'data', data || jsonb_build_object(
+        'msgId', encode_svix_id('msg_', d.receipt_id::text),
+        'msgEventId', (select nullif(r.event_id, 'evt_' || replace(r.id::text, '-', ''))
+                       from receipts r where r.id = d.receipt_id),
+        'lastAttempt', jsonb_build_object(
+            'id', encode_svix_id('atmpt_', d.id::text || lpad(to_hex(a.attempt), 8, '0')),
+            'responseStatusCode', coalesce(a.status_code, 0), 'timestamp', api_timestamp(a.at))));
+end $$;
+
+-- Return the type under which an operational event goes to Svix-style subscribers, or null if Svix has no such event.
+--
+-- Svix reports an endpoint that a user disabled as updated.
+create or replace function svix_event_type(p_event jsonb) returns text language sql immutable as $$
+    select case
+        when e.type like 'relay.svix.%' then e.type
+        when e.type = 'relay.delivery.exhausted' then 'relay.svix.message.attempt.exhausted'
+        when p_event ->> 'cause' = 'manual' then 'relay.svix.endpoint.updated'
+        when e.type in ('relay.endpoint.created', 'relay.endpoint.updated', 'relay.endpoint.deleted',
+                        'relay.endpoint.disabled') then replace(e.type, 'relay.', 'relay.svix.')
+    end
+    from (select p_event ->> 'type') as e (type)
+$$;
 
 -- Delete the receipts, deliveries, subjects and past generations of a day's pruned events.
 --

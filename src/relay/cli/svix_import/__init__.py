@@ -1,0 +1,1 @@
+"""Copy the configuration of a Svix server to Relay."""

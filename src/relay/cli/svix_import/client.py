@@ -1,0 +1,154 @@
+"""Call Svix's API, on a Svix server or on Relay, and wait when the server is rate limiting or briefly unavailable."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from http import HTTPStatus
+from itertools import count
+from typing import Any
+
+import httpx
+
+from relay import __version__
+from relay.cli.api.client import TIMEOUT, is_loopback_url, tls_verification
+from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.domain.delivery import retry_after
+from relay.domain.delivery.backoff import exponential_delay
+
+PREFIX = "/api/v1"
+PAGE_SIZE = 250
+
+FIRST_DELAY_SECONDS = 0.25
+MAX_DELAY_SECONDS = 60.0
+MAX_RETRY_AFTER_SECONDS = 600.0
+
+RATE_LIMIT_RETRIES = 15
+ERROR_RETRIES = 5
+
+Json = dict[str, Any]
+
+_ITEM_STATUSES = frozenset({400, 404, 409, 413, 422})
+
+
+class Rejected(CommandFailed):
+    """The server rejected one item, so the import can continue with the others."""
+
+
+@dataclass(frozen=True)
+class Server:
+    """A server's name in messages, its address, its token, and the variable that the token comes from."""
+
+    name: str
+    url: str
+    token: str
+    variable: str
+    tenant: str | None = None
+
+
+class SvixClient:
+    """A client that several threads can share. Its methods raise `Rejected` or `CommandFailed`."""
+
+    def __init__(self, server: Server, http: httpx.Client, note: Callable[[str], None]) -> None:
+        self._server = server
+        self._http = http
+        self._note = note
+        self._stopped = threading.Event()
+
+    def stop(self) -> None:
+        """End all waits, and make later calls fail."""
+        self._stopped.set()
+
+    def call(self, method: str, path: str, body: Json | None = None, **query: str | int) -> Json:
+        response = self._send(method, path, body, query)
+        if not response.is_success:
+            raise self._failure(response)
+        document = _json(response) if response.content else {}
+        if document is None:
+            raise self._unexpected(path)
+        return document
+
+    def pages(self, path: str, **query: str | int) -> Iterator[list[Json]]:
+        """Yield the pages of a list, oldest items first."""
+        query |= {"limit": PAGE_SIZE, "order": "ascending"}
+        while True:
+            page = self.call("GET", path, None, **query)
+            if not isinstance(page.get("data"), list):
+                raise self._unexpected(path)
+            yield page["data"]
+            if page.get("done"):
+                return
+            if page.get("iterator") in (None, query.get("iterator")):
+                raise CommandFailed(
+                    f"{self._server.name} returned an incomplete page of {path} without a new iterator."
+                )
+            query["iterator"] = page["iterator"]
+
+    def by_key(self, key: str, path: str, **query: str | int) -> dict[str, Json]:
+        """Return a whole list, indexed by the field `key`."""
+        return {item[key]: item for page in self.pages(path, **query) for item in page}
+
+    def _send(self, method: str, path: str, body: Json | None, query: dict[str, str | int]) -> httpx.Response:
+        """Send a request. A write is repeated only after a 429, because otherwise it may have taken effect."""
+        name, delay = self._server.name, 0.0
+        retries = count()
+        while not self._stopped.wait(delay):
+            retry = next(retries)
+            can_retry = method == "GET" and retry < ERROR_RETRIES
+            delay = exponential_delay(FIRST_DELAY_SECONDS, retry, MAX_DELAY_SECONDS)
+            try:
+                response = self._http.request(method, path, json=body, params=query)
+            except httpx.HTTPError as error:
+                if not can_retry:
+                    raise CommandFailed(f"{name} at {self._server.url} did not respond ({error}).") from error
+                continue
+            if response.status_code == HTTPStatus.TOO_MANY_REQUESTS and retry < RATE_LIMIT_RETRIES:
+                requested = retry_after.parse(response.headers.get("retry-after", ""), datetime.now(UTC)) or 0.0
+                delay = max(delay, min(requested, MAX_RETRY_AFTER_SECONDS))
+                self._note(f"{name} returned 429. Waiting {delay:g} s.")
+            elif not (response.is_server_error and can_retry):
+                return response
+        raise CommandFailed("The import was stopped.")
+
+    def _failure(self, response: httpx.Response) -> CommandFailed:
+        detail = (_json(response) or {}).get("detail") or response.reason_phrase
+        if isinstance(detail, list):
+            detail = "; ".join(f"{'.'.join(map(str, each['loc'][1:]))}: {each['msg']}" for each in detail)
+        text = f"{self._server.name} returned {response.status_code}: {detail}"
+        if response.status_code in _ITEM_STATUSES:
+            return Rejected(text)
+        if response.status_code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+            text += f"\nSet {self._server.variable} to a token that can manage the whole organization."
+        return CommandFailed(text)
+
+    def _unexpected(self, path: str) -> CommandFailed:
+        return CommandFailed(f"{self._server.url} did not respond to {PREFIX}{path} as Svix's API does. Check the URL.")
+
+
+@contextmanager
+def connect(server: Server, note: Callable[[str], None]) -> Iterator[SvixClient]:
+    """Open a client. `note` receives a line for each wait after a 429."""
+    if not (server.token and server.token.isascii() and server.token.isprintable()):
+        raise CommandFailed(f"Set {server.variable} to an organization's token for {server.name}.", WRONG_USAGE)
+    headers = {"user-agent": f"relay-cli/{__version__}", "authorization": f"Bearer {server.token}"}
+    if server.tenant is not None:
+        headers["relay-tenant"] = server.tenant
+    with httpx.Client(
+        base_url=server.url.rstrip("/").removesuffix(PREFIX) + PREFIX,
+        headers=headers,
+        timeout=TIMEOUT,
+        trust_env=not is_loopback_url(server.url),
+        verify=tls_verification(server.url),
+    ) as http:
+        yield SvixClient(server, http, note)
+
+
+def _json(response: httpx.Response) -> Json | None:
+    try:
+        document = response.json()
+    except ValueError:
+        return None
+    return document if isinstance(document, dict) else None
