@@ -40,7 +40,7 @@ async def statuses(harness, owner, headers):
     return found
 
 
-@pytest.mark.parametrize("read_only", [False, True])
+@pytest.mark.parametrize("read_only", [False, pytest.param(True, marks=pytest.mark.slow)])
 async def test_token_reaches_only_the_listed_routes(harness, organization, read_only):
     ada = await customer(harness, organization, "ada")
     headers = await portal_headers(harness, organization, "ada", read_only=read_only)

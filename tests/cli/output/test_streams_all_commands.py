@@ -137,8 +137,14 @@ RESPONSES = {
     f"DELETE /v1/sources/{SOURCE_ID}": None,
     f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": UNUSUAL_TEXT, "previous_secret_expires_at": AT},
     "POST /v1/tenants": TENANT,
-    f"PATCH /v1/tenants/{TENANT_ID}": TENANT,
+    f"PATCH /v1/tenants/{TENANT_ID}": {**TENANT, "portal": {"name": UNUSUAL_TEXT, "logo": None}},
     f"DELETE /v1/tenants/{TENANT_ID}": None,
+    f"POST /v1/tenants/{TENANT_ID}/portal-sessions": {
+        "url": "https://example.com/",
+        "token": "rlp_x",
+        "expires_at": AT,
+    },
+    f"DELETE /v1/tenants/{TENANT_ID}/portal-sessions": None,
     "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
     "PUT /v1/schemas/invoice.paid/v3": SCHEMA,
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
@@ -191,6 +197,9 @@ WRITE_COMMANDS = [
     "tenants create Acme --strict-schemas",
     f"tenants change {TENANT_ID} --strict-schemas",
     f"tenants remove {TENANT_ID} --yes",
+    f"portal session {TENANT_ID}",
+    f"portal revoke {TENANT_ID}",
+    f"portal settings {TENANT_ID} --name Acme",
     "schemas put invoice.paid/v3 {folder}/schema.json",
     f"redrive {RECEIPT_ID}",
     f"redrive {DELIVERY_ID}",
@@ -205,6 +214,7 @@ BACKUP_COMMANDS = ["backup {folder}/relay.dump", "mark-restored", "restore {fold
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
+    "endpoints secret",
 }
 SERVICES = {"up", "gateway", "dispatcher", "testkit"}
 

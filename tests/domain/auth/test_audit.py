@@ -51,7 +51,8 @@ NEW = EndpointConfig(
 
 
 def test_every_changed_field_is_listed() -> None:
-    assert [each.field for each in config_changes(OLD, NEW)] == [each.name for each in fields(EndpointConfig)]
+    settable = [each.name for each in fields(EndpointConfig) if each.name not in ("public_only", "portal_fields")]
+    assert [each.field for each in config_changes(OLD, NEW)] == settable
 
 
 def test_unchanged_fields_are_omitted() -> None:
