@@ -123,6 +123,7 @@ async def assert_inert(page: Page) -> str:
     assert await page.evaluate(_FIND_ACTIVE_CONTENT, MARK) == [], page.url
     read: str = await page.evaluate(_READ_TEXT)
     assert "7006652" not in read, f"{page.url}: a template expression was evaluated"
+    assert not set(BIDI) & set(await page.locator("body").inner_text()) - set("exe.gpj"), page.url
     return read
 
 

@@ -74,19 +74,17 @@
 
   // ---- Pickers ----
 
-  // The visible input holds local time, and a hidden one submits the same instant in UTC.
+  // The input shows local time, and the form submits the same instant in UTC. An unchanged value is submitted as it was.
   const useLocalTime = (input) => {
-    const submitted = Object.assign(document.createElement("input"), { type: "hidden", name: input.name });
     const utc = input.defaultValue;
-    submitted.value = input.dataset.utc;
-    input.removeAttribute("name");
-    input.after(submitted);
     if (utc) {
       const at = new Date(`${utc}Z`);
       input.value = new Date(at - at.getTimezoneOffset() * 60000).toISOString().slice(0, Math.min(utc.length, 19));
     }
-    input.addEventListener("input", () => {
-      submitted.value = input.value && new Date(input.value).toISOString().replace(".000", "");
+    const initial = input.value;
+    const picked = () => input.value && new Date(input.value).toISOString().replace(".000", "");
+    input.form.addEventListener("formdata", ({ formData }) => {
+      formData.set(input.name, input.value === initial ? input.dataset.utc : picked());
     });
     input.labels[0].querySelector("[data-zone]").textContent = "(local time)";
   };
@@ -94,7 +92,7 @@
   const pickEventTypes = (options) => {
     const area = document.getElementById(options.dataset.picks);
     const boxes = [...options.querySelectorAll("[type=checkbox]")];
-    const lines = () => area.value.split("\n").map((line) => line.trim()).filter(Boolean);
+    const lines = () => area.value.split(/[\s,]+/).filter(Boolean);
     const check = () => boxes.forEach((box) => { box.checked = lines().includes(box.value); });
     area.addEventListener("input", check);
     options.addEventListener("input", ({ target }) => {

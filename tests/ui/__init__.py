@@ -1,0 +1,1 @@
+"""Tests of the components that the console and the portal share."""
