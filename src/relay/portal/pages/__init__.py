@@ -1,0 +1,1 @@
+"""The portal's pages. Each directory holds the routes and templates of one subject."""

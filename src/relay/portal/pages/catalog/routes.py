@@ -1,0 +1,41 @@
+"""List the organization's event types, and show each one's example and schema."""
+
+from __future__ import annotations
+
+import msgspec
+from starlette.responses import Response
+
+from relay.portal.requests import Visit, page
+from relay.services.event_types import EventTypeShown, get_event_type, list_event_types
+from relay.services.fields import PageQuery
+from relay.services.schemas import get_schema
+from relay.ui import payloads
+from relay.web.paging import MAX_LIMIT
+
+_PAGE_SIZE = 100
+
+
+async def current_event_types(visit: Visit) -> list[EventTypeShown]:
+    """Return the event types to offer in a form."""
+    listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=None))
+    return [each for each in listed.data if not each.archived]
+
+
+async def show_list(visit: Visit) -> Response:
+    listed = await list_event_types(visit.client, PageQuery(limit=_PAGE_SIZE, cursor=visit.query("cursor")))
+    return visit.render("catalog/list.html", types=listed.data, links=visit.page_links(listed.next_cursor))
+
+
+async def show(visit: Visit) -> Response:
+    event_type = await get_event_type(visit.client, visit.request.path_params["type"])
+    version = visit.query("version") or event_type.newest
+    return visit.render(
+        "catalog/detail.html",
+        event_type=event_type,
+        example=None if event_type.example is None else payloads.shown(msgspec.json.encode(event_type.example)),
+        version=version,
+        schema=version and payloads.shown(await get_schema(visit.client, event_type.type, version)),
+    )
+
+
+routes = [page("GET", "/event-types", show_list), page("GET", "/event-types/{type}", show)]

@@ -1,0 +1,112 @@
+"""List deliveries, show the request and responses of one, and resend it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.portal.pages.catalog.routes import current_event_types
+from relay.portal.requests import PAGE_SIZE, Visit, page
+from relay.portal.wording import has_failed
+from relay.services.dead_letters.redrive import redrive_delivery
+from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
+from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
+from relay.services.receipts.models import DeliveryShown, ReceiptShown
+from relay.services.receipts.service import ReceiptQuery, get_delivery, get_payload, get_receipt, list_receipts
+from relay.ui import payloads
+
+_FILTERS = ("type", "event_id", "since")
+_MAX_ENDPOINTS = 100
+_MAX_ATTEMPTS = 50
+
+
+class Row(NamedTuple):
+    """A row of the log. `delivery` is None for an event that was not sent to any endpoint."""
+
+    event: ReceiptShown
+    delivery: DeliveryShown | None
+
+
+def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> list[Row]:
+    """Return a row for each delivery of the events, or for each delivery to one endpoint."""
+    if endpoint_id is None:
+        return [Row(event, each) for event in events for each in event.deliveries or [None]]
+    return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
+
+
+async def show_list(visit: Visit) -> Response:
+    endpoint_id, only_failed = visit.query("endpoint"), visit.query("status") == "failed"
+    params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
+    if endpoint_id is not None:
+        params["consumer"] = (await get_endpoint(visit.client, parse_id(ids.ENDPOINT, endpoint_id))).value.name
+    if only_failed:
+        # An event is open until it is delivered, so this includes deliveries that will be retried.
+        params["state"] = "open"
+    events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
+    rows = log_rows(events.data, endpoint_id)
+    return visit.render(
+        "deliveries/list.html",
+        rows=[row for row in rows if row.delivery and has_failed(row.delivery)] if only_failed else rows,
+        urls=await _endpoint_urls(visit),
+        types=[each.type for each in await current_event_types(visit)],
+        values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
+        links=visit.page_links(events.next_cursor),
+    )
+
+
+async def show_event(visit: Visit) -> Response:
+    event = await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
+    return visit.render(
+        "deliveries/event.html",
+        event=event,
+        payload=await _payload(visit, event),
+        rows=log_rows([event]),
+        urls=await _endpoint_urls(visit),
+    )
+
+
+async def show_delivery(visit: Visit) -> Response:
+    delivery = await get_delivery(visit.client, parse_delivery_id(visit.request.path_params["id"]))
+    event = await get_receipt(visit.client, ids.parse(ids.RECEIPT, delivery.receipt_id))
+    endpoint = None
+    if delivery.endpoint_state != "removed":
+        endpoint = (await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, delivery.endpoint_id))).value
+    attempts = [each for each in reversed(delivery.attempts) if each.outcome_class is not OutcomeClass.DEFERRED]
+    return visit.render(
+        "deliveries/detail.html",
+        delivery=delivery,
+        event=event,
+        endpoint=endpoint,
+        payload=await _payload(visit, event),
+        attempts=attempts[:_MAX_ATTEMPTS],
+        attempt_count=len(attempts),
+    )
+
+
+async def resend(visit: Visit) -> Response:
+    delivery_id = parse_delivery_id(visit.request.path_params["id"])
+    await redrive_delivery(visit.client, delivery_id)
+    return visit.redirect(f"/deliveries/{delivery_id}", "resent")
+
+
+async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | None:
+    if event.erased_at is not None:
+        return None
+    return payloads.shown((await get_payload(visit.client, ids.parse(ids.RECEIPT, event.receipt_id))).body)
+
+
+async def _endpoint_urls(visit: Visit) -> dict[str, str]:
+    listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
+    return {each.id: each.url for each in listed.data}
+
+
+routes = [
+    page("GET", "/deliveries", show_list),
+    page("GET", "/deliveries/{id}", show_delivery),
+    page("POST", "/deliveries/{id}/resend", resend),
+    page("GET", "/events/{id}", show_event),
+]

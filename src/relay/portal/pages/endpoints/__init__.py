@@ -1,0 +1,1 @@
+"""List, add, change and test endpoints."""

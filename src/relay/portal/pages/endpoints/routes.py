@@ -1,0 +1,103 @@
+"""List and show endpoints, and test, pause, resume or delete one, or reveal or rotate its secret."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from starlette.background import BackgroundTask
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.portal.pages.catalog.routes import current_event_types
+from relay.portal.pages.deliveries.routes import log_rows
+from relay.portal.pages.endpoints.forms import current_endpoint, filter_text
+from relay.portal.requests import PAGE_SIZE, Visit, page
+from relay.services.endpoints import service
+from relay.services.endpoints.health import list_endpoint_health
+from relay.services.endpoints.models import SecretGiven
+from relay.services.fields import PageQuery
+from relay.services.ingest import send_test_event
+from relay.services.parsing import parse_filter
+from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.replays.service import list_replays
+from relay.ui.snippets import snippets
+
+_RECENT = 10
+
+
+async def show_list(visit: Visit) -> Response:
+    params = parse_filter(service.EndpointListQuery, {"limit": PAGE_SIZE, "cursor": visit.query("cursor")})
+    endpoints = await service.list_endpoints(visit.client, params)
+    health = await list_endpoint_health(visit.client, params)
+    return visit.render(
+        "endpoints/list.html",
+        endpoints=endpoints.data,
+        health={each.id: each for each in health.data},
+        links=visit.page_links(endpoints.next_cursor),
+    )
+
+
+async def show(visit: Visit, secret: str | None = None) -> Response:
+    endpoint = await current_endpoint(visit)
+    recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
+    replays = await list_replays(visit.client, visit.path_id(ids.ENDPOINT), PageQuery(limit=_RECENT, cursor=None))
+    return visit.render(
+        "endpoints/detail.html",
+        endpoint=endpoint,
+        rows=log_rows((await list_receipts(visit.client, recent)).data, endpoint.id),
+        running=[each for each in replays.data if each.status == "running"],
+        examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
+        filter_text=filter_text(endpoint),
+        secret=secret,
+        snippets=snippets(endpoint.signature),
+    )
+
+
+async def confirm(action: str, visit: Visit) -> Response:
+    return visit.render("endpoints/confirm.html", action=action, endpoint=await current_endpoint(visit))
+
+
+async def reveal_secret(visit: Visit) -> Response:
+    return await show(visit, (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret)
+
+
+async def rotate_secret(visit: Visit) -> Response:
+    rotated = await service.rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), SecretGiven.model_construct())
+    return visit.redirect(f"/endpoints/{rotated.value.id}", "rotated")
+
+
+async def send_test(visit: Visit) -> Response:
+    accepted = await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), visit.form.get("type") or None)
+    return visit.redirect(f"/deliveries/{accepted.value.deliveries[0].id}", "tested")
+
+
+async def pause(visit: Visit) -> Response:
+    paused = await service.pause_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect(f"/endpoints/{paused.value.id}", "paused")
+
+
+async def resume(visit: Visit) -> Response:
+    resumed = await service.resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect(f"/endpoints/{resumed.value.id}", "resumed")
+
+
+async def delete(visit: Visit) -> Response:
+    clean_up = await service.remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    response = visit.redirect("", "deleted")
+    response.background = BackgroundTask(clean_up)
+    return response
+
+
+routes = [
+    page("GET", "", show_list),
+    page("GET", "/", show_list),
+    page("GET", "/endpoints/{id}", show),
+    page("POST", "/endpoints/{id}/reveal-secret", reveal_secret),
+    page("GET", "/endpoints/{id}/rotate-secret", partial(confirm, "rotate-secret"), is_form=True),
+    page("POST", "/endpoints/{id}/rotate-secret", rotate_secret),
+    page("POST", "/endpoints/{id}/test", send_test),
+    page("POST", "/endpoints/{id}/pause", pause),
+    page("POST", "/endpoints/{id}/resume", resume),
+    page("GET", "/endpoints/{id}/delete", partial(confirm, "delete"), is_form=True),
+    page("POST", "/endpoints/{id}/delete", delete),
+]

@@ -1,0 +1,1 @@
+"""Recover failed deliveries and replay missed events."""

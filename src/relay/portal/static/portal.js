@@ -1,0 +1,162 @@
+// Signs in with the link's one-time code, then loads each page with the bearer token and shows it in the shell.
+// docs/guides/portal.md describes the messages to the host page.
+(() => {
+  const { base } = document.documentElement.dataset;
+  const page = document.getElementById("page"), failure = document.getElementById("failure");
+  const siteTitle = document.title;
+  const TIMEOUT_MS = 30000, POLL_STEP_MS = 500, MAX_POLL_MS = 10000;
+  const UNREACHABLE = "We could not reach the server. Check your connection and try again.";
+
+  // ---- The host page ----
+
+  // Only the organization's sites can frame the portal, and no message holds customer data.
+  const tell = (type, details) => parent !== window && parent.postMessage({ type: `relay.portal.${type}`, ...details }, "*");
+  const tellHeight = () => tell("height", { height: Math.ceil(document.body.getBoundingClientRect().height) });
+  new ResizeObserver(tellHeight).observe(document.body);
+
+  // ---- The token ----
+
+  // Storage throws in a frame if third-party cookies are blocked. The history entry then keeps the token over a reload.
+  const withStorage = (use) => {
+    try { return use(sessionStorage); } catch { return null; }
+  };
+  let token = history.state?.token ?? withStorage((storage) => storage.getItem(base));
+  const keepToken = (value) => {
+    token = value;
+    history.replaceState({ token }, "", location.pathname + location.search);
+    withStorage((storage) => (token ? storage.setItem(base, token) : storage.removeItem(base)));
+  };
+
+  // ---- Showing pages ----
+
+  // Each navigation gets the next number, so that a late response cannot replace a newer page.
+  let navigation = 0, expiryTimer;
+
+  const end = (reason) => {
+    navigation++;
+    clearTimeout(expiryTimer);
+    keepToken(null);
+    page.replaceChildren(document.getElementById(reason).content.cloneNode(true));
+    page.ariaBusy = null;
+    failure.hidden = true;
+    document.title = siteTitle;
+    tell("expired", { reason });
+  };
+
+  const fail = (message) => {
+    Object.assign(failure, { textContent: message, hidden: false }).focus();
+    page.ariaBusy = null;
+  };
+
+  // Resolves to null if there is no response.
+  const request = async (url, body) => {
+    try {
+      const headers = token ? { authorization: `Bearer ${token}` } : {};
+      const response = await fetch(url, { method: body ? "POST" : "GET", body, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+      return { response, text: await response.text() };
+    } catch {
+      return null;
+    }
+  };
+  const parse = (text) => Object.assign(document.createElement("template"), { innerHTML: text }).content;
+
+  // The server's markup for each live element, before ui.js changes it.
+  const sources = new WeakMap();
+  const poll = (current, delay) => page.querySelector("[data-live]") && setTimeout(async () => {
+    const result = current === navigation && !document.hidden && await request(location.href);
+    if (current !== navigation) return;
+    if (result?.response?.status === 401) return end("session");
+    const latest = result?.response?.ok && parse(result.text);
+    for (const shown of latest ? page.querySelectorAll("[data-live]") : []) {
+      const update = latest.getElementById(shown.id);
+      if (!update || update.outerHTML === sources.get(shown)) continue;
+      const focused = [...shown.querySelectorAll("a, button, summary")].indexOf(document.activeElement);
+      sources.set(update, update.outerHTML);
+      shown.replaceWith(update);
+      update.querySelectorAll("a, button, summary")[focused]?.focus({ preventScroll: true });
+    }
+    poll(current, Math.min(delay + POLL_STEP_MS, MAX_POLL_MS));
+  }, delay);
+
+  const show = (content, moveFocus) => {
+    for (const live of content.querySelectorAll("[data-live]")) sources.set(live, live.outerHTML);
+    page.replaceChildren(content);
+    page.ariaBusy = null;
+    failure.hidden = true;
+    document.title = `${page.querySelector("h1").textContent} · ${siteTitle}`;
+    const main = page.querySelector("main");
+    if (main.dataset.secondsLeft) {
+      clearTimeout(expiryTimer);
+      expiryTimer = setTimeout(() => end("session"), main.dataset.secondsLeft * 1000);
+    }
+    if (!moveFocus) return;
+    const target = page.querySelector("[aria-invalid=true], [data-focus]");
+    (target ?? main).focus({ preventScroll: !target });
+    if (!target) document.body.scrollIntoView({ block: document.body.offsetHeight > innerHeight ? "start" : "nearest" });
+  };
+
+  // Loads a page, or submits `body`. `isNew` is false for the page that the address already names.
+  const visit = async (url, { body, isNew = true } = {}) => {
+    const current = ++navigation;
+    page.ariaBusy = "true";
+    const result = await request(url, body);
+    if (current !== navigation) return;
+    const { response, text } = result ?? {};
+    if (response?.status === 401) return end("session");
+    const content = parse(text ?? "");
+    // After a failed submission, keep the form and what the user entered.
+    if (!content.querySelector("main h1") || (body && !response.ok && response.status !== 422)) {
+      fail(content.querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
+    } else {
+      const address = new URL(body && !response.redirected ? location.href : response.url);
+      address.searchParams.delete("notice");
+      history[isNew && address.href !== location.href ? "pushState" : "replaceState"]({ token }, "", address);
+      show(content, isNew);
+    }
+    poll(current, POLL_STEP_MS);
+  };
+
+  // ---- Signing in ----
+
+  const signIn = async (code) => {
+    // A new link may be for another customer, so the previous session ends even if the link fails.
+    const current = ++navigation;
+    clearTimeout(expiryTimer);
+    if (token) page.replaceChildren();
+    keepToken(null);
+    const result = await request(`${base}/sign-in`, new URLSearchParams({ code }));
+    if (current !== navigation) return;
+    if (!result?.response.ok) {
+      end("link");
+      if (result?.response.status !== 401) fail(UNREACHABLE);
+      return;
+    }
+    keepToken(JSON.parse(result.text).token);
+    await visit(location.href, { isNew: false });
+    if (token) tell("ready");
+  };
+
+  const start = () => {
+    if (location.hash) signIn(location.hash.slice(1));
+    else if (token) visit(location.href, { isNew: false });
+    else end("missing");
+  };
+
+  // This also fires if the host page gives the frame a new link, which differs only in its fragment.
+  addEventListener("popstate", start);
+  page.addEventListener("click", (event) => {
+    const link = event.target.closest("a[href]");
+    if (!link) return;
+    // A new tab would have no session, so every link opens here.
+    event.preventDefault();
+    visit(link.href);
+  });
+  page.addEventListener("submit", (event) => {
+    event.preventDefault();
+    if (page.ariaBusy) return;
+    const form = event.target, fields = new URLSearchParams(new FormData(form, event.submitter));
+    if (form.method === "post") visit(form.action, { body: fields });
+    else visit(`${form.action}?${new URLSearchParams([...fields].filter(([, value]) => value))}`);
+  });
+  start();
+})();

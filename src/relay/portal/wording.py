@@ -1,0 +1,176 @@
+"""Describe states and errors to a reader who has never heard of Relay.
+
+The services write for operators: their messages name settings, dead letters and the journal. The portal therefore
+chooses its own text by error code, and never shows a stored error or reason.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple, cast
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.egress.rejection import EgressRejectionReason
+from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.web.problems import ErrorCode, Problem, ProblemError
+
+
+class Status(NamedTuple):
+    """A badge's label and tone, and a sentence that explains them."""
+
+    label: str
+    tone: str
+    explanation: str = ""
+
+
+NOTICES = {
+    "added": "Endpoint added. Send a test event to check that it works.",
+    "saved": "Endpoint saved.",
+    "deleted": "Endpoint deleted.",
+    "paused": "Endpoint paused.",
+    "resumed": "The endpoint is active again.",
+    "rotated": "Secret rotated. Reveal the new secret and update your server.",
+    "tested": "Test event queued.",
+    "resent": "The event was queued to be sent again.",
+}
+
+ENDPOINT_STATES = {
+    "active": Status("Active", "good"),
+    "paused": Status("Paused", "warn", "This endpoint is paused. New events wait until you resume it."),
+    "disabled": Status(
+        "Disabled",
+        "bad",
+        "This endpoint is disabled and receives nothing. That happens when it keeps failing or responds with 410 Gone. "
+        "Once it works, re-enable it, then recover failed deliveries and replay missed events.",
+    ),
+}
+
+_PROBLEMS = {
+    ErrorCode.NOT_FOUND: "This page does not exist. The item may have been deleted.",
+    ErrorCode.CREDENTIAL_INVALID: "Your session has expired.",
+    ErrorCode.SCOPE_MISSING: "You have view-only access.",
+    ErrorCode.BAD_CURSOR: "This link is out of date. Start from the first page.",
+    ErrorCode.BAD_FILTER: "The search is not valid. Check the event type, event ID and dates.",
+    ErrorCode.RATE_LIMITED: "You are doing that too often. Wait a minute and try again.",
+    ErrorCode.PAYLOAD_TOO_LARGE: "That is too much text. Shorten it and try again.",
+    ErrorCode.PRECONDITION_FAILED: "Someone else changed this endpoint at the same time. Try again.",
+    ErrorCode.LIMIT_REACHED: "Too many recoveries and replays are running for this endpoint. Wait for one to finish.",
+    ErrorCode.NOT_REDRIVABLE: (
+        "This event cannot be resent. It is being sent right now, or its endpoint or content was deleted."
+    ),
+}
+
+_EXAMPLE_URL = "Enter a full URL, such as https://example.com/webhooks."
+_URL_PROBLEMS: Mapping[object, str] = {
+    EgressRejectionReason.MALFORMED: _EXAMPLE_URL,
+    EgressRejectionReason.HOST: _EXAMPLE_URL,
+    EgressRejectionReason.TOO_LONG: "This URL is too long.",
+    EgressRejectionReason.SCHEME: "The URL must start with https://.",
+    EgressRejectionReason.USERINFO: "Remove the user name and password. Use an Authorization header instead.",
+    EgressRejectionReason.CREDENTIAL: "This URL contains a chat service's token, and cannot be used here.",
+    EgressRejectionReason.FRAGMENT: "Remove the # and everything after it.",
+    EgressRejectionReason.PORT: "This port is not allowed. Use the standard HTTPS port.",
+}
+_PRIVATE_URL = "This address is not on the public internet. Use a public URL."
+
+_FIELD_PROBLEMS = {
+    "url": _EXAMPLE_URL,
+    "description": "Use a shorter description, without control characters.",
+    "event_types": "Enter up to 100 event types, such as invoice.paid, or patterns, such as invoice.*.",
+    "headers": "Write each header once, as Name: value. Host, Content-Type and the signature headers cannot be set.",
+    "since": "Choose a date and time.",
+    "until": "Choose a time after the start.",
+}
+
+_FAILURES: Mapping[object, str] = {
+    ErrorClass.DNS_FAILED: "Hostname not found",
+    ErrorClass.DNS_TIMEOUT: "Hostname lookup timed out",
+    ErrorClass.CONNECT_REFUSED: "Connection refused",
+    ErrorClass.CONNECT_FAILED: "Could not connect",
+    ErrorClass.CONNECT_TIMEOUT: "Connection timed out",
+    ErrorClass.TLS_FAILED: "TLS handshake failed",
+    ErrorClass.TLS_CERTIFICATE: "Invalid TLS certificate",
+    ErrorClass.RESET: "Connection closed early",
+    ErrorClass.PROTOCOL: "Invalid HTTP response",
+    ErrorClass.SILENCE_TIMEOUT: "Response timed out",
+    ErrorClass.TOTAL_TIMEOUT: "Response timed out",
+    ErrorClass.OAUTH2_FAILED: "Could not get an OAuth2 token",
+    ErrorClass.REFUSED_URL: "URL not allowed",
+    ErrorClass.REFUSED_ADDRESS: "Address is not public",
+}
+
+_FINAL_FAILURES: Mapping[object, str] = {
+    DeadReason.EXHAUSTED: "Every attempt failed, so we stopped retrying.",
+    DeadReason.PERMANENT_FAILURE: "Your endpoint rejected this event, so we will not retry it.",
+    DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
+    DeadReason.TOO_LARGE: "This event is too large for the endpoint.",
+    DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted before this event was delivered.",
+    DeadReason.ENDPOINT_DISABLED: "The endpoint was disabled before this event was delivered.",
+    DeadReason.TOO_OLD: "This event could not be delivered in time, so we stopped retrying.",
+    DeadReason.ERASED: "The event's content was deleted before it was delivered.",
+}
+
+_WAITS: Mapping[object, str] = {
+    None: "This event is about to be sent.",
+    "retry": "We will retry automatically.",
+    "paused": "It will be sent when the endpoint is active again.",
+    "breaker": "The endpoint keeps failing, so we are waiting before we try again.",
+    "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
+}
+
+
+def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
+    if delivery.status == "delivered":
+        return Status("Delivered", "good", "Your endpoint accepted this event.")
+    if delivery.status == "dead":
+        return Status("Failed", "bad", _FINAL_FAILURES.get(delivery.reason, "An error on our side stopped this event."))
+    if delivery.waiting_for == "ack":
+        return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
+    if delivery.status == "in_flight":
+        return Status("Sending", "wait", "This event is being sent.")
+    waiting = _WAITS.get(delivery.waiting_for, "It is queued behind other events for this endpoint.")
+    if has_failed(delivery):
+        return Status("Failed, will retry", "warn", f"The last attempt failed. {waiting}")
+    return Status("Pending", "wait", waiting)
+
+
+def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
+    """Return whether a delivery failed for good, or is waiting after a failed attempt."""
+    return delivery.status == "dead" or (delivery.status == "pending" and delivery.last_error is not None)
+
+
+def attempt_status(attempt: AttemptShown) -> Status:
+    tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
+    if attempt.status_code is not None:
+        return Status(f"HTTP {attempt.status_code}", tone)
+    return Status(_FAILURES.get(attempt.error_class, "Interrupted on our side"), tone)
+
+
+def problem_message(problem: Problem) -> str:
+    if problem.code in _PROBLEMS:
+        return _PROBLEMS[problem.code]
+    if problem.kind.status >= 500:
+        return "Something went wrong on our side. Try again in a moment."
+    return "That did not work. Reload the page and try again."
+
+
+def form_errors(rejection: ProblemError) -> dict[str, str]:
+    """Return a message for each invalid field, and a general one under "". Re-raise a rejection of any other kind."""
+    problem = rejection.problem
+    if problem.code is ErrorCode.URL_REFUSED:
+        return {"url": _URL_PROBLEMS.get(problem.extra["reason"], _PRIVATE_URL)}
+    if problem.code is not ErrorCode.INVALID:
+        raise rejection
+    errors = {}
+    for error in cast("list[dict[str, str]]", problem.extra["errors"]):
+        field, _, path = error["pointer"].removeprefix("/").partition("/")
+        if field == "filter":
+            # These messages are about the customer's own JSON.
+            errors[field] = f"At /{path}: {error['detail']}" if path else error["detail"]
+        elif field in _FIELD_PROBLEMS:
+            errors[field] = _FIELD_PROBLEMS[field]
+        else:
+            errors[""] = "These settings cannot be used here. Check them, or contact support."
+    return errors
