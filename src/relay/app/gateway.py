@@ -1,4 +1,4 @@
-"""The gateway worker, which serves ingest, the API and the console on one socket.
+"""The gateway worker, which serves ingest, the API, the console and the portal on one socket.
 
 On shutdown, the readiness check starts failing first. After the configured delay, the socket closes, requests in
 progress finish, and accepted events are written to the journal. No accepted request is dropped before the drain
@@ -44,6 +44,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.observability.metrics import Metrics
+from relay.portal import create_portal
 from relay.process.context import WorkerContext
 from relay.process.roles import LAST_APPENDS_SECONDS, Role
 from relay.process.sockets import bound_address
@@ -163,7 +164,7 @@ async def run_gateway(work: WorkerContext) -> None:
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
                 parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                app = _with_svix_api(work.settings, deps, _api_and_console(work.settings, deps, pools, metrics))
+                app = _with_svix_api(work.settings, deps, _api_and_pages(work.settings, deps, pools, metrics))
                 await _serve(work, gateway, app, emit)
 
 
@@ -308,14 +309,15 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
     )
 
 
-def _api_and_console(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
+def _api_and_pages(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
     guard = ReplayGuard(SignedRequests(pools.wakeups))
     api = create_api(
         deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
     )
+    app = route_by_prefix("/portal", create_portal(deps), api)
     if not settings.console:
-        return api
-    return mount("/console", create_console(_console_deps(settings, deps, pools)), api)
+        return app
+    return mount("/console", create_console(_console_deps(settings, deps, pools)), app)
 
 
 def _with_svix_api(settings: Settings, deps: ServiceDeps, fallback: ASGIApp) -> ASGIApp:

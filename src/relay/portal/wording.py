@@ -52,7 +52,7 @@ _PROBLEMS = {
     ErrorCode.CREDENTIAL_INVALID: "Your session has expired.",
     ErrorCode.SCOPE_MISSING: "You have view-only access.",
     ErrorCode.BAD_CURSOR: "This link is out of date. Start from the first page.",
-    ErrorCode.BAD_FILTER: "The search is not valid. Check the event type, event ID and dates.",
+    ErrorCode.BAD_FILTER: "The search is not valid. Check the event type, text and date.",
     ErrorCode.RATE_LIMITED: "You are doing that too often. Wait a minute and try again.",
     ErrorCode.PAYLOAD_TOO_LARGE: "That is too much text. Shorten it and try again.",
     ErrorCode.PRECONDITION_FAILED: "Someone else changed this endpoint at the same time. Try again.",
@@ -113,8 +113,6 @@ _FINAL_FAILURES: Mapping[object, str] = {
 }
 
 _WAITS: Mapping[object, str] = {
-    None: "This event is about to be sent.",
-    "retry": "We will retry automatically.",
     "paused": "It will be sent when the endpoint is active again.",
     "breaker": "The endpoint keeps failing, so we are waiting before we try again.",
     "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
@@ -130,15 +128,19 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
         return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
     if delivery.status == "in_flight":
         return Status("Sending", "wait", "This event is being sent.")
-    waiting = _WAITS.get(delivery.waiting_for, "It is queued behind other events for this endpoint.")
+    waiting = _WAITS.get(delivery.waiting_for)
     if has_failed(delivery):
-        return Status("Failed, will retry", "warn", f"The last attempt failed. {waiting}")
-    return Status("Pending", "wait", waiting)
+        return Status("Failed, will retry", "warn", waiting or "We will try again automatically.")
+    return Status("Pending", "wait", waiting or "This event is queued to be sent.")
 
 
 def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
     """Return whether a delivery failed for good, or is waiting after a failed attempt."""
-    return delivery.status == "dead" or (delivery.status == "pending" and delivery.last_error is not None)
+    if delivery.status != "pending":
+        return delivery.status == "dead"
+    # A resent delivery keeps its last error, and is due from the moment that it was resent.
+    is_resent = delivery.redriven_at is not None and (delivery.next_attempt_at or "") <= delivery.redriven_at
+    return delivery.last_error is not None and not is_resent
 
 
 def attempt_status(attempt: AttemptShown) -> Status:

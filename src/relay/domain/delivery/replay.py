@@ -58,6 +58,10 @@ class ReplaySpec:
             return False
         return self.types is None or not set(self.types).isdisjoint(matching_patterns(event_type))
 
+    def recovers_test(self, event_type: str) -> bool:
+        """Return whether this is a test event to resend, whatever the endpoint subscribes to, if its delivery failed."""
+        return event_type == TEST_EVENT_TYPE and self.mode is ReplayMode.FAILED and self.types is None
+
 
 @dataclass(frozen=True, slots=True)
 class Replay:

@@ -90,6 +90,7 @@ class ReplaySteps:
             events, unread = await read_events(connection, replay.tenant, wanted)
             wanted = [receipt for receipt, event in events.items() if rule.accepts(event)]
         examined = [receipt for receipt, _ in page if not unread or receipt < unread[0]]
+        wanted += [receipt for receipt, kind in page[: len(examined)] if replay.spec.recovers_test(kind)]
         counted = await self._send(connection, replay, wanted) if wanted else 0
         reached = examined[-1] if examined else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING

@@ -12,17 +12,23 @@ from relay.services.schemas import get_schema
 from relay.ui import payloads
 from relay.web.paging import MAX_LIMIT
 
-_PAGE_SIZE = 100
+_MAX_OFFERED = 1000
 
 
 async def current_event_types(visit: Visit) -> list[EventTypeShown]:
     """Return the event types to offer in a form."""
-    listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=None))
-    return [each for each in listed.data if not each.archived]
+    types: list[EventTypeShown] = []
+    cursor = None
+    while len(types) < _MAX_OFFERED:
+        listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
+        types += listed.data
+        if (cursor := listed.next_cursor) is None:
+            break
+    return [each for each in types if not each.archived]
 
 
 async def show_list(visit: Visit) -> Response:
-    listed = await list_event_types(visit.client, PageQuery(limit=_PAGE_SIZE, cursor=visit.query("cursor")))
+    listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=visit.query("cursor")))
     return visit.render("catalog/list.html", types=listed.data, links=visit.page_links(listed.next_cursor))
 
 

@@ -19,7 +19,7 @@ from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, get_delivery, get_payload, get_receipt, list_receipts
 from relay.ui import payloads
 
-_FILTERS = ("type", "event_id", "since")
+_FILTERS = ("type", "search", "since")
 _MAX_ENDPOINTS = 100
 _MAX_ATTEMPTS = 50
 
@@ -44,8 +44,7 @@ async def show_list(visit: Visit) -> Response:
     if endpoint_id is not None:
         params["consumer"] = (await get_endpoint(visit.client, parse_id(ids.ENDPOINT, endpoint_id))).value.name
     if only_failed:
-        # An event is open until it is delivered, so this includes deliveries that will be retried.
-        params["state"] = "open"
+        params["state"] = "failed"
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
     return visit.render(
@@ -54,6 +53,7 @@ async def show_list(visit: Visit) -> Response:
         urls=await _endpoint_urls(visit),
         types=[each.type for each in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
+        searched_to=events.searched_to,
         links=visit.page_links(events.next_cursor),
     )
 

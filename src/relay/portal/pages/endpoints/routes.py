@@ -15,6 +15,7 @@ from relay.portal.requests import PAGE_SIZE, Visit, page
 from relay.services.endpoints import service
 from relay.services.endpoints.health import list_endpoint_health
 from relay.services.endpoints.models import SecretGiven
+from relay.services.endpoints.secret import get_secret
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_filter
@@ -68,7 +69,7 @@ async def rotate_secret(visit: Visit) -> Response:
 
 async def send_test(visit: Visit) -> Response:
     accepted = await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), visit.form.get("type") or None)
-    return visit.redirect(f"/deliveries/{accepted.value.deliveries[0].id}", "tested")
+    return visit.redirect(f"/deliveries/{accepted.result.deliveries[0].id}", "tested")
 
 
 async def pause(visit: Visit) -> Response:

@@ -1,0 +1,204 @@
+"""The portal's pages over HTTP: who can reach them, what they change, and that other people's text stays text."""
+
+import re
+from dataclasses import dataclass, replace
+from urllib.parse import urlencode
+
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.portal import create_portal
+from relay.portal.app import PAGES
+from tests.api.harness import attempt_record
+from tests.console.harness import FORM, Page
+from tests.support.asgi import call
+from tests.support.credentials import bearer
+
+BASE = "/portal/acct_org"
+HOSTILE = "\"'><x-evil onload=alert(1)>\u202egpj.exe"
+JARGON = re.compile(r"\b(B[1-4]|journal|quorum|receipt|dead.letter|re-?drive|tenant|consumer|breaker|RELAY_\w+)\b", re.I)
+ROUTES = [(min(route.methods), route.path.replace("{organization}", "acct_org")) for route in PAGES]
+
+
+@dataclass
+class Customer:
+    """A signed-in customer with an endpoint, a failed delivery and a replay. `ids` is keyed by path segment."""
+
+    app: object
+    token: str
+    ids: dict[str, str]
+
+    def path(self, template):
+        filled = re.sub(r"(\w+)/\{id\}", lambda found: f"{found[1]}/{self.ids[found[1]]}", template)
+        return filled.replace("{type}", "invoice.paid")
+
+    async def open(self, method, path, **fields):
+        body = urlencode(fields).encode()
+        return Page(await call(self.app, method, self.path(path), headers=[bearer(self.token), FORM], body=body))
+
+
+async def new_session(organization, uid="ada", **fields):
+    organization.act_in()
+    return (await organization.harness.send("POST", f"/v1/tenants/{uid}/portal-sessions", fields)).json()
+
+
+async def customer(organization, uid):
+    harness = organization.harness
+    token = (await new_session(organization, uid))["token"]
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": HOSTILE, "example": {HOSTILE: HOSTILE}})
+    await harness.send("PUT", "/v1/schemas/invoice.paid/v1", {"title": HOSTILE})
+    organization.act_in(uid)
+    endpoint = await harness.create(url=f"https://{uid}.example.com/", description=HOSTILE, headers={"X-Key": "k3y"})
+    event = await harness.post_event()
+    claimed = await harness.claim()
+    failure = attempt_record(
+        claimed, DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=422, dead_reason=DeadReason.EXHAUSTED
+    )
+    await harness.queue.record([replace(failure, snippet=HOSTILE)])
+    replay = await harness.send(
+        "POST", f"/v1/endpoints/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "all"}
+    )
+    ids = {
+        "endpoints": endpoint["id"],
+        "events": event["receipt_id"],
+        "deliveries": str(claimed.id),
+        "replays": replay.json()["id"],
+    }
+    return Customer(create_portal(harness.api.state.deps), token, ids)
+
+
+async def test_every_page_shows_text_as_text_in_plain_language(harness, organization):
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"portal": {"name": HOSTILE}})
+    await harness.send("PATCH", "/v1/tenants/ada", {"name": "<x-evil>"})
+    ada = await customer(organization, "ada")
+    pages = [await ada.open(method, path) for method, path in ROUTES if method == "GET"]
+    pages.append(Page(await call(ada.app, "GET", BASE)))
+    for page in pages:
+        assert page.status == 200, page.markup
+        assert "x-evil" in page.markup
+        assert "<x-evil" not in page.markup
+        assert "\u202e" not in page.markup
+        assert "k3y" not in page.markup
+        # A request's headers are shown as the customer's server receives them.
+        assert not JARGON.search(re.sub(r"Relay-[\w-]+", "", page.text))
+        assert "set-cookie" not in page.reply.headers
+
+
+async def test_token_reaches_only_its_own_customer(harness, organization):
+    ada, bob = await customer(organization, "ada"), await customer(organization, "bob")
+    intruder = replace(bob, token=ada.token)
+    form = {"url": "https://example.com/taken", "since": "2020-01-01"}
+    audited = await harness.count("audit")
+    for method, path in [*ROUTES, ("GET", f"{BASE}/deliveries?endpoint={bob.ids['endpoints']}")]:
+        if "{id}" in path or "?" in path:
+            assert (await intruder.open(method, path, **form)).status == 404, (method, path)
+        elif method == "GET":
+            markup = (await intruder.open(method, path)).markup
+            assert not [each for each in ("bob.example", *bob.ids.values()) if each in markup], path
+    assert await harness.count("audit") == audited
+
+
+async def test_every_page_needs_a_current_token_of_the_organization(harness, organization):
+    ada = await customer(organization, "ada")
+    await harness.sql("insert into tenants (id, name, kind) values ('acct_other', 'Other', 'organization')")
+    for method, path in ROUTES:
+        assert (await ada.open(method, path.replace("acct_org", "acct_other"))).status == 401, path
+        assert (await replace(ada, token=organization.secret).open(method, path)).status == 401, path
+        anonymous = Page(await call(ada.app, method, ada.path(path)))
+        assert anonymous.status == (200 if method == "GET" else 401), path
+        assert "ada.example" not in anonymous.markup
+    organization.act_in()
+    await harness.send("DELETE", "/v1/tenants/ada/portal-sessions")
+    assert {(await ada.open(method, path)).status for method, path in ROUTES} == {401}
+
+
+async def test_read_only_session_sees_only_what_it_can_use(organization):
+    ada = await customer(organization, "ada")
+    ada.token = (await new_session(organization, read_only=True))["token"]
+    links = set()
+    for method, path in ROUTES:
+        page = await ada.open(method, path)
+        assert page.status in ((200, 403) if method == "GET" else (403,)), path
+        assert "post" not in page.values("method")
+        links.update(page.values("href"))
+    assert {(await ada.open("GET", link)).status for link in links} == {200}
+
+
+async def test_link_signs_in_once_and_only_listed_sites_can_frame(harness, organization):
+    app, code = create_portal(harness.api.state.deps), (await new_session(organization))["url"].split("#")[1]
+    first, second = [await call(app, "POST", f"{BASE}/sign-in", body=f"code={code}".encode()) for _ in range(2)]
+    assert (first.status, second.status) == (200, 401)
+    assert (await Customer(app, first.json()["token"], {}).open("GET", BASE)).status == 200
+
+    async def ancestors(path):
+        headers = (await call(app, "GET", path)).headers
+        assert "x-frame-options" not in headers
+        return headers["content-security-policy"].partition("frame-ancestors ")[2]
+
+    assert await ancestors(BASE) == "'none'"
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"portal": {"frame_ancestors": ["https://app.example.com"]}})
+    assert await ancestors(BASE) == await ancestors(f"{BASE}/deliveries") == "https://app.example.com"
+    for path in ("/portal", "/portal/acct_default", "/portal/\0", f"/portal/{organization.customers['ada']}"):
+        assert await ancestors(path) == "'none'"
+
+
+async def test_text_on_the_brand_color_is_black_or_white(harness, organization):
+    app = create_portal(harness.api.state.deps)
+    for color, text in (("#ff0", "#000"), ("#777777", "#000"), ("#747474", "#fff"), ("#00f", "#fff")):
+        await harness.send("PATCH", f"/v1/tenants/{organization.id}", {"portal": {"color": color}})
+        assert f"--on-accent: {text};" in (await call(app, "GET", f"{BASE}/theme.css")).body.decode()
+
+
+async def test_invalid_input_is_reported_at_its_field(harness, organization):
+    ada = await customer(organization, "ada")
+    for field, value in (
+        ("url", "https://example.com:1/"),
+        ("url", "example\0"),
+        ("description", "\0"),
+        ("event_types", "a*b"),
+        ("filter", "{"),
+        ("filter", '{"data": {"$nope": 1}}'),
+        ("headers", "no colon"),
+        ("headers", "Relay-Signature: x"),
+    ):
+        for path in ("new", "{id}/edit"):
+            page = await ada.open("POST", f"{BASE}/endpoints/{path}", **{"url": "https://example.com/", field: value})
+            assert page.status == 422
+            (message,) = page.texts(f'id="{field}-error"')
+            assert "relay" not in message.lower()
+    assert (await ada.open("POST", f"{BASE}/endpoints/{{id}}/recover", since="soon")).texts('id="since-error"')
+    for path in ("/deliveries?since=soon", "/deliveries?search=%00", "?cursor=x", "/event-types?cursor=x"):
+        assert (await ada.open("GET", BASE + path)).status == 400
+    assert await harness.count("endpoints") == 1
+
+
+async def test_customer_manages_an_endpoint(harness, organization):
+    ada = await customer(organization, "ada")
+    page, api = f"{BASE}/endpoints/{{id}}", f"/v1/endpoints/{ada.ids['endpoints']}"
+    form = {"url": "https://ada.example.com/", "headers": "X-Key: ***", "event_types": "a.*, b", "filter": '{"type": "b"}'}
+    assert (await ada.open("POST", f"{page}/edit", **form, preview="1")).texts('role="status"')
+    assert (await ada.open("POST", f"{page}/edit", **form)).status == 303
+    shown = (await harness.get(api)).json()
+    # The URL was not changed, so the endpoint keeps the operator's allowances.
+    assert (shown["event_types"], shown["filter"], shown["public_only"]) == (["a.*", "b"], {"type": "b"}, False)
+
+    before = (await harness.get(f"{api}/secret")).json()["secret"]
+    assert before not in (await ada.open("GET", page)).markup
+    await ada.open("POST", f"{page}/rotate-secret")
+    after = (await harness.get(f"{api}/secret")).json()["secret"]
+    assert before != after in (await ada.open("POST", f"{page}/reveal-secret")).text
+
+    for action, state in (("pause", "paused"), ("resume", "active")):
+        await ada.open("POST", f"{page}/{action}")
+        assert (await harness.get(api)).json()["state"] == state
+    assert (await ada.open("GET", f"{BASE}/deliveries?status=failed")).states == ["bad"]
+    await ada.open("POST", f"{BASE}/deliveries/{{id}}/resend")
+    assert (await ada.open("GET", f"{BASE}/deliveries")).states == ["wait"]
+    replay = (await ada.open("POST", f"{page}/replay", since="2020-01-01T00:00:00Z")).location.removeprefix(BASE)
+    await ada.open("POST", f"{BASE}{replay}/cancel")
+    assert (await harness.get(f"/v1{replay}")).json().items() >= {"mode": "missing", "status": "canceled"}.items()
+
+    await ada.open("POST", f"{page}/delete")
+    assert (await harness.get(api)).status == 404
+    assert (await harness.send("DELETE", f"/v1/receipts/{ada.ids['events']}/payload")).status < 300
+    for path in ("/deliveries", "/deliveries/{id}", "/events/{id}"):
+        assert (await ada.open("GET", BASE + path)).status == 200
