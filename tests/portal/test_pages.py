@@ -4,6 +4,7 @@ import re
 from dataclasses import dataclass, replace
 from urllib.parse import urlencode
 
+from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.portal import create_portal
@@ -15,7 +16,9 @@ from tests.support.credentials import bearer
 
 BASE = "/portal/acct_org"
 HOSTILE = "\"'><x-evil onload=alert(1)>\u202egpj.exe"
-JARGON = re.compile(r"\b(B[1-4]|journal|quorum|receipt|dead.letter|re-?drive|tenant|consumer|breaker|RELAY_\w+)\b", re.I)
+JARGON = re.compile(
+    r"\b(B[1-4]|journal|quorum|receipt|dead.letter|re-?drive|tenant|consumer|breaker|RELAY_\w+)\b", re.I
+)
 ROUTES = [(min(route.methods), route.path.replace("{organization}", "acct_org")) for route in PAGES]
 
 
@@ -51,9 +54,13 @@ async def customer(organization, uid):
     event = await harness.post_event()
     claimed = await harness.claim()
     failure = attempt_record(
-        claimed, DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=422, dead_reason=DeadReason.EXHAUSTED
+        claimed,
+        DeliveryTransition.DEAD_LETTER,
+        OutcomeClass.PERMANENT,
+        status_code=422,
+        dead_reason=DeadReason.EXHAUSTED,
     )
-    await harness.queue.record([replace(failure, snippet=HOSTILE)])
+    await harness.queue.record([failure._replace(snippet=HOSTILE)])
     replay = await harness.send(
         "POST", f"/v1/endpoints/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "all"}
     )
@@ -99,7 +106,7 @@ async def test_token_reaches_only_its_own_customer(harness, organization):
 
 async def test_every_page_needs_a_current_token_of_the_organization(harness, organization):
     ada = await customer(organization, "ada")
-    await harness.sql("insert into tenants (id, name, kind) values ('acct_other', 'Other', 'organization')")
+    await harness.credentials.tenant("acct_other", kind=TenantKind.ORGANIZATION)
     for method, path in ROUTES:
         assert (await ada.open(method, path.replace("acct_org", "acct_other"))).status == 401, path
         assert (await replace(ada, token=organization.secret).open(method, path)).status == 401, path
@@ -174,7 +181,12 @@ async def test_invalid_input_is_reported_at_its_field(harness, organization):
 async def test_customer_manages_an_endpoint(harness, organization):
     ada = await customer(organization, "ada")
     page, api = f"{BASE}/endpoints/{{id}}", f"/v1/endpoints/{ada.ids['endpoints']}"
-    form = {"url": "https://ada.example.com/", "headers": "X-Key: ***", "event_types": "a.*, b", "filter": '{"type": "b"}'}
+    form = {
+        "url": "https://ada.example.com/",
+        "headers": "X-Key: ***",
+        "event_types": "a.*, b",
+        "filter": '{"type": "b"}',
+    }
     assert (await ada.open("POST", f"{page}/edit", **form, preview="1")).texts('role="status"')
     assert (await ada.open("POST", f"{page}/edit", **form)).status == 303
     shown = (await harness.get(api)).json()

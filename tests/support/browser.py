@@ -80,7 +80,7 @@ def _reports_version(program: str) -> bool:
 
 
 @asynccontextmanager
-async def running_browser(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]:
+async def running_browser(program: BrowserProgram, home: Path, *flags: str) -> AsyncIterator[Browser]:
     """Run a headless browser that keeps its files in `home` and the temporary directory."""
     environment = {
         "PATH": os.environ.get("PATH", os.defpath),
@@ -89,7 +89,7 @@ async def running_browser(program: BrowserProgram, home: Path) -> AsyncIterator[
         **program.environment,
     }
     # Disable DNS, so that the browser cannot reach other hosts.
-    arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"]
+    arguments = ["--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost", *flags]
     async with AsyncExitStack() as stack:
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("PLAYWRIGHT_NODEJS_PATH", program.node)

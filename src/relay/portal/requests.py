@@ -92,9 +92,7 @@ class Visit:
         return RedirectResponse(url, 303, security_headers(self.settings))
 
 
-def page(
-    method: str, path: str, handler: Callable[[Visit], Awaitable[Response]], *, is_form: bool = False
-) -> Route:
+def page(method: str, path: str, handler: Callable[[Visit], Awaitable[Response]], *, is_form: bool = False) -> Route:
     """Return the route of a page. Read-only sessions cannot POST, or open a page that `is_form`."""
 
     async def endpoint(request: Request) -> Response:

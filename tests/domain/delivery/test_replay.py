@@ -24,6 +24,15 @@ def test_types():
     assert [replace(SPEC, types=("invoice.*", "relay.*")).includes(each) for each in types] == [True, False, False]
 
 
+def test_only_an_unrestricted_recovery_resends_test_events():
+    recovery = replace(SPEC, mode=ReplayMode.FAILED)
+
+    assert recovery.recovers_test("relay.test")
+    assert not recovery.recovers_test("invoice.paid")
+    assert not replace(recovery, types=("invoice.*",)).recovers_test("relay.test")
+    assert not SPEC.recovers_test("relay.test")
+
+
 def test_progress():
     first, middle, last = (ids.uuid7(ms, bytes(10)) for ms in (100, 150, 199))
     new = Replay(

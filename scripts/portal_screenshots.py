@@ -1,0 +1,46 @@
+"""Take the portal's screenshots for the docs: `make screenshots`. With a directory, capture every page into it."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+import tempfile
+from pathlib import Path
+
+from scripts.screenshots import IMAGE_DIRECTORY, write_small
+from tests.support.browser import DARK, LIGHT, PHONE, find_browser, running_browser
+from tests.support.portal import BRAND, Portal, open_page
+from tests.support.receiver import Receiver
+from tests.support.showcase import standalone_showcase
+
+DESKTOP = {"viewport": {"width": 1100, "height": 520}}
+VARIANTS = {"": DESKTOP | LIGHT, "-dark": DESKTOP | DARK, "-phone": PHONE | LIGHT, "-phone-dark": PHONE | DARK}
+FOR_DOCS = ("endpoints", "delivery")
+
+
+async def take(portal: Portal, directory: Path | None) -> None:
+    """Capture every page in every variant into `directory`, or only the pictures for the docs."""
+    with Receiver() as receiver, tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
+        await portal.populate(receiver)
+        async with running_browser(find_browser(Path(home)), Path(home)) as browser:
+            for variant in VARIANTS if directory else ("",):
+                page = await browser.new_page(base_url=portal.api.gateway.url, **VARIANTS[variant])
+                link = portal.link()
+                await open_page(page, link)
+                pages = {**portal.pages, "expired": link}
+                for name in pages if directory else FOR_DOCS:
+                    await open_page(page, pages[name])
+                    path = (directory or IMAGE_DIRECTORY) / f"portal-{name}{variant}.png"
+                    write_small(await page.screenshot(full_page=True), path)
+                    print(path, flush=True)
+                await page.close()
+
+
+def main() -> None:
+    """Start a Relay and write the screenshots."""
+    with standalone_showcase() as scene:
+        asyncio.run(take(Portal.create(scene, **BRAND), Path(sys.argv[1]) if sys.argv[1:] else None))
+
+
+if __name__ == "__main__":
+    main()
