@@ -243,8 +243,9 @@ reference: $(DEV)  ## Regenerate the parts of the docs that come from the code
 	@$(BIN)/python -m scripts.generate_docs
 
 .PHONY: screenshots
-screenshots: setup test-tools  ## Regenerate the console screenshots in docs/images
+screenshots: setup test-tools  ## Regenerate the screenshots in docs/images
 	@$(BIN)/python -m scripts.screenshots
+	@$(BIN)/python -m scripts.portal_screenshots
 
 .PHONY: load-test
 load-test: setup  ## Measure a range of configurations and update the results in the docs

@@ -24,6 +24,7 @@ nav:
   - concepts.md
   - Guides:
       - guides/customers.md
+      - guides/portal.md
       - guides/portal-sessions.md
       - guides/publishing.md
       - guides/files.md

@@ -17,7 +17,7 @@ from tests.support.credentials import bearer
 BASE = "/portal/acct_org"
 HOSTILE = "\"'><x-evil onload=alert(1)>\u202egpj.exe"
 JARGON = re.compile(
-    r"\b(B[1-4]|journal|quorum|receipt|dead.letter|re-?drive|tenant|consumer|breaker|RELAY_\w+)\b", re.I
+    r"\b(B[1-4]|journal|quorum|receipt|dead.letter|re-?drive|tenant|consumer|breaker|RELAY_\w+)\b", re.IGNORECASE
 )
 ROUTES = [(min(route.methods), route.path.replace("{organization}", "acct_org")) for route in PAGES]
 

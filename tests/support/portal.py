@@ -55,7 +55,7 @@ class Portal:
         return str(self.api.call("POST", "/v1/tenants/ada/portal-sessions", fields)["url"])
 
     async def populate(self, receiver: Receiver, text: str = "") -> None:
-        """Create a catalog, endpoints and deliveries in each state. `text` is added to every description and payload."""
+        """Create a catalog, endpoints and deliveries in each state. `text` is added to descriptions and payloads."""
         customer, payload = self.customer, {**INVOICE, "note": text} if text else INVOICE
         for name, description in CATALOG.items():
             self.api.call("PUT", f"/v1/event-types/{name}", {"description": description + text, "example": payload})

@@ -59,7 +59,7 @@ class ReplaySpec:
         return self.types is None or not set(self.types).isdisjoint(matching_patterns(event_type))
 
     def recovers_test(self, event_type: str) -> bool:
-        """Return whether this is a test event to resend, whatever the endpoint subscribes to, if its delivery failed."""
+        """Return whether this is a test event to resend if it failed, whatever the endpoint subscribes to."""
         return event_type == TEST_EVENT_TYPE and self.mode is ReplayMode.FAILED and self.types is None
 
 
