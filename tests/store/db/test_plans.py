@@ -71,6 +71,7 @@ SAMPLES = {
     "journal day": "(now() at time zone 'UTC')::date",
     "journal_day date": "(now() at time zone 'UTC')::date",
     "not before": "now() - interval '1 hour'",
+    "attempt's time": "now()",
     "within seconds": "86400",
     "from day": "(now() at time zone 'UTC')::date",
 }

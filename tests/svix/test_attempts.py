@@ -1,0 +1,93 @@
+"""Listing attempts, expunging their responses, and resending."""
+
+import time
+
+import pytest
+
+from tests.svix.harness import DEADLINE, error_of
+
+
+def add_endpoint(api, url, uid, **fields):
+    return api.post("/app/ada/endpoint", json={"url": url, "uid": uid, **fields}).raise_for_status().json()["id"]
+
+
+def post(api, event_id, **fields):
+    message = {"eventType": "invoice.paid", "payload": {"total": 5}, "eventId": event_id, **fields}
+    return api.post("/app/ada/msg", json=message).raise_for_status().json()["id"]
+
+
+def listed(api, path, **parameters):
+    return api.get(f"/app/ada/{path}", params=parameters).raise_for_status().json()["data"]
+
+
+def wait_for(api, count, path):
+    deadline = time.monotonic() + DEADLINE
+    while len(found := listed(api, path)) < count:
+        assert time.monotonic() < deadline, found
+        time.sleep(0.02)
+    return found
+
+
+def test_sdk_reads_expunges_and_resends(sdk, svix, api, app, receiver):
+    endpoint, message = add_endpoint(api, receiver.url("/bigbody?kb=1"), "hook"), post(api, "one")
+    wait_for(api, 1, "attempt/msg/one")
+    attempts = svix.message_attempt
+    (attempt,) = attempts.list_by_msg(app, message).data
+    assert (attempt.msg_id, attempt.endpoint_id, attempt.status, attempt.trigger_type) == (message, endpoint, 0, 0)
+    assert (attempt.response_status_code, attempt.url) == (200, receiver.url("/bigbody?kb=1"))
+    assert attempts.list_by_endpoint(app, "hook").data == [attempt]
+    assert [(each.id, each.status) for each in attempts.list_attempted_messages(app, endpoint).data] == [(message, 0)]
+    assert [(each.uid, each.status) for each in attempts.list_attempted_destinations(app, "one").data] == [("hook", 0)]
+
+    assert len(attempts.get(app, "one", attempt.id).response) == 1024
+    attempts.expunge_content(app, "one", attempt.id)
+    assert attempts.get(app, "one", attempt.id).response == "EXPUNGED"
+
+    attempts.resend(app, "one", "hook")
+    assert [each["triggerType"] for each in wait_for(api, 2, "attempt/msg/one")] == [1, 0]
+    svix.message.expunge_content(app, "one")
+    with pytest.raises(sdk.exceptions.HttpError) as missing:
+        attempts.resend(app, "one", "hook")
+    assert (missing.value.status_code, missing.value.code) == (400, "missing_payload")
+
+
+def test_filters_and_statuses_between_retries(api, app, receiver):
+    good, bad = add_endpoint(api, receiver.url(), "good"), add_endpoint(api, receiver.url("/always500"), "bad")
+    message = post(api, "one", channels=["eu"])
+    (failed, *_), _ = wait_for(api, 1, "attempt/endpoint/bad"), wait_for(api, 1, "attempt/endpoint/good")
+    assert (failed["status"], failed["statusText"], failed["responseStatusCode"]) == (2, "fail", 500)
+
+    def endpoints(**parameters):
+        return {each["endpointId"] for each in listed(api, "attempt/msg/one", **parameters)}
+
+    assert endpoints(status=0) == endpoints(status_code_class=200) == endpoints(endpoint_id="good") == {good}
+    assert endpoints(status=2) == endpoints(status_code_class=500) == {bad}
+    assert endpoints(channel="eu", event_types="invoice.paid") == {good, bad}
+    assert endpoints(status=3) == endpoints(channel="us") == endpoints(event_types="other") == set()
+    assert listed(api, "attempt/endpoint/bad", with_content=False)[0]["response"] == "{}"
+
+    (sending,) = listed(api, "endpoint/bad/msg", status=3)
+    assert (sending["id"], sending["statusText"]) == (message, "sending")
+    assert listed(api, "endpoint/bad/msg", status=2) == listed(api, "endpoint/good/msg", status=3) == []
+    destinations = listed(api, "msg/one/endpoint")
+    assert [(each["id"], each["status"]) for each in destinations] == [(good, 0), (bad, 2)]
+    assert destinations[0]["nextAttempt"] is None
+    assert listed(api, "msg/one/endpoint", iterator=good)[0]["id"] == bad
+
+    for path in ("attempt/msg/two", "attempt/endpoint/none", "attempt/msg/one?endpoint_id=none", "msg/one/attempt/x"):
+        assert error_of(api.get(f"/app/ada/{path}")) == (404, "not_found")
+    assert api.get("/app/ada/attempt/msg/one?status=9").status_code == 400
+
+
+def test_resend_ignores_subscriptions_and_lists_in_time_order(api, app, receiver):
+    add_endpoint(api, receiver.url(), "hook", channels=["eu"])
+    unwanted, wanted = post(api, "unwanted"), post(api, "wanted", channels=["eu"])
+    wait_for(api, 1, "attempt/endpoint/hook")
+    resent = api.post("/app/ada/msg/unwanted/endpoint/hook/resend")
+    assert (resent.status_code, resent.json()) == (202, {})
+
+    newest, oldest = wait_for(api, 2, "attempt/endpoint/hook")
+    assert [(each["msgId"], each["triggerType"]) for each in (newest, oldest)] == [(unwanted, 1), (wanted, 0)]
+    assert listed(api, "attempt/endpoint/hook", iterator=newest["id"]) == [oldest]
+    assert listed(api, "attempt/endpoint/hook", iterator=f"-{oldest['id']}") == [newest]
+    assert error_of(api.get(f"/app/ada/msg/wanted/attempt/{newest['id']}")) == (404, "not_found")
