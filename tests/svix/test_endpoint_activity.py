@@ -138,7 +138,8 @@ def test_failures_are_reported_in_svixs_format(api, app, organization, receiver)
     message = receiver.received("/ok")[0].header("svix-id")
     for name, status in zip(types, (400, 400, 200), strict=False):
         attempt = events[name].pop("lastAttempt")
-        assert attempt["responseStatusCode"] == status
+        listed = api.get(f"/app/ada/msg/{message}/attempt/{attempt['id']}").json()
+        assert attempt["responseStatusCode"] == listed["responseStatusCode"] == status
         assert events[name] == {
             "appId": app,
             "appUid": "ada",

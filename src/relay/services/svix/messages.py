@@ -41,7 +41,7 @@ async def list_attempts(ctx: Context, selection: Selection, wanted: AttemptFilte
 
 
 @query(portal=True)
-async def list_attempted_endpoints(ctx: Context, receipt: UUID, selection: Selection) -> Page[AttemptedEndpoint, UUID]:
+async def list_attempted_endpoints(ctx: Context, receipt: UUID, selection: Selection) -> Sequence[AttemptedEndpoint]:
     return await ctx.deps.attempts.endpoints(ctx.tenant, receipt, selection)
 
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.auth.audit import AuditAction, AuditActor
@@ -15,12 +15,12 @@ from relay.store.db.database import Database
 from relay.store.db.paging import Page
 from relay.store.messages.listing import LAST_ID, Selection
 
-T = TypeVar("T")
-
 MAX_DELIVERIES = 2_500
 """Number of an endpoint's latest deliveries in each status whose attempts one request examines."""
 
 ERASED_RESPONSE = "EXPUNGED"
+
+_CLOCK_MARGIN = 1_000 << 80  # One second in an ID.
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,14 +86,15 @@ class AttemptStore:
                 # A delivery's ID has the gateway's time, which may be ahead of the database's.
                 UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
             )
-        return _page([Attempt(*row) for row in rows], selection.limit, lambda attempt: attempt.id)
+        limit = selection.limit
+        return Page(tuple(Attempt(*row) for row in rows[:limit]), rows[limit - 1]["id"] if len(rows) > limit else None)
 
-    async def endpoints(self, tenant: str, receipt: UUID, selection: Selection) -> Page[AttemptedEndpoint, UUID]:
+    async def endpoints(self, tenant: str, receipt: UUID, selection: Selection) -> Sequence[AttemptedEndpoint]:
         """List the endpoints that a message was sent to, except removed ones."""
-        bounds = (selection.low, selection.high, selection.is_ascending, selection.limit + 1)
+        bounds = (selection.low, selection.high, selection.is_ascending, selection.limit)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("attempted_endpoints"), tenant, receipt, *bounds)
-        return _page([AttemptedEndpoint(*row) for row in rows], selection.limit, lambda each: each.endpoint_id)
+        return [AttemptedEndpoint(*row) for row in rows]
 
     async def erase_response(self, tenant: str, attempt: Attempt, author: AuditActor | None = None) -> None:
         async with self._database.transaction() as connection:
@@ -101,10 +102,3 @@ class AttemptStore:
                 statements.text("erase_response"), tenant, attempt.delivery_id, attempt.at, ERASED_RESPONSE
             )
             await audit.append(connection, author, tenant, AuditAction.RESPONSE_ERASE, str(attempt.delivery_id))
-
-
-_CLOCK_MARGIN = 1_000 << 80  # One second.
-
-
-def _page(rows: Sequence[T], limit: int, key: Callable[[T], UUID]) -> Page[T, UUID]:
-    return Page(tuple(rows[:limit]), key(rows[limit - 1]) if len(rows) > limit else None)

@@ -1289,7 +1289,7 @@ begin
         'msgEventId', (select nullif(r.event_id, 'evt_' || replace(r.id::text, '-', ''))
                        from receipts r where r.id = d.receipt_id),
         'lastAttempt', jsonb_build_object(
-            'id', encode_svix_id('atmpt_', d.id::text || lpad(to_hex(a.attempt), 8, '0')),
+            'id', encode_svix_id('atmpt_', attempt_id(d.id, a.at)::text),
             'responseStatusCode', coalesce(a.status_code, 0), 'timestamp', api_timestamp(a.at))));
 end $$;
 

@@ -2,6 +2,7 @@
 
 from relay.svix.resources import (
     applications,
+    attempts,
     authentication,
     endpoint_activity,
     endpoint_credentials,
@@ -15,6 +16,7 @@ from relay.svix.resources import (
 
 _MODULES = (
     applications,
+    attempts,
     authentication,
     endpoint_activity,
     endpoint_credentials,

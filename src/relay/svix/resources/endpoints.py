@@ -132,7 +132,7 @@ async def delete_endpoint(request: Request) -> HttpResponse:
 async def path_endpoint(request: Request) -> tuple[Client, Endpoint]:
     """Return the endpoint that the path names, and a client that acts in its tenant."""
     client = await _owner(request)
-    return client, await _load(client, request.path["endpoint"])
+    return client, await find_required(client, request.path["endpoint"])
 
 
 def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
@@ -172,7 +172,7 @@ async def _owner(request: Request) -> Client:
     return await request.application() if "app" in request.path else request.client
 
 
-async def _load(client: Client, reference: str) -> Endpoint:
+async def find_required(client: Client, reference: str) -> Endpoint:
     endpoint = await endpoints.find_endpoint(client, reference)
     if endpoint is None:
         raise not_found("endpoint")
@@ -189,7 +189,7 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
         new = await read_new(client, given, _type_prefix(client))
         created = await service.create_endpoint(client, new, state=state, svix_id=given.imported_id)
     endpoint_id = parse_id(relay_ids.ENDPOINT, created.value.id)
-    return respond(endpoint_out(await _load(client, ids.encode(ids.ENDPOINT, endpoint_id))), 201)
+    return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint_id))), 201)
 
 
 async def _change(client: Client, endpoint: Endpoint, given: Mapping[str, Any]) -> HttpResponse:
@@ -200,7 +200,7 @@ async def _change(client: Client, endpoint: Endpoint, given: Mapping[str, Any]) 
     was_disabled = endpoint.state is not EndpointState.ACTIVE
     if given.get("disabled", was_disabled) != was_disabled:
         await (service.resume_endpoint if was_disabled else service.disable_endpoint)(client, endpoint.id)
-    return respond(endpoint_out(await _load(client, ids.encode(ids.ENDPOINT, endpoint.id))))
+    return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint.id))))
 
 
 async def _options(
