@@ -421,6 +421,7 @@ async def test_claim_cost_ignores_backlog_of_blocked_endpoint(profiled: tuple[Ha
         plan_json = await connection.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             near_the_end, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
+            False,
         )  # fmt: skip
     top = json.loads(plan_json)[0]["Plan"]
     assert 49 * 5 <= top["Actual Rows"] <= 300
