@@ -203,6 +203,10 @@ bench-flat: setup  ## Check that the cost per delivery stays flat at scale; ONLY
 bench-console: setup test-tools  ## Measure console pages with 1,000,000 stored deliveries
 	@$(BIN)/python -m benchmarks.console
 
+.PHONY: bench-organization
+bench-organization: setup  ## Measure what 100,000 customers, customer creation and payload filters cost
+	@$(BIN)/python -m benchmarks.organization
+
 .PHONY: bench-retention
 bench-retention: setup  ## Measure ingest while retention deletes old data
 	@$(BIN)/python -m benchmarks.retention

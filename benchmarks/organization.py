@@ -1,0 +1,189 @@
+"""Measure what 100,000 customers, customer creation and payload filters cost: `make bench-organization`.
+
+Two deployments run side by side, one with a single tenant and one with many customers. Each ratio compares two
+consecutive loads, and the median over all rounds is reported. The exit code is 1 if a ratio exceeds its limit.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import contextlib
+import itertools
+import json
+import random
+import statistics
+import sys
+import time
+from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from uuid import UUID
+
+import httpx
+import uvloop
+
+from benchmarks.customers import seed_customers
+from relay.tools.loadtest.backlog import EVENT_TYPE, TENANT
+from relay.tools.loadtest.generator.client import LoadClient, encode_request
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment, sink_url
+from relay.tools.loadtest.measurement.cpu import POSTGRES
+from relay.tools.loadtest.measurement.histogram import Histogram
+from relay.tools.loadtest.processes import ChildProcess, child_process
+from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
+
+CONNECTIONS = 64
+EVENTS_PER_ROUND = 15_000
+STEADY_RATE, STEADY_SECONDS, CUSTOMERS_PER_SECOND = 500, 6, 100
+TIMEOUT_SECONDS = 600.0
+COMPONENTS = ("gateway", "dispatcher", POSTGRES)
+
+FILTER = {"data": {"amount": {"$gte": 100}, "currency": "eur", "status": {"$in": ["paid", "refunded"]}}}
+LINES = [{"sku": f"sku-{number:04d}", "quantity": number, "note": "x" * 40} for number in range(10)]
+BODY = json.dumps({"type": EVENT_TYPE, "amount": 250, "currency": "eur", "status": "paid", "lines": LINES}).encode()
+
+
+def report(line: str) -> None:
+    print(line, flush=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Deployment:
+    """An organization on a running gateway and dispatcher, whose endpoints all point to one sink."""
+
+    env: BenchEnvironment
+    api: httpx.AsyncClient
+    endpoint: UUID
+    gateway: ChildProcess
+    dispatcher: ChildProcess
+    sink: ChildProcess
+
+    def request(self, path: str, body: bytes, *headers: tuple[str, str]) -> bytes:
+        common = (("Authorization", self.api.headers["Authorization"]), ("Content-Type", "application/json"))
+        return encode_request(f"{self.api.base_url}{path}", (*common, *headers), body)
+
+    def events(self, tenants: Iterable[str]) -> list[bytes]:
+        return [self.request("/v1/events", BODY, ("Relay-Tenant", tenant)) for tenant in tenants]
+
+    async def set_filter(self, pattern: object) -> None:
+        (endpoint,) = (await self.api.get("/v1/endpoints")).json()["data"]
+        (await self.api.patch(f"/v1/endpoints/{endpoint['id']}", json={"filter": pattern})).raise_for_status()
+
+    async def post(self, requests: Sequence[bytes], status: str, *, rate: float | None = None) -> Histogram:
+        """Send the requests at `rate`, or as fast as possible, and return their latencies from the scheduled time."""
+        latencies, done = Histogram(), asyncio.get_running_loop().create_future()
+        started, interval = time.monotonic(), 1 / rate if rate else 0.0
+
+        def on_result(index: int, actual: str, body: bytes) -> None:
+            latencies.record(time.monotonic() - started - index * interval)
+            if actual != status and not done.done():
+                done.set_exception(RuntimeError(f"a request failed with {actual}: {body[:300]!r}"))
+            elif latencies.total == len(requests) and not done.done():
+                done.set_result(None)
+
+        client = LoadClient(str(self.api.base_url), on_result, timeout_seconds=TIMEOUT_SECONDS, connections=CONNECTIONS)
+        with contextlib.closing(client):
+            for index, request in enumerate(requests):
+                if (wait := started + index * interval - time.monotonic()) > 0:
+                    await asyncio.sleep(wait)
+                client.post(index, request)
+            await asyncio.wait_for(done, TIMEOUT_SECONDS)
+        return latencies
+
+    async def drain(self) -> None:
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            while await self.env.count_pending():  # noqa: ASYNC110 - other processes do the work
+                await asyncio.sleep(0.25)
+
+    async def cpu_per_event(self, label: str, tenants: Iterable[str]) -> float:
+        """Post one event for each of `tenants` at full load, and return the CPU microseconds per delivered event."""
+        requests, arrived = self.events(tenants), self.sink.request_counts()["requests"]
+        before = await self.env.usage(gateway=self.gateway, dispatcher=self.dispatcher)
+        await self.post(requests, "202")
+        await self.drain()
+        usage = (await self.env.usage(gateway=self.gateway, dispatcher=self.dispatcher)).since(before)
+        if self.sink.request_counts()["requests"] - arrived != len(requests):
+            raise RuntimeError("the sink did not receive each event exactly once")
+        cost = usage.per_item(len(requests)).us
+        report(f"  {label:28}" + "".join(f"{name} {cost[name]:6.1f} µs   " for name in COMPONENTS).rstrip())
+        return sum(cost[name] for name in COMPONENTS)
+
+
+@contextlib.asynccontextmanager
+async def deploy(customers: int) -> AsyncIterator[Deployment]:
+    bind = f"127.0.0.1:{free_port()}"
+    with bench_environment(lambda _: None) as env, child_process("relay.tools.loadtest.sink") as sink:
+        (endpoint,) = await env.subscribe([sink_url(sink)])
+        async with env.database() as database:
+            async with database.connection() as connection:
+                await connection.execute("update tenants set kind = 'organization' where id = $1", TENANT)
+            await seed_customers(database, TENANT, customers, template=endpoint)
+        with env.gateway(bind, 1) as gateway, env.dispatcher(1) as dispatcher:
+            await wait_until_ready(bind, gateway)
+            async with httpx.AsyncClient(base_url=f"http://{bind}", trust_env=False) as api:
+                key = await api.post("/v1/keys", json={"name": "bench", "scopes": ["admin"]})
+                api.headers["Authorization"] = f"Bearer {key.raise_for_status().json()['secret']}"
+                yield Deployment(env, api, endpoint, gateway, dispatcher, sink)
+
+
+def random_customers(customers: int) -> Iterator[str]:
+    """Yield every customer's uid in random order, over and over."""
+    uids = [f"customer-{number}" for number in range(1, customers + 1)]
+    random.Random(0).shuffle(uids)
+    return itertools.cycle(uids)
+
+
+async def p99_ratio(many: Deployment, uids: Iterator[str], label: str) -> float:
+    """Return the ingest p99 while customers are being created, relative to the p99 without that."""
+    events = STEADY_RATE * STEADY_SECONDS
+    quiet = await many.post(many.events(itertools.islice(uids, events)), "202", rate=STEADY_RATE)
+    creations = [
+        many.request("/v1/tenants", json.dumps({"name": "New", "uid": f"{label}-{number}"}).encode())
+        for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)
+    ]
+    busy, _ = await asyncio.gather(
+        many.post(many.events(itertools.islice(uids, events)), "202", rate=STEADY_RATE),
+        many.post(creations, "201", rate=CUSTOMERS_PER_SECOND),
+    )
+    await many.drain()
+    before, during = quiet.seconds_at(0.99), busy.seconds_at(0.99)
+    report(f"  ingest p99 {before * 1000:.1f} ms, and {during * 1000:.1f} ms while creating customers")
+    return during / before
+
+
+async def run(customers: int, rounds: int) -> bool:
+    """Print the measurements, and return whether every ratio is within its limit."""
+    spread, filtered, creating = [], [], []
+    uids, own = random_customers(customers), [TENANT] * EVENTS_PER_ROUND
+    report(f"starting one deployment with a single tenant and one with {customers:,} customers")
+    async with deploy(0) as single, deploy(customers) as many:
+        await single.cpu_per_event("single tenant, warm-up", own)
+        await many.cpu_per_event("each customer's first event", itertools.islice(uids, customers))
+        for number in range(1, rounds + 1):
+            report(f"round {number} of {rounds}")
+            await single.set_filter(FILTER)
+            with_filter = await single.cpu_per_event("single tenant, filter", own)
+            await single.set_filter(None)
+            plain = await single.cpu_per_event("single tenant", own)
+            filtered.append(with_filter / plain)
+            spread.append(await many.cpu_per_event("customers", itertools.islice(uids, EVENTS_PER_ROUND)) / plain)
+            creating.append(await p99_ratio(many, uids, f"round-{number}"))
+    results = (
+        ("CPU per delivery, customers to a single tenant", statistics.median(spread), 1.3),
+        ("ingest p99, with to without customer creation", statistics.median(creating), 1.5),
+        ("CPU per event, with to without a filter", statistics.median(filtered), 1.1),
+    )
+    for name, ratio, limit in results:
+        report(f"{name:50}{ratio:6.2f}, limit {limit}: {'met' if ratio <= limit else 'missed'}")
+    return all(ratio <= limit for _, ratio, limit in results)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.organization")
+    parser.add_argument("--customers", type=int, default=100_000)
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args()
+    return 0 if uvloop.run(run(options.customers, options.rounds)) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
