@@ -107,10 +107,17 @@ select exists (select from tenants t where t.parent <> '' and t.parent = $1 and 
 
 -- name: search_tenants
 -- parameters: tenant, kind, after tenant, limit, search text
--- index: tenants_pkey
--- Search a tenant and its customers, or all tenants if the tenant is null.
-select t.* from tenants t
-where t.id > $3 and t.removed_at is null and ($1::text is null or $1 in (t.id, t.parent))
-  and ($2::text is null or t.kind = $2)
-  and strpos(lower(t.name || ' ' || coalesce(t.uid, '') || ' ' || t.id), (select lower($5::text))) > 0
-order by t.id limit $4;
+-- index: tenants_search, tenants_pkey
+-- Search a tenant and its customers, or all tenants if the tenant is null. A search for ASCII text uses the C collation,
+-- whose `lower` is much faster.
+select found.* from (
+    select t.id from tenants t
+    where t.id > $3 and t.removed_at is null and t.name <> '' and ($1::text is null or $1 in (t.parent, t.id))
+      and ($2::text is null or t.kind = $2)
+      and case when (select octet_length($5::text) = length($5))
+               then strpos(lower((t.name || ' ' || coalesce(t.uid, '') || ' ' || t.id) collate "C"), (select lower($5)))
+               else strpos(lower(t.name || ' ' || coalesce(t.uid, '')), (select lower($5))) end > 0
+    order by t.id limit $4
+) m
+cross join lateral (select * from tenants t0 where t0.id = m.id offset 0) found
+order by found.id;

@@ -66,12 +66,14 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 -- name: list_endpoints
 -- parameters: tenant, before id, limit, state, search text
 -- index: endpoints_page
--- A null state matches all states.
+-- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
 select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
-       or strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) > 0
-       or starts_with($5, 'ep_') and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
+       or case when (select octet_length($5::text) = length($5))
+               then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
+               else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) end > 0
+       or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
 order by e.id desc limit $3;
 
 -- name: list_endpoints_of_all
@@ -83,8 +85,10 @@ cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
-       or strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) > 0
-       or starts_with($5, 'ep_') and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
+       or case when (select octet_length($5::text) = length($5))
+               then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
+               else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) end > 0
+       or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
 order by e.id desc limit $3;
 
 -- name: update_endpoint
