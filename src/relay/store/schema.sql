@@ -1039,6 +1039,8 @@ CREATE INDEX tenants_rate_limited ON public.tenants USING btree (id) WHERE (even
 
 CREATE INDEX tenants_removed ON public.tenants USING btree (removed_at) WHERE (removed_at IS NOT NULL);
 
+CREATE INDEX tenants_search ON public.tenants USING btree (id) INCLUDE (name, uid, parent, kind) WHERE ((removed_at IS NULL) AND (name <> ''::text));
+
 CREATE INDEX tenants_strict ON public.tenants USING btree (id) WHERE strict_schemas;
 
 CREATE INDEX tenants_svix_id ON public.tenants USING btree (parent, svix_id) WHERE (svix_id IS NOT NULL);

@@ -149,7 +149,7 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     if delivery is None:
         raise not_found("delivery")
     attempts = await ctx.deps.receipts.attempts(delivery)
-    event = await ctx.deps.receipts.event_of(delivery)
+    event = await ctx.deps.receipts.event_of(ctx.tenant, delivery)
     return show_delivery(delivery, event, attempts, await reconstruct_requests(ctx.deps, delivery, event, attempts))
 
 

@@ -56,9 +56,8 @@ order by a.at, a.attempt
 limit 1000;
 
 -- name: delivery_event
--- parameters: receipt, journal day, endpoint
+-- parameters: tenant, receipt, journal day, endpoint
 -- index: journal_pkey, endpoints_pkey
--- The caller has checked the delivery's tenant.
 select j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, j.forwarded, j.hops,
-       j.erased_at is not null as is_erased, (select e.updated_at from endpoints e where e.id = $3) as endpoint_updated_at
-from journal j where j.day = $2 and j.receipt_id = $1;
+       j.erased_at is not null as is_erased, (select e.updated_at from endpoints e where e.id = $4) as endpoint_updated_at
+from journal j where j.tenant = $1 and j.day = $3 and j.receipt_id = $2;

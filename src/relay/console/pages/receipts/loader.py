@@ -122,7 +122,7 @@ async def _load_details(client: Client, receipt: ReceiptShown, selection: Select
     payload = None
     if receipt.payload_bytes <= MAX_INLINE_BYTES and not receipt.erased_at and any(attempts.values()):
         payload = await if_found(get_payload(client, ids.parse(ids.RECEIPT, receipt.receipt_id)))
-    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused), payload and payload.body)
+    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused), payload.body if payload else None)
 
 
 async def load_endpoints(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:
