@@ -315,7 +315,7 @@ def in_tenant(
             caller.scopes,
             caller.presented,
             caller.version,
-            caller.tenant,
+            caller.home or caller.tenant,
             caller.type_from,
             caller.ignores_type_from,
             customer.organization,
