@@ -102,7 +102,7 @@ async def create_message(request: Request) -> HttpResponse:
     if with_content is None:
         with_content = request.query(ContentQuery).with_content
     given = parse_body(MessageIn, await request.body(), _decode_message)
-    raw_payload = given.transformations_params and given.transformations_params.raw_payload
+    raw_payload = given.transformations_params.raw_payload if given.transformations_params else None
     new = NewMessage(
         given.event_type,
         given.payload if raw_payload is None else raw_payload.encode(),
