@@ -200,12 +200,16 @@ bench-flat: setup  ## Check that the cost per delivery stays flat at scale; ONLY
 	@$(BIN)/python -m benchmarks.flat $(foreach name,$(ONLY),--only $(name))
 
 .PHONY: bench-console
-bench-console: setup test-tools  ## Measure console pages with 1,000,000 stored deliveries
+bench-console: setup test-tools  ## Time console and portal pages with 1,000,000 deliveries and 100,000 customers
 	@$(BIN)/python -m benchmarks.console
 
 .PHONY: bench-organization
 bench-organization: setup  ## Measure what 100,000 customers, customer creation and payload filters cost
 	@$(BIN)/python -m benchmarks.organization
+
+.PHONY: bench-console-live
+bench-console-live: setup test-tools  ## Measure the CPU cost of ten live console pages
+	@$(BIN)/python -m benchmarks.console --live
 
 .PHONY: bench-retention
 bench-retention: setup  ## Measure ingest while retention deletes old data

@@ -1,33 +1,36 @@
-"""Measure the console against its two performance budgets: `make bench-console`.
+"""Measure the console and the portal against their performance budgets: `make bench-console`.
 
-Page latency is measured over HTTP on an active Relay with a million past deliveries. The cost of ten live pages, open
-in a real browser, is the gateway's CPU time with them minus its CPU time without them. Finally, the event pages are
-measured again with events that go to hundreds of endpoints.
+Page latency is measured over HTTP on an active Relay with a million past deliveries and 100,000 customers, as an
+organization, an operator, a busy customer and that customer's portal session. Finally, the event pages are measured
+again with events that go to hundreds of endpoints.
+
+With `--live`, the benchmark instead measures ten live pages in a real browser. Their cost is the gateway's CPU time
+with them minus its CPU time without them.
 """
 
 from __future__ import annotations
 
 import argparse
 import asyncio
+import re
 import sys
 import tempfile
 import time
 from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from dataclasses import dataclass, replace
 from itertools import islice
 from pathlib import Path
 
 import httpx
 from playwright.async_api import Browser, Page, Request
 
+from benchmarks.console_data import BUSY_CUSTOMER, EVENT_TYPE, ORGANIZATION, fill
 from relay.console.sessions import COOKIE
-from relay.store.db.database import Database
+from relay.portal.app import PAGES as PORTAL_PAGES
 from relay.tools.loadtest.measurement.cpu import tree_seconds
-from tests.console.browser.conftest import sign_in
+from tests.console.browser.conftest import session_token, sign_in
 from tests.console.browser.pages import patterns, urls
-from tests.support import history
 from tests.support.browser import find_browser, monitored, running_browser
 from tests.support.installation import NO_CA_CONTEXT
 from tests.support.showcase import Showcase, standalone_showcase
@@ -36,7 +39,6 @@ MAX_PAGE_MS = 100.0
 MAX_LIVE_CORE_SHARE = 0.02
 """The fraction of one core that the live pages may use."""
 
-DAYS = 20
 REPETITIONS = 20
 WIDE_ENDPOINTS, WIDE_EVENTS = 300, 500
 RECEIPT = "/console/receipts/{id}"
@@ -51,6 +53,9 @@ LISTS = (
     "/console/events?type=invoice.paid",
     "/console/events?type=unused.event.type",
     "/console/events?state=open",
+    "/console/events?state=failed",
+    "/console/events?q=nowhere",
+    "/console/endpoints?search=nowhere",
     "/console/events?consumer=mailer",
     "/console/dead-letters?consumer=mailer",
     "/console/dead-letters/redrive?consumer=mailer",
@@ -59,15 +64,18 @@ LISTS = (
 )
 """Pages whose cost depends on the filter, which matches many, few or none of a million rows."""
 
-_DEAD = """
-with died as (
-    update deliveries d set status = 'dead', acked_at = null, dead_at = d.due_at, dead_reason = 'exhausted',
-                            last_error = 'http_5xx'
-    where d.status = 'delivered' and d.journal_day < current_date and abs(hashtext(d.id::text)) % $1::integer = 0
-    returning d.receipt_id
+CUSTOMER_LISTS = (
+    "/console/customers",
+    "/console/customers/failing",
+    "/console/customers?search=customer-99",
+    "/console/customers?search=nobody",
+    "/console/customers/endpoints",
+    "/console/customers/endpoints?state=disabled",
+    "/console/customers/dead-letters",
+    "/console/settings/tenants",
 )
-update receipts r set acked = 0, outcome = null, closed_at = null from died where r.id = died.receipt_id
-"""
+PORTAL_FILTERS = ("status=failed", "search=nowhere", "type=unused.event.type")
+RANGES = ("?range=24h", "?range=30d")
 
 
 def report(line: str) -> None:
@@ -90,23 +98,8 @@ class PageTiming:
         """Format the table row."""
         ordered = sorted(self.ms)
         verdict = "" if self.p95 < MAX_PAGE_MS else "  over budget"
-        return f"{self.url[:64]:64} {ordered[len(ordered) // 2]:8.1f} {self.p95:8.1f} {ordered[-1]:8.1f}{verdict}"
-
-
-async def fill(scene: Showcase, deliveries: int, *, one_dead_in: int) -> None:
-    """Create past deliveries, some of them dead letters."""
-    assert scene.installation.dsn is not None
-    database = await Database.connect(scene.installation.dsn, name="relay budget", size=1, timeout=300.0)
-    try:
-        today = datetime.now(UTC).date()
-        for days in range(1, DAYS + 1):
-            await history.events(database, today - timedelta(days=days), deliveries // DAYS)
-            await history.attempts(database, today - timedelta(days=days), deliveries // DAYS)
-        async with database.connection() as connection:
-            await connection.execute(_DEAD, one_dead_in, timeout=history.TIMEOUT_SECONDS)
-            await history.analyze(connection)
-    finally:
-        await database.close()
+        url = re.sub("[0-9a-f-]{32,}", "…", self.url)
+        return f"{url[:64]:64} {ordered[len(ordered) // 2]:8.1f} {self.p95:8.1f} {ordered[-1]:8.1f}{verdict}"
 
 
 def fan_out(scene: Showcase) -> list[str]:
@@ -119,34 +112,61 @@ def fan_out(scene: Showcase) -> list[str]:
     return ["/console/", "/console/endpoints", *lists, RECEIPT.format(id=receipts[-1])]
 
 
-def known_urls(scene: Showcase) -> Iterator[str]:
-    """Yield one URL per route, every receipt's URL, and the filtered lists."""
-    known = patterns()
-    for pattern in known:
+def organization_urls(scene: Showcase) -> Iterator[str]:
+    """Yield one URL per route, every receipt's URL, the filtered lists and the longer charts."""
+    for pattern in patterns():
         if pattern != "/console/sign-in":
             yield from urls(pattern, scene) if pattern == RECEIPT else islice(urls(pattern, scene), 1)
-    yield from (url for url in LISTS if url.partition("?")[0] in known)
+    yield from (*LISTS, *CUSTOMER_LISTS)
+    yield from (
+        path + each for path in ("/console/", f"/console/endpoints/{scene.endpoints['crm']}") for each in RANGES
+    )
 
 
-async def session_cookie(scene: Showcase, browser: Browser) -> str:
-    """Sign in and return the session cookie."""
-    async with monitored(browser, scene.gateway.url) as watch:
-        page = await watch.context.new_page()
-        await sign_in(page, scene.admin)
-        await page.wait_for_url("**/console/?*")
-        (cookie,) = await watch.context.cookies()
-        return str(cookie.get("value"))
+def customer_urls(customer: Showcase) -> Iterator[str]:
+    """Yield the console pages whose cost depends on a customer's own data."""
+    (endpoint,) = customer.call("GET", "/v1/endpoints")["data"]
+    yield from (path + each for path in ("/console/", f"/console/endpoints/{endpoint['id']}") for each in ("", *RANGES))
+    yield from (f"/console/{page}" for page in ("events", "endpoints", "dead-letters", "tail"))
+    yield from (url for url in LISTS if "consumer=" not in url)
 
 
-async def time_pages(scene: Showcase, cookie: str, pages: Iterable[str]) -> list[PageTiming]:
+def portal_urls(customer: Showcase) -> Iterator[str]:
+    """Yield one URL per route of the portal, and the filtered delivery log."""
+    (endpoint,) = customer.call("GET", "/v1/endpoints")["data"]
+    dead = customer.call("GET", "/v1/dead-letters?limit=1")["data"][0]
+    dry_run = {"since": "2020-01-01T00:00:00Z", "mode": "failed", "dry_run": True}
+    examples = {
+        "endpoints": endpoint["id"],
+        "deliveries": dead["delivery_id"],
+        "events": dead["receipt_id"],
+        "replays": customer.call("POST", f"/v1/endpoints/{endpoint['id']}/replays", dry_run)["id"],
+    }
+    for route in PORTAL_PAGES:
+        if "GET" in (route.methods or ()):
+            owner = route.path.partition("/{id}")[0].rpartition("/")[2]
+            yield route.path_format.format(organization=ORGANIZATION, id=examples.get(owner), type=EVENT_TYPE)
+    yield from (f"/portal/{ORGANIZATION}/deliveries?{query}" for query in PORTAL_FILTERS)
+
+
+async def signed_in(scene: Showcase, key: str) -> dict[str, str]:
+    """Sign in to the console, and return the header that identifies the session."""
+    return {"cookie": f"{COOKIE}={await session_token(scene, key)}"}
+
+
+async def time_pages(scene: Showcase, title: str, headers: dict[str, str], pages: Iterable[str]) -> list[PageTiming]:
     """Time each page over one keep-alive connection."""
-    report(f"{'ms per page, 20 times each':64} {'p50':>8} {'p95':>8} {'max':>8}")
+    listed = dict.fromkeys(pages)
+    report(f"\n{f'{title}: ms per page, {REPETITIONS} times each':64} {'p50':>8} {'p95':>8} {'max':>8}")
     timings = []
     async with httpx.AsyncClient(
-        base_url=scene.gateway.url, verify=NO_CA_CONTEXT, trust_env=False, timeout=REQUEST_TIMEOUT_SECONDS
+        base_url=scene.gateway.url,
+        headers=headers,
+        verify=NO_CA_CONTEXT,
+        trust_env=False,
+        timeout=REQUEST_TIMEOUT_SECONDS,
     ) as client:
-        client.cookies.set(COOKIE, cookie)
-        for url in pages:
+        for url in listed:
             async with client.stream("GET", url) as response:
                 is_stream = response.headers["content-type"].startswith("text/event-stream")
                 assert response.status_code == 200, f"{url}: {response.status_code}"
@@ -221,31 +241,43 @@ async def measure_live(scene: Showcase, browser: Browser, seconds: float) -> boo
     return within_budget
 
 
-async def run(scene: Showcase, deliveries: int, seconds: float) -> bool:
-    """Run the measurements and return whether both budgets are met."""
-    started = time.monotonic()
-    await fill(scene, deliveries, one_dead_in=100)
-    report(
-        f"created {deliveries:,} deliveries over {DAYS} days, 1% dead-lettered, in {time.monotonic() - started:.0f} s\n"
-    )
+async def measure_pages(scene: Showcase) -> bool:
+    """Return whether every page is within budget."""
+    key = scene.call("POST", "/v1/keys", {"name": "busy", "scopes": ["admin"], "tenant": BUSY_CUSTOMER})["secret"]
+    customer = replace(scene, admin=key)
+    token = scene.call("POST", f"/v1/tenants/{BUSY_CUSTOMER}/portal-sessions", {})["token"]
+    organization = await signed_in(scene, scene.admin)
+    timed = await time_pages(scene, "Organization", organization, organization_urls(scene))
+    timed += await time_pages(scene, "Operator", await signed_in(scene, scene.operator), CUSTOMER_LISTS)
+    timed += await time_pages(scene, "Customer", await signed_in(scene, key), customer_urls(customer))
+    timed += await time_pages(scene, "Portal", {"authorization": f"Bearer {token}"}, portal_urls(customer))
+    wide = await asyncio.to_thread(fan_out, scene)
+    timed += await time_pages(scene, f"{WIDE_ENDPOINTS} endpoints per event", organization, wide)
+    missed = [each for each in timed if each.p95 >= MAX_PAGE_MS]
+    report(f"\n{len(missed)} of {len(timed)} pages are over the budget of {MAX_PAGE_MS:.0f} ms")
+    return not missed
+
+
+async def run(scene: Showcase, options: argparse.Namespace) -> bool:
+    """Run the measurements and return whether the budget is met."""
+    await fill(scene, deliveries=options.deliveries, customers=options.customers)
+    if not options.live:
+        return await measure_pages(scene)
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
         async with running_browser(find_browser(Path(home)), Path(home)) as browser:
-            cookie = await session_cookie(scene, browser)
-            timed = await time_pages(scene, cookie, known_urls(scene))
-            within_budget = await measure_live(scene, browser, seconds)
-    report(f"\n{WIDE_EVENTS} more events, each to {WIDE_ENDPOINTS} endpoints")
-    timed += await time_pages(scene, cookie, await asyncio.to_thread(fan_out, scene))
-    return within_budget and all(each.p95 < MAX_PAGE_MS for each in timed)
+            return await measure_live(scene, browser, options.seconds)
 
 
 def main() -> int:
     """Run the benchmark. Return 1 if a budget is exceeded."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.console")
     parser.add_argument("--deliveries", type=int, default=1_000_000)
-    parser.add_argument("--seconds", type=float, default=30.0)
+    parser.add_argument("--customers", type=int, default=100_000)
+    parser.add_argument("--live", action="store_true", help="measure the CPU cost of live pages instead")
+    parser.add_argument("--seconds", type=float, default=30.0, help="the length of each measurement of --live")
     options = parser.parse_args()
     with standalone_showcase(LONG_RETENTION) as scene:
-        return 0 if asyncio.run(run(scene, options.deliveries, options.seconds)) else 1
+        return 0 if asyncio.run(run(scene, options)) else 1
 
 
 if __name__ == "__main__":

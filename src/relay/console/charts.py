@@ -57,7 +57,7 @@ async def load_charts(visit: PageVisit, endpoint_id: UUID | None = None) -> Char
     return Charts(
         url=urls[selected],
         links=[(urls[each], label) for each, (_, label, _) in _RANGES.items()],
-        period=name,
+        period=name.removeprefix("1 "),
         interval=interval,
         points=[_point(at, each) for at, each in counts.items()],
         total=_total(counts),

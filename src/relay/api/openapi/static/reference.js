@@ -92,7 +92,7 @@
     slot?.replaceWith(createForm(target.id, JSON.parse(slot.dataset.operation)));
   }, true);
 
-  const openTarget = () => document.querySelector("details:target")?.setAttribute("open", "");
+  const openTarget = () => document.getElementById(location.hash.slice(1))?.closest("details")?.setAttribute("open", "");
   addEventListener("hashchange", openTarget);
   openTarget();
 })();
