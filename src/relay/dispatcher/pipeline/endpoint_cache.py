@@ -6,6 +6,7 @@ is therefore never sent with configuration older than its claim.
 
 from __future__ import annotations
 
+from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from uuid import UUID
@@ -21,7 +22,7 @@ from relay.store.endpoints.config import Destinations
 from relay.transports.interface import PreparedDestination
 
 MAX_CACHED_ENDPOINTS = 150_000
-"""Maximum number of cached endpoints. The cache is cleared when it would exceed this."""
+"""Maximum number of cached endpoints. The least recently used ones are evicted beyond this."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,19 +61,24 @@ Prepare = Callable[[Destination], PreparedDestination]
 class EndpointCache:
     """The endpoints that this process has loaded."""
 
-    def __init__(self, destinations: Destinations, prepare: Prepare) -> None:
+    def __init__(self, destinations: Destinations, prepare: Prepare, *, capacity: int = MAX_CACHED_ENDPOINTS) -> None:
         self._destinations = destinations
         self._prepare = prepare
-        self._cache: dict[UUID, CachedEndpoint] = {}
+        self._capacity = capacity
+        self._cache: OrderedDict[UUID, CachedEndpoint] = OrderedDict()
 
     async def get_many(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, CachedEndpoint | UnusableEndpoint]:
         """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
         revisions = {delivery.endpoint_id: delivery.endpoint_revision for delivery in claimed}
-        if len(self._cache) + len(revisions) > MAX_CACHED_ENDPOINTS:
-            self._cache.clear()
+        for endpoint in revisions:
+            if endpoint in self._cache:
+                self._cache.move_to_end(endpoint)
         stale = [endpoint for endpoint, revision in revisions.items() if not self._is_current(endpoint, revision)]
         unusable = await self._load(stale) if stale else {}
-        return {endpoint: unusable.get(endpoint) or self._cache[endpoint] for endpoint in revisions}
+        found = {endpoint: unusable.get(endpoint) or self._cache[endpoint] for endpoint in revisions}
+        while len(self._cache) > self._capacity:
+            self._cache.popitem(last=False)
+        return found
 
     def clear(self) -> None:
         self._cache.clear()
