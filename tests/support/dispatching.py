@@ -244,7 +244,7 @@ class DispatchHarness:
                 ),
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),
                 make_sender=partial(_sender, policy, scripted),
-                config=tuning,
+                config=tuning if self.housekeeping else replace(tuning, expiry_wait_seconds=0.0),
                 runtime=runtime or real_runtime(),
                 emit=emit or self.recorder,
             )

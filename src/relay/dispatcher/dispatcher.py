@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 from collections.abc import Coroutine, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 from uuid import UUID
 
@@ -90,6 +91,8 @@ class DispatcherConfig:
     """Interval between rollups of per-minute statistics into daily rows."""
     broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
     """Minimum time before the broker is used again after a failure."""
+    expiry_wait_seconds: float = 3.0
+    """How long the first claim waits for deliveries that expired while no dispatcher ran to be dead-lettered."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
@@ -189,6 +192,7 @@ class Dispatcher:
         self._broker_loops = (
             None if fleet is None or publisher_wakeup is None else self._build_broker_loops(fleet, publisher_wakeup)
         )
+        self._expirer = Expirer(store=stores.expiry, runtime=runtime, emit=emit)
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 
@@ -263,12 +267,17 @@ class Dispatcher:
     def _claim_loops(self) -> dict[Loop, LoopBody]:
         """Return the loops that acquire new deliveries. At shutdown, they stop before the other loops."""
         if self._broker_loops is None:
-            return {Loop.CLAIMER: self._claimer.run, Loop.WAKEUPS: self._listen}
+            return {Loop.CLAIMER: partial(self._claim_after_expiry, self._claimer.run), Loop.WAKEUPS: self._listen}
         return {
-            Loop.CLAIMER: self._broker_loops.consumer.run,
+            Loop.CLAIMER: partial(self._claim_after_expiry, self._broker_loops.consumer.run),
             Loop.PUBLISHER: self._broker_loops.publisher.run,
             Loop.WAKEUPS: self._listen,
         }
+
+    async def _claim_after_expiry(self, claim: LoopBody) -> None:
+        """Run the claim loop. Claims do not check `max_age_seconds`, so a new process lets the expirer go first."""
+        await _wait_up_to(self._config.expiry_wait_seconds, self._expirer.caught_up.wait())
+        await claim()
 
     async def _close_broker(self) -> None:
         if self._broker_loops is not None:
@@ -360,7 +369,7 @@ class Dispatcher:
             Loop.REAPER: reaper.run,
             Loop.RECONCILER: reconciler.run,
             Loop.REPLAYER: replayer.run,
-            Loop.EXPIRER: Expirer(store=self._stores.expiry, runtime=runtime, emit=emit).run,
+            Loop.EXPIRER: self._expirer.run,
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
@@ -375,7 +384,7 @@ async def _cancel_and_wait(task: asyncio.Task[Any]) -> None:
     await asyncio.wait([task])
 
 
-async def _wait_up_to(seconds: float, coroutine: Coroutine[None, None, None]) -> None:
+async def _wait_up_to(seconds: float, coroutine: Coroutine[Any, Any, object]) -> None:
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             await coroutine

@@ -5,6 +5,8 @@ Both limits must hold when no attempt is made, such as behind an open circuit br
 
 from __future__ import annotations
 
+import asyncio
+
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import poll_delay
@@ -21,12 +23,15 @@ class Expirer:
         self._store = store
         self._runtime = runtime
         self._emit = emit
+        self.caught_up = asyncio.Event()
+        """Set once this loop has handled every delivery that expired before it started."""
 
     async def run(self) -> None:
         previous_duration = 0.0
         while True:
             started = self._runtime.monotonic()
             if await self._step() < BATCH:
+                self.caught_up.set()
                 duration = self._runtime.monotonic() - started
                 delay = poll_delay(
                     duration,
