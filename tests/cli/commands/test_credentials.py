@@ -134,6 +134,7 @@ def test_tenant_is_created_with_a_key_and_removed(secured_relay: tuple[Service, 
     made = admin.run_json("tenants", "create", "Bolt")
     assert admin.run_json("tenants", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
     assert made["id"] not in [each["id"] for each in admin.run_json("tenants", "list")]
+    assert admin.run("tenants", "remove", "acme", "--yes").returncode == 2
     gone = admin.run("tenants", "remove", made["id"], "--yes")
     assert (gone.returncode, "(not_found)" in only_line(gone.stderr)) == (1, True)
 
@@ -184,6 +185,7 @@ def test_unknown_name_is_reported(admin: Shell) -> None:
         (("sources", "change", "a"), "--auth"),
         (("sources", "change", "a", "--subject", "b", "--no-certificate"), "--subject"),
         (("tenants", "remove", "acct_a"), "--yes"),
+        (("tenants", "remove", "a", "--yes"), "acct_"),
         (("tenants", "remove", "acct_!", "--yes"), "acct_"),
         (("tenants", "change", "acct_a"), "--strict-schemas"),
     ],

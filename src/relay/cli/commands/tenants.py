@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import connect
+from relay.cli.api.client import ApiClient, ApiError, Unreachable, connect
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
@@ -18,7 +20,7 @@ from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body,
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.source_names import InvalidName
-from relay.domain.auth.tenants import check_reference
+from relay.domain.auth.tenants import ID_PREFIX, check_reference
 
 PATH = "/v1/tenants"
 
@@ -66,7 +68,7 @@ def list_all(streams: Streams, kind: str | None) -> None:
 def show_one(streams: Streams, tenant: str) -> None:
     """Show a tenant. ID can also be a customer's uid."""
     path = tenant_path(tenant)
-    with connect(read_settings()) as relay:
+    with _connect_for(tenant) as relay:
         _print_tenant(streams, relay.call("GET", path))
 
 
@@ -116,7 +118,7 @@ def change(streams: Streams, /, tenant: str, **options: object) -> None:
     if not body:
         raise click.UsageError("Nothing to change. Add an option such as --name or --strict-schemas.")
     path = tenant_path(tenant)
-    with connect(read_settings()) as relay, errors_as_options({**FIELD_OPTIONS, "name": "--name"}):
+    with _connect_for(tenant) as relay, errors_as_options({**FIELD_OPTIONS, "name": "--name"}):
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
@@ -137,7 +139,7 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
     path = tenant_path(tenant)
     if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused, and a customer's data is deleted.")):
         raise CommandFailed("Canceled. The tenant was not removed.")
-    with connect(read_settings()) as relay:
+    with _connect_for(tenant) as relay:
         relay.call("DELETE", path)
     streams.mark_done("the tenant was removed")
     streams.result({"id": tenant, "removed": True}, "removed")
@@ -148,6 +150,24 @@ def tenant_path(tenant: str) -> str:
         return f"{PATH}/{quote(check_reference(tenant), safe='')}"
     except InvalidName as error:
         raise CommandFailed(str(error), WRONG_USAGE) from error
+
+
+@contextmanager
+def _connect_for(tenant: str) -> Iterator[ApiClient]:
+    """Open a client. It is a usage error if `tenant` is neither an ID nor the uid of one of the caller's customers."""
+    settings = read_settings()
+    try:
+        with connect(settings) as relay:
+            yield relay
+    except (ApiError, Unreachable) as error:
+        if isinstance(error, ApiError):
+            is_unknown = error.status in (403, 404)
+        else:
+            is_unknown = settings.api_key is None and settings.tenant is None
+        if tenant.startswith(ID_PREFIX) or not is_unknown:
+            raise
+        hint = f"Use a tenant ID, which starts with {ID_PREFIX}, or a customer's uid with its organization's admin key."
+        raise CommandFailed(f"{error} {hint}", WRONG_USAGE) from error
 
 
 def _mode(tenant: dict[str, Any]) -> str:
