@@ -94,8 +94,15 @@ select tenant, day, array(select n % 48 from generate_series(1, 288) n)
 from days, unnest(array['', 'acct_default']) tenant on conflict do nothing;
 insert into dead_letter_days select 'acct_default', day, consumer, 20, 0, 2
 from days, unnest(array['warehouse', 'accounting']) consumer;
+insert into attempt_stats (tenant, endpoint_id, at, seconds, attempts, failed, latencies)
+select 'acct_default', id, date_trunc('minute', now()) - ago * interval '1 minute', 60, n, ago % 7 / 4,
+       array_fill(0::bigint, array[10]) || array[n - 8 - ago % 9, ago % 9, 5, ago % 3, 3 - ago % 3]::bigint[]
+       || array_fill(0::bigint, array[33])
+from generate_series(1, 59) ago, cast(30 + 8 * sin(ago / 6.0) + ago % 5 as integer) n,
+     (select id from endpoints where name = 'crm' union all select '00000000-0000-0000-0000-000000000000') ids
+on conflict do nothing;
 """
-"""A month of synthetic history, from which the overview computes its normal ranges."""
+"""Synthetic history: a month for the overview's normal ranges, and an hour for the charts."""
 
 
 async def settle(scene: Showcase) -> None:

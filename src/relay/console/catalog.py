@@ -21,3 +21,7 @@ async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
         if (cursor := page.next_cursor) is None:
             break
     return choices
+
+
+async def event_type_names(visit: PageVisit) -> list[str]:
+    return [name for name, _ in await event_type_choices(visit)]

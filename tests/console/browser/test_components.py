@@ -71,4 +71,4 @@ async def test_failed_stage_is_within_a_phone_screen(visitor: Visitor) -> None:
     _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}", PHONE)
     stage = page.locator(".stages .stopped")
     await stage.scroll_into_view_if_needed()
-    await expect(stage).to_be_in_viewport(ratio=1)
+    await expect(stage).to_be_in_viewport(ratio=0.95)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.catalog import event_type_choices
+from relay.console.catalog import event_type_names
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.delivery.lifecycle import DeadReason
@@ -127,7 +127,7 @@ async def show_dead_letters(visit: PageVisit) -> Response:
         letters=letters,
         links=links,
         reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
-        catalog=await event_type_choices(visit),
+        event_types=await event_type_names(visit),
         redrive=REDRIVE,
         discard=DISCARD,
     )

@@ -9,18 +9,16 @@ from urllib.parse import quote
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
+from relay.console.catalog import event_type_names
 from relay.console.lists import FROM, ListRequest, filter_errors
 from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.context import Client
-from relay.services.event_types import list_event_types
-from relay.services.fields import PageQuery
 from relay.services.parsing import parse_delivery_id, parse_id
 from relay.services.receipts.models import ReceiptPage, ReceiptShown
 from relay.services.receipts.service import SEARCH_RANGE, ReceiptQuery, get_delivery, get_receipt, list_receipts
 from relay.store.journal.tail import EventStatus
 from relay.ui.rendering import as_json
-from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.story.limits import DISABLED, LIMIT_DESCRIPTIONS, PAUSED, wait_reason
 
@@ -128,7 +126,7 @@ async def show_events(visit: PageVisit) -> Response:
         links=listing.links(result.next_cursor),
         searched_to=result.searched_to,
         search_days=SEARCH_RANGE.days,
-        event_types=await catalog_types(visit.client),
+        event_types=await event_type_names(visit),
     )
 
 
@@ -141,11 +139,6 @@ async def _list(client: Client, listing: ListRequest) -> tuple[ReceiptPage, dict
     except ProblemError as rejection:
         errors = {"q" if name == "search" else name: text for name, text in filter_errors(rejection, fields).items()}
         return ReceiptPage(data=[], next_cursor=None, searched_to=None), errors
-
-
-async def catalog_types(client: Client) -> list[str]:
-    """Return the first types of the event catalog, to suggest in a filter."""
-    return [each.type for each in (await list_event_types(client, PageQuery(limit=MAX_LIMIT, cursor=None))).data]
 
 
 async def find(client: Client, search_text: str) -> str | None:

@@ -8,8 +8,8 @@ from urllib.parse import urlencode
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.catalog import event_type_names
 from relay.console.lists import ListRequest, filter_errors
-from relay.console.pages.events.routes import catalog_types
 from relay.console.pages.tail.cursor import TailCursor
 from relay.console.pages.tail.follower import Listener, TailFilter, TailPoller
 from relay.console.pages.tail.rows import TailRow, to_arrival
@@ -38,7 +38,7 @@ async def show_tail(visit: PageVisit) -> Response:
         "tail/page.html",
         status=400 if errors else 200,
         title="Live tail",
-        event_types=await catalog_types(visit.client),
+        event_types=await event_type_names(visit),
         listing=listing,
         errors=errors,
         rows=rows,
