@@ -181,8 +181,7 @@ async def test_ended_session_tells_the_host_page(relay, browser, host, axe_scrip
 )
 async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiver, axe_script, color, options):
     text = HOSTILE + "W" * 50
-    portal = Portal.create(relay, text, logo=BRAND["logo"], color=color)
-    portal.api.call("PATCH", f"/v1/tenants/{portal.base.split('/')[-1]}", {"portal": {"name": text}})
+    portal = Portal.create(relay, text.replace("\u202e", ""), name=text, logo=BRAND["logo"], color=color)
     await portal.populate(receiver, text)
     async with monitored(browser, relay.gateway.url, **options) as monitor:
         page = await monitor.context.new_page()

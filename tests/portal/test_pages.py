@@ -85,8 +85,7 @@ async def test_every_page_shows_text_as_text_in_plain_language(harness, organiza
         assert "<x-evil" not in page.markup
         assert "\u202e" not in page.markup
         assert "k3y" not in page.markup
-        # A request's headers are shown as the customer's server receives them.
-        assert not JARGON.search(re.sub(r"Relay-[\w-]+", "", page.text))
+        assert not JARGON.search(page.text)
         assert "set-cookie" not in page.reply.headers
 
 

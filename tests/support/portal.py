@@ -39,14 +39,14 @@ class Portal:
     pages: dict[str, str] = field(default_factory=dict)
 
     @classmethod
-    def create(cls, relay: Showcase, name: str = "Ada's Bakery", **settings: Any) -> Portal:
+    def create(cls, relay: Showcase, customer_name: str = "Ada's Bakery", **settings: Any) -> Portal:
         """Create an organization with the portal `settings`, and its customer `ada`."""
         operator = replace(relay, admin=relay.operator)
         new = {"name": "Acme", "kind": "organization", "portal": settings}
         tenant = operator.call("POST", "/v1/tenants", new)["id"]
         key = operator.call("POST", "/v1/keys", {"name": "backend", "scopes": ["admin"], "tenant": tenant})
         api = replace(relay, admin=key["secret"])
-        ada = api.call("POST", "/v1/tenants", {"name": name, "uid": "ada"})["id"]
+        ada = api.call("POST", "/v1/tenants", {"name": customer_name, "uid": "ada"})["id"]
         key = operator.call("POST", "/v1/keys", {"name": "ada", "scopes": ["admin"], "tenant": ada})
         return cls(api, f"/portal/{tenant}", replace(relay, admin=key["secret"], endpoints={}, receipts={}))
 

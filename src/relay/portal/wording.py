@@ -47,6 +47,10 @@ ENDPOINT_STATES = {
     ),
 }
 
+_INTERNAL_HEADERS = frozenset(
+    {"Relay-Receipt-Id", "Relay-Received-At", "Relay-Journal-Position", "Relay-Generation", "Relay-Hops", "User-Agent"}
+)
+
 _PROBLEMS = {
     ErrorCode.NOT_FOUND: "This page does not exist. The item may have been deleted.",
     ErrorCode.CREDENTIAL_INVALID: "Your session has expired.",
@@ -148,6 +152,11 @@ def attempt_status(attempt: AttemptShown) -> Status:
     if attempt.status_code is not None:
         return Status(f"HTTP {attempt.status_code}", tone)
     return Status(_FAILURES.get(attempt.error_class, "Interrupted on our side"), tone)
+
+
+def main_headers(headers: Mapping[str, str]) -> dict[str, str]:
+    """Return a request's headers without those that only describe Relay's own processing."""
+    return {name: value for name, value in headers.items() if name not in _INTERNAL_HEADERS}
 
 
 def problem_message(problem: Problem) -> str:

@@ -36,13 +36,24 @@ _LANGUAGES = {
     "rb": "Ruby",
     "sh": "Send a signed request with curl",
 }
-_LIBRARIES: Mapping[str, tuple[str, ...]] = {
-    SignatureProfile.STANDARD: ("standardwebhooks.", "svix.", "new Webhook("),
-    SignatureProfile.SVIX: ("svix.", "new Webhook("),
-    SignatureProfile.STRIPE: ("stripe.", "new Stripe("),
-    SignatureProfile.GITHUB: ("await verifyWithFallback(",),
+_LIBRARIES: Mapping[str, tuple[tuple[str, str, str], ...]] = {
+    SignatureProfile.STANDARD: (
+        ("py", "import standardwebhooks", "standardwebhooks."),
+        ("js", 'import { Webhook } from "standardwebhooks";', "new Webhook("),
+    ),
+    SignatureProfile.SVIX: (
+        ("py", "import svix.webhooks", "svix."),
+        ("js", 'import { Webhook } from "svix";', "new Webhook("),
+    ),
+    SignatureProfile.STRIPE: (
+        ("py", "import stripe", "stripe."),
+        ("js", 'import Stripe from "stripe";', "new Stripe("),
+    ),
+    SignatureProfile.GITHUB: (
+        ("js", 'import { verifyWithFallback } from "@octokit/webhooks-methods";', "await verifyWithFallback("),
+    ),
 }
-"""The lines to show from the client library snippets for each signature profile, identified by how they start."""
+"""For each signature profile: a language, its library's import, and the start of the line that calls the library."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,13 +82,10 @@ def _manual_snippets(secret: str) -> Iterator[Snippet]:
 
 
 def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:
-    for name, assignment in (
-        ("libraries.py.txt", f'secret = "{secret}"\n'),
-        ("libraries.js.txt", f'const secret = "{secret}";\n'),
-    ):
-        lines = [line for line in _read(name).splitlines() if line.startswith(_LIBRARIES[profile])]
-        if lines:
-            yield Snippet(_LANGUAGES[name.split(".")[1]], assignment + "\n".join(lines))
+    assignments = {"py": f'secret = "{secret}"', "js": f'const secret = "{secret}";'}
+    for language, imports, start in _LIBRARIES[profile]:
+        call = next(line for line in _read(f"libraries.{language}.txt").splitlines() if line.startswith(start))
+        yield Snippet(_LANGUAGES[language], f"{imports}\n\n{assignments[language]}\n{call.partition(' //')[0]}")
 
 
 @cache

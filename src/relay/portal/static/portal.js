@@ -89,6 +89,7 @@
       clearTimeout(expiryTimer);
       expiryTimer = setTimeout(() => end("session"), main.dataset.secondsLeft * 1000);
     }
+    tellHeight(); // The observer does not run while the frame is off screen.
     if (!moveFocus) return;
     const target = page.querySelector("[aria-invalid=true], [data-focus]");
     (target ?? main).focus({ preventScroll: !target });
@@ -104,8 +105,8 @@
     const { response, text } = result ?? {};
     if (response?.status === 401) return end("session");
     const content = parse(text ?? "");
-    // After a failed submission, keep the form and what the user entered.
-    if (!content.querySelector("main h1") || (body && !response.ok && response.status !== 422)) {
+    // If a click or a submission fails, keep the page and what the user entered. A 422 is the form with its errors.
+    if (!content.querySelector("main h1") || (isNew && !response.ok && response.status !== 422)) {
       fail(content.querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
     } else {
       const address = new URL(body && !response.redirected ? location.href : response.url);
