@@ -34,7 +34,7 @@ class Row(NamedTuple):
 def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> list[Row]:
     """Return a row for each delivery of the events, or for each delivery to one endpoint."""
     if endpoint_id is None:
-        return [Row(event, each) for event in events for each in event.deliveries or [None]]
+        return [Row(event, each) for event in events for each in event.deliveries or (None,)]
     return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
 
 
