@@ -65,7 +65,7 @@ async def test_receipt_closed_while_tab_was_hidden_is_shown_closed(visitor: Visi
     visitor.relay.call("POST", f"/v1/receipts/{receipt}/acks", {"consumer": "payouts"})
     async with page.expect_request_finished(lambda request: request.resource_type == "xhr"):
         await set_visibility(page, visible=True)
-    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered"].label)
+    await expect(page.locator("#summary .state").first).to_have_text(OUTCOMES["delivered"].label)
     await expect(page.locator("#story")).to_have_css("opacity", "1")
 
 

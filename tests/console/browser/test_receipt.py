@@ -33,7 +33,7 @@ async def test_receipt_page_updates_live_after_redrive(visitor: Visitor) -> None
     await other.locator("main form button").click()
     await expect(other.get_by_role("status").first).to_have_text(NOTICES["redriven"])
 
-    await expect(page.locator("#story .state").first).to_have_text(OUTCOMES["delivered_after_redrive"].label)
+    await expect(page.locator("#summary .state").first).to_have_text(OUTCOMES["delivered_after_redrive"].label)
     await expect(page.locator("details.timeline table")).to_be_visible()  # It stays expanded.
     await expect(page.locator("svg .sign.acked")).to_have_count(2)  # One is in the swimlane and one in the legend.
 

@@ -34,7 +34,7 @@ async def test_new_event_appears_live_with_its_outcome(visitor: Visitor) -> None
     visible = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
     await expect(visible).to_have_count(1)
     await expect(visible.locator(".state")).to_have_text(OUTCOMES["delivered"].label)
-    await expect(page.locator("#arrived tr").first.locator("a")).to_have_text(receipt)
+    await expect(page.locator("#arrived tr").first.locator("a")).to_have_attribute("title", receipt)
 
 
 @pytest.mark.slow
