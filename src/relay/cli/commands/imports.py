@@ -12,6 +12,7 @@ import click
 from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
+from relay.cli.interruptible import run_interruptible
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
@@ -52,7 +53,7 @@ def import_svix(streams: Streams, url: str, dry_run: bool, overwrite: bool) -> N
     with connect(svix, streams.note) as source, connect(relay, streams.note) as target:
         importer = Importer(source, target, dry_run, overwrite, _progress_printer(streams))
         try:
-            importer.run()
+            run_interruptible(importer.run())
         except CommandFailed as failure:
             raise CommandFailed(
                 f"{failure}\n{_progress(importer.report)} Run the command again to resume."

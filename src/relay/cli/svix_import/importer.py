@@ -6,6 +6,8 @@ differs. One request creates an endpoint with its secret, headers and state, so 
 
 from __future__ import annotations
 
+import asyncio
+import re
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -16,10 +18,12 @@ from urllib.parse import quote
 
 from relay.cli.svix_import import fields
 from relay.cli.svix_import.client import Json, Rejected, SvixClient
-from relay.domain.egress.masking import mask_url
+from relay.domain.egress.masking import MASK, mask_url
 
 WORKERS = 4
 """The number of applications whose endpoints are copied at the same time."""
+
+_USER_INFO = re.compile(r"(?<=://)[^/?#]*(?=@)")
 
 Kind = Literal["event_types", "applications", "endpoints"]
 Outcome = Literal["created", "updated", "unchanged", "skipped"]
@@ -63,8 +67,19 @@ class Importer:
     report: Report = field(default_factory=Report)
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
-    def run(self) -> None:
+    async def run(self) -> None:
         """Copy everything. Raise `CommandFailed` if a server fails in a way that affects more than one item."""
+        try:
+            # Stay off the main thread, where Ctrl-C could raise an exception while the HTTP client holds a lock.
+            await asyncio.to_thread(self._copy_all)
+        finally:
+            self._stop()
+
+    def _stop(self) -> None:
+        self.source.stop()
+        self.target.stop()
+
+    def _copy_all(self) -> None:
         everything = {"include_archived": "true", "with_content": "true"}
         copies = self.target.by_key("name", "/event-type", **everything)
         for name, event_type in self.source.by_key("name", "/event-type", **everything).items():
@@ -79,8 +94,7 @@ class Importer:
                     for job in [pool.submit(self._copy_endpoints, item, item.id in copies) for item in items]:
                         job.result()
             finally:
-                self.source.stop()
-                self.target.stop()
+                self._stop()
 
     def _copy_application(self, application: Json, copy: Json | None) -> Item:
         with self._counted(Item("applications", application["id"])) as item:
@@ -107,7 +121,8 @@ class Importer:
                 self.report.problems.append(Item("applications", application.id, outcome="skipped", reasons=reasons))
             return
         for key, endpoint in endpoints.items():
-            with self._counted(Item("endpoints", key, application.id, mask_url(endpoint["url"]))) as item:
+            url = mask_url(_USER_INFO.sub(MASK, endpoint["url"], count=1))
+            with self._counted(Item("endpoints", key, application.id, url)) as item:
                 if application.outcome == "skipped" and not existed:
                     raise Rejected("Its application was not imported.")
                 self._copy_endpoint(item, path, endpoint, copies.get(key))
