@@ -1,8 +1,13 @@
 """Relay's endpoint options, as Svix shows them."""
 
 from dataclasses import replace
+from uuid import UUID
 
 from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.operational import OPERATIONAL_SOURCE
+from relay.domain.events.routing import Rule
+from relay.domain.filters.event import FilterInput
+from relay.domain.ids import EPOCH
 from relay.domain.svix import endpoints
 
 CONFIG = EndpointConfig("ledger", "https://example.com/")
@@ -32,3 +37,9 @@ def test_sensitive_and_masked_headers_are_hidden():
 
 def test_header_patches_ignore_case():
     assert endpoints.patch_headers({"A": "1", "B": "2", "C": "3"}, {"a": None, "b": "4"}) == {"C": "3", "b": "4"}
+
+
+def test_only_svix_patterns_accept_events_in_svixs_format():
+    event = FilterInput("evt_1", "relay.svix.endpoint.created", OPERATIONAL_SOURCE, EPOCH, b"{}")
+    rules = [Rule(UUID(int=1), "ops", "acct_acme", (pattern,)) for pattern in ("relay.svix.*", "relay.*", "*")]
+    assert [rule.accepts(event) for rule in rules] == [True, False, False]

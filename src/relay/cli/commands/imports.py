@@ -85,9 +85,10 @@ def _progress(report: Report) -> str:
 def _show(report: Report, streams: Streams, *, dry_run: bool) -> None:
     problems = sorted(report.problems, key=lambda item: (item.application or "", item.id))
     if streams.json:
-        streams.document({"dry_run": dry_run, **report.counts, "problems": [asdict(item) for item in problems]})
+        counts = {str(kind): by_outcome for kind, by_outcome in report.counts.items()}
+        streams.document({"dry_run": dry_run, **counts, "problems": [asdict(item) for item in problems]})
         return
-    rows = [[kind.replace("_", " "), *counts.values()] for kind, counts in report.counts.items()]
+    rows = [[kind.replace("_", " "), *numbers.values()] for kind, numbers in report.counts.items()]
     show(streams, table(("kind", *OUTCOMES), rows))
     for item in problems:
         where = "" if item.application is None else f" of {item.application} ({item.url})"
