@@ -46,7 +46,7 @@ def test_bash_registers_completion() -> None:
     [
         (("relay", "endpoints", "r"), ["remove", "resume", "rotate-secret"]),
         (("relay", "receipt", "--w"), ["--watch"]),
-        (("relay", "endpoints", "add", "--signature", "s"), ["standard", "stripe"]),
+        (("relay", "endpoints", "add", "--signature", "s"), ["standard", "svix", "stripe"]),
     ],
     ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
 )

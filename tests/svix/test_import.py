@@ -155,7 +155,10 @@ def test_incomplete_endpoints_are_paused_or_skipped(source, organization):
         assert problems == {hidden: ("created", True), rejected: ("skipped", False)}
         assert "password@" not in json.dumps(report)
         assert outcomes(run_import(source, organization, url=url))[2] == {"unchanged": 1, "skipped": 1}
-        assert (native_endpoint(organization)["state"], native_endpoint(organization)["event_types"]) == ("paused", ["a.b"])
+        assert (native_endpoint(organization)["state"], native_endpoint(organization)["event_types"]) == (
+            "paused",
+            ["a.b"],
+        )
 
         organization.api.patch(f"{ENDPOINT}/headers", json={"headers": {"authorization": "Bearer hidden"}})
         organization.api.patch(ENDPOINT, json={"disabled": False})
@@ -166,7 +169,12 @@ def test_incomplete_endpoints_are_paused_or_skipped(source, organization):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "code"),
-    [({"SVIX_AUTH_TOKEN": ""}, 2), ({"url": "svix"}, 2), ({"SVIX_AUTH_TOKEN": "wrong"}, 1), ({"RELAY_API_KEY": "x"}, 1)],
+    [
+        ({"SVIX_AUTH_TOKEN": ""}, 2),
+        ({"url": "svix"}, 2),
+        ({"SVIX_AUTH_TOKEN": "wrong"}, 1),
+        ({"RELAY_API_KEY": "x"}, 1),
+    ],
 )
 def test_bad_settings_fail_without_a_traceback(source, organization, options, code):
     with start_import(source, organization, **options) as process:
