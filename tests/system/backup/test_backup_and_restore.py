@@ -151,6 +151,38 @@ async def test_backup_under_load_restores_twice_without_repeating_a_position(mak
         assert service.stop() == 0
 
 
+def test_backup_beside_replicas_keeps_customers_and_ends_portal_sessions(make, receiver, tmp_path):
+    source, file = make(None), tmp_path / "relay.dump"
+    service = source.up("--replicas", "3")
+    assert service.started
+    add_endpoint(service, receiver.url("/ok"), channels=["eu"], uid="ledger")
+    with api(service) as client:
+
+        def create(path, headers, **body):
+            return client.post(path, json=body, headers=headers).raise_for_status().json()
+
+        root = {"authorization": f"Bearer {create('/v1/keys', {}, name='root', scopes=['operator'])['secret']}"}
+        create("/v1/tenants", root, id="acct_org", name="Org", kind="organization")
+        organization = root | {"relay-tenant": "acct_org"}
+        create("/v1/tenants", organization, uid="cus_42", name="Initech")
+        portal = {"authorization": f"Bearer {create('/v1/tenants/cus_42/portal-sessions', organization)['token']}"}
+        assert client.get("/v1/endpoints", headers=portal).status_code == 200
+    assert post(service, EVENT, relay_subject="user_1", **root).status_code == 202
+    run(source, "backup", file)
+    assert service.stop() == 0
+
+    target = make(None, keys_of(source))
+    restore = run(target, "restore", file)
+    service = target.up("--replicas", "3")
+    assert service.started
+    accepted = post(service, EVENT, relay_subject="user_1", **root).raise_for_status().json()
+    assert accepted["journal_pos"].endswith(f":{restore['resumed_at']}")
+    with api(service) as client:
+        assert client.get("/v1/tenants/cus_42", headers=organization).json()["name"] == "Initech"
+        assert client.get("/v1/endpoints", headers=portal).status_code == 401
+    assert run(target, "verify")["events"] == 2
+
+
 def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn):
     embedded = make(None)
     del embedded.environment["RELAY_DATA_DIR"]

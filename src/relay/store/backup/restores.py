@@ -116,5 +116,7 @@ async def _record(connection: Connection, since: datetime | None) -> Restore:
     (activity,) = await connection.fetch(statements.text("last_activity"))
     restore = plan_restore(since or activity["since"], activity["now"], max(heads))
     await connection.execute(statements.text("record_restore"), restore.resumed_at, heads, restore.since, restore.until)
+    if await connection.fetchval("select to_regclass('portal_tokens') is not null"):
+        await connection.execute(statements.text("end_portal_sessions"))
     await connection.execute(statements.text("reset_restored_deliveries"))
     return restore

@@ -53,9 +53,14 @@ with positions as (update journal_heads set next_number = $1),
      processes as (delete from heartbeats),
      settings as (delete from service_settings),
      sessions as (delete from console_sessions),
-     portal_sessions as (delete from portal_tokens),
      verification as (delete from last_verification)
 insert into restores (resumed_at, heads, since, restored_at) values ($1, $2, $3, $4);
+
+-- name: end_portal_sessions
+-- parameters:
+-- index:
+-- A session may have been revoked since the backup. Run this only if the backup is new enough to have the table.
+delete from portal_tokens;
 
 -- name: reset_restored_deliveries
 -- parameters:
