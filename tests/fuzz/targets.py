@@ -23,7 +23,7 @@ from relay.gateway.parsing import cloudevents, headers, payload
 from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines
 from relay.settings import parsers
-from relay.settings.conninfo import for_libpq, parse_conninfo
+from relay.settings.conninfo import parse_conninfo
 from relay.transports.http.redirects import mask_location
 from relay.web.problems import ProblemError
 
@@ -130,7 +130,6 @@ def connection_string(data):
     _is_valid(parsers.PROXY_URL, text)
     if _is_valid(parsers.DATABASE_URL, text):
         assert parse_conninfo(text).addresses
-        for_libpq(text)
     if _is_valid(parsers.BROKER_URL, text):
         with suppress(InvalidBrokerUrl):
             parse_broker_url(text)

@@ -4,13 +4,12 @@ import ctypes
 import os
 import socket
 import ssl
-import subprocess
 from importlib.metadata import files
 from urllib.parse import quote, urlsplit
 
 import pytest
 
-from relay.settings.conninfo import InvalidConninfo, for_libpq, join, parse_conninfo, split
+from relay.settings.conninfo import InvalidConninfo, join, parse_conninfo, split
 from relay.settings.conninfo.parameters import LIBPQ_PARAMETERS
 from relay.store.db.address import connect
 from relay.store.db.database import Database
@@ -30,7 +29,7 @@ HONORED = """
 IGNORED = """
     application_name=x client_encoding=LATIN1 load_balance_hosts=random sslcompression=1 sslkeylogfile=/nonexistent
     channel_binding=prefer gssencmode=prefer gssdelegation=1 schema=public pgbouncer=true connection_limit=1
-    sslrootcert=/nonexistent
+    sslrootcert=/nonexistent workaround=supabase-pooler.vercel
 """
 REJECTED = """
     require_auth=scram-sha-256 requirepeer=postgres gssencmode=require sslcertmode=require sslcertmode=disable sslsni=0
@@ -145,6 +144,17 @@ async def test_system_cas_verify_the_certificate_and_hostname(secure, certificat
         await value(f"{secure}?{query}&host=localhost")
 
 
+async def test_channel_binding_does_not_widen_verify_ca_to_the_system_cas(secure, certificate, monkeypatch, tmp_path):
+    monkeypatch.setenv("SSL_CERT_FILE", str(certificate.ca_file))
+    monkeypatch.setenv("HOME", str(tmp_path))
+    dsn = f"{secure}?sslmode=verify-ca&channel_binding=require"
+    with pytest.raises(TlsFailed):
+        await value(dsn)
+    (tmp_path / ".postgresql").mkdir()
+    (tmp_path / ".postgresql" / "root.crt").symlink_to(certificate.ca_file)
+    assert await value(dsn) == 1
+
+
 @pytest.mark.parametrize("provider", PROVIDERS)
 async def test_provider_string_connects(shared_dsn, secure, certificate, monkeypatch, provider):
     monkeypatch.setenv("SSL_CERT_FILE", str(certificate.ca_file))
@@ -171,7 +181,7 @@ async def test_keepalive_parameters_reach_the_socket(plain):
     await connection.close()
 
 
-async def test_special_password_works_in_both_forms_and_with_libpq(database_server, shared_dsn):
+async def test_special_password_works_in_both_forms(database_server, shared_dsn):
     role, password = f"special_{os.getpid()}", "p@ss/w:o?r#d %+&='\\é"
     await database_server.run(f"create role {role} login password $x${password}$x$")
     given = split(shared_dsn) | {"user": role, "password": password}
@@ -181,9 +191,5 @@ async def test_special_password_works_in_both_forms_and_with_libpq(database_serv
     )
     try:
         assert [await value(each, "select user") for each in (url, join(given))] == [role, role]
-        libpq = for_libpq(url)
-        assert "p@ss" not in libpq.conninfo
-        command = [bundled("psql"), "-XAtw", f"--dbname={libpq.conninfo}", "-c", "show search_path"]
-        assert subprocess.check_output(command, env=libpq.environment, text=True, timeout=60) == "a, b\n"  # noqa: ASYNC221 - nothing else runs
     finally:
         await database_server.run(f"drop role {role}")

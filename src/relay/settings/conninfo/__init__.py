@@ -3,7 +3,7 @@
 Each parameter is honored, ignored with a warning, or rejected. An error never quotes the string.
 """
 
-from relay.settings.conninfo.libpq import LibpqConnection, for_libpq, startup_options, with_defaults
+from relay.settings.conninfo.libpq import startup_options, with_defaults
 from relay.settings.conninfo.parameters import SYSTEM_CAS, ConnectionInfo, parse_conninfo
 from relay.settings.conninfo.syntax import InvalidConninfo, is_url, join, split
 
@@ -11,8 +11,6 @@ __all__ = [
     "SYSTEM_CAS",
     "ConnectionInfo",
     "InvalidConninfo",
-    "LibpqConnection",
-    "for_libpq",
     "is_url",
     "join",
     "parse_conninfo",

@@ -1,39 +1,15 @@
-"""Apply libpq's defaults to a connection string, and prepare one for programs that use libpq."""
+"""Apply libpq's defaults to a connection string, and build its `options` parameter."""
 
 from __future__ import annotations
 
 import configparser
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import quote, urlencode
 
 from relay.settings.conninfo.parameters import LIBPQ_PARAMETERS, parse_conninfo
-from relay.settings.conninfo.syntax import InvalidConninfo, join, split
-
-
-@dataclass(frozen=True, slots=True)
-class LibpqConnection:
-    """The `--dbname` argument and the extra environment variables for a program such as `pg_dump`.
-
-    The password is in `environment`, because other users can read a command line.
-    """
-
-    conninfo: str = field(repr=False)
-    environment: Mapping[str, str] = field(repr=False)
-
-
-def for_libpq(text: str) -> LibpqConnection:
-    """Translate any connection string that Relay accepts into libpq's form. Raise `InvalidConninfo`."""
-    info = parse_conninfo(text)
-    parameters = {name: value for name, value in split(text).items() if name in LIBPQ_PARAMETERS}
-    if info.server_settings:
-        parameters["options"] = startup_options(parameters.get("options", ""), info.server_settings)
-    if len(info.addresses) > 1:
-        parameters.setdefault("target_session_attrs", "read-write")
-    environment = {"PGPASSWORD": parameters.pop("password")} if "password" in parameters else {}
-    return LibpqConnection(join(parameters), environment)
+from relay.settings.conninfo.syntax import InvalidConninfo, split
 
 
 def startup_options(options: str, settings: Mapping[str, str]) -> str:

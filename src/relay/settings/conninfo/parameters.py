@@ -101,7 +101,9 @@ _IGNORED = _Parameter(honored="", ignored=".*")
 _OTHER_DRIVERS: Mapping[str, _Parameter] = {
     "schema": _Parameter(honored="", ignored="public", remedy="use options=-csearch_path%3DNAME"),
     **dict.fromkeys(("pgbouncer", "connection_limit", "pool_timeout", "socket_timeout", "pool_mode", "supa"), _IGNORED),
-    **dict.fromkeys(("statement_cache_size", "prepared_statement_cache_size", "uselibpqcompat"), _IGNORED),
+    **dict.fromkeys(
+        ("statement_cache_size", "prepared_statement_cache_size", "uselibpqcompat", "workaround"), _IGNORED
+    ),
 }
 """Parameters that providers add for Prisma, SQLAlchemy and node-postgres."""
 
@@ -177,7 +179,7 @@ def _settle_tls(parameters: dict[str, str], *, has_socket: bool) -> list[str]:
         # The driver has no channel binding. Verifying the certificate and hostname also stops a man in the middle.
         if mode == "disable" or has_socket:
             raise InvalidConninfo("sets channel_binding=require, which needs TLS over TCP: enable TLS or remove it")
-        if mode != "verify-full":
+        if not mode.startswith("verify-"):  # The other modes trust only ~/.postgresql/root.crt by default.
             parameters.setdefault("sslrootcert", SYSTEM_CAS)
         mode = parameters["sslmode"] = "verify-full"
         warnings.append("Relay does not support channel_binding=require, and uses sslmode=verify-full instead.")
