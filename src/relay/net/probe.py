@@ -10,6 +10,7 @@ import re
 import ssl
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from ipaddress import ip_address
 
@@ -55,9 +56,10 @@ class ConnectivityProbe:
         self._resolver = resolver(check_addresses=partial(check_addresses, policy))
         self._proxy_resolver = None if limits.proxy is None else resolver(check_addresses=allow_any_address)
 
-    async def check(self, url: str, tls: TlsOptions | None = None) -> str | None:
-        """Return why the URL is unreachable with an endpoint's TLS options, or None if it is reachable."""
-        target = check_url(self._policy, url)
+    async def check(self, url: str, tls: TlsOptions | None = None, *, public_only: bool = False) -> str | None:
+        """Return why the URL is unreachable with an endpoint's options, or None if it is reachable."""
+        policy = replace(self._policy, public_only=True) if public_only else self._policy
+        target = check_url(policy, url)
         if isinstance(target, EgressRejection):
             return target.detail
         try:
@@ -67,7 +69,10 @@ class ConnectivityProbe:
             return f"cannot load the endpoint's TLS options: {error.reason or error}"
         try:
             async with asyncio.timeout(self._limits.connect_seconds):
-                return await self._connect(target, context, await self._resolve(self._resolver, target.host))
+                addresses = await self._resolve(self._resolver, target.host)
+                if (rejection := check_addresses(policy, addresses)) is not None:
+                    return rejection.detail
+                return await self._connect(target, context, addresses)
         except _Unreachable as error:
             return str(error)
         except TimeoutError:

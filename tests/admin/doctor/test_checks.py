@@ -620,6 +620,22 @@ async def test_untrusted_endpoint_certificate_is_reported(database: Database, tm
     assert "unable to get local issuer certificate" in found["self-made"].text
 
 
+@pytest.mark.parametrize("host", [LOOPBACK, "receiver.test"])
+async def test_public_only_endpoint_cannot_use_the_allowed_networks(database: Database, host: str) -> None:
+    async with listening() as (_, port):
+        settings = {
+            "RELAY_ALLOW_PRIVATE_ENDPOINTS": "false",
+            "RELAY_EGRESS_ALLOW_CIDRS": f"{LOOPBACK}/32",
+            "RELAY_ALLOWED_PORTS": str(port),
+            "RELAY_REQUIRE_HTTPS": "false",
+        }
+        allowed = await check_endpoints(database, {"ledger": f"http://{host}:{port}/"}, **settings)
+        async with database.connection() as connection:
+            await connection.execute("update endpoints set public_only = true")
+        (blocked,) = await diagnose_receivers(database, read(settings), "ledger")
+    assert (allowed["ledger"].level, blocked.level) == (Level.OK, Level.FAULT)
+
+
 async def relay_is_running() -> bool:
     return True
 

@@ -152,10 +152,7 @@ async def _probe_all(
         platforms = chat_platforms(settings)
         return tuple(
             await asyncio.gather(
-                *(
-                    _probe_endpoint(probe, each.name, _request_url(each, platforms), tls.get(each.id))
-                    for each in endpoints
-                )
+                *(_probe_endpoint(probe, each, _request_url(each, platforms), tls.get(each.id)) for each in endpoints)
             )
         )
     finally:
@@ -166,9 +163,11 @@ def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str:
     return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 
-async def _probe_endpoint(probe: ConnectivityProbe, name: str, url: str, tls: TlsOptions | None) -> Finding:
-    error = await probe.check(url, tls)
-    check = f"endpoint {name}"
+async def _probe_endpoint(
+    probe: ConnectivityProbe, endpoint: EndpointAddress, url: str, tls: TlsOptions | None
+) -> Finding:
+    error = await probe.check(url, tls, public_only=endpoint.public_only)
+    check = f"endpoint {endpoint.name}"
     if error is None:
         return ok(check, f"{_host_and_port(url)} is reachable")
     return failure(check, f"{_host_and_port(url)}: {error}")

@@ -11,6 +11,8 @@ from datetime import datetime
 from importlib.resources import files
 from uuid import UUID
 
+import asyncpg
+
 from relay.domain.endpoints.config import Transport
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -37,6 +39,7 @@ class EndpointAddress:
     name: str
     url: str
     transport: Transport
+    public_only: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,13 +99,13 @@ class DatabaseInspector:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("endpoints_to_reach"), limit)
-        return tuple(EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"])) for row in rows)
+        return tuple(map(_endpoint_address, rows))
 
     async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("endpoints_called"), name, endpoint)
-        return tuple(EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"])) for row in rows)
+        return tuple(map(_endpoint_address, rows))
 
     async def disabled(self, limit: int) -> tuple[tuple[str, str], ...]:
         """Return the name and reason of up to `limit` disabled endpoints. Requires a migrated database."""
@@ -126,3 +129,7 @@ class DatabaseInspector:
 def tables() -> tuple[str, ...]:
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
     return tuple(re.findall(r"^CREATE TABLE public\.(\w+)", schema, re.MULTILINE))
+
+
+def _endpoint_address(row: asyncpg.Record) -> EndpointAddress:
+    return EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"]), row["public_only"])

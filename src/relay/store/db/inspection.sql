@@ -55,7 +55,7 @@ order by waiting_for desc, 1;
 -- name: endpoints_to_reach
 -- parameters: max
 -- index: endpoints_page
-select e.id, e.name, e.url, e.transport::text as transport
+select e.id, e.name, e.url, e.transport::text as transport, e.public_only
 from endpoints e
 where e.removed_at is null and e.status = 'active' and not is_customer(e.tenant)
 order by e.tenant, e.id desc
@@ -64,7 +64,7 @@ limit $1;
 -- name: endpoints_called
 -- parameters: name or null, id uuid or null
 -- index: endpoints_page or endpoints_pkey or endpoints_name or endpoints_every_name
-select e.id, e.name, e.url, e.transport::text as transport
+select e.id, e.name, e.url, e.transport::text as transport, e.public_only
 from endpoints e
 where e.removed_at is null and (e.name = $1 or e.id = $2)
 order by e.tenant, e.id;
