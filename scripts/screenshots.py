@@ -99,7 +99,7 @@ select 'acct_default', id, date_trunc('minute', now()) - ago * interval '1 minut
        array_fill(0::bigint, array[10]) || array[n - 8 - ago % 9, ago % 9, 5, ago % 3, 3 - ago % 3]::bigint[]
        || array_fill(0::bigint, array[33])
 from generate_series(1, 59) ago, cast(30 + 8 * sin(ago / 6.0) + ago % 5 as integer) n,
-     (select id from endpoints where name = 'crm' union all select '00000000-0000-0000-0000-000000000000') ids
+     (select id from endpoints where name = 'ledger-writer' union all select '00000000-0000-0000-0000-000000000000') ids
 on conflict do nothing;
 """
 """Synthetic history: a month for the overview's normal ranges, and an hour for the charts."""
@@ -151,6 +151,7 @@ async def take(scene: Showcase, browser: Browser, wanted: list[Screenshot], vari
             height = min(shot.max_height, await page.evaluate("document.documentElement.scrollHeight"))
             width = VARIANTS[variant]["viewport"]["width"]
             picture = await page.screenshot(full_page=True, clip={"x": 0, "y": 0, "width": width, "height": height})
+            await page.goto("about:blank")  # Stop the page's polling, because compressing takes a while.
             path = into / f"console-{shot.name}{variant}.png"
             write_small(picture, path)
             taken.append(path)

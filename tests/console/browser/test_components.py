@@ -8,7 +8,7 @@ import pytest
 from playwright.async_api import expect
 
 from tests.console.browser.conftest import Visitor
-from tests.support.browser import PHONE, WITHOUT_SCRIPT
+from tests.support.browser import PHONE, WITHOUT_SCRIPT, assert_fits_viewport
 
 pytestmark = pytest.mark.slow
 
@@ -70,5 +70,5 @@ async def test_phone_menu_works_without_script(visitor: Visitor) -> None:
 async def test_failed_stage_is_within_a_phone_screen(visitor: Visitor) -> None:
     _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}", PHONE)
     stage = page.locator(".stages .stopped")
-    await stage.scroll_into_view_if_needed()
-    await expect(stage).to_be_in_viewport(ratio=0.95)
+    await expect(stage).to_be_visible()
+    await assert_fits_viewport(page)
