@@ -33,6 +33,7 @@ STATEMENTS = {
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",
+    Loop.SEQUENCER: b"release_ordered",
     Loop.REPLAYER: b"from replays p0",
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",

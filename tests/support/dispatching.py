@@ -50,6 +50,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.store.replays.steps import ReplaySteps
 from relay.transports.interface import Platforms, PreparedDestination
@@ -233,6 +234,7 @@ class DispatchHarness:
                     AckStore(records),
                     ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     ExpiryStore(records) if self.housekeeping else _Parked(),
+                    OrderingStore(claims, records) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
                     ErasureStore(records) if self.housekeeping else _Parked(),

@@ -62,6 +62,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue, QueueLimits
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
@@ -190,6 +191,7 @@ def _dispatcher(
             acks=AckStore(pools.housekeeping),
             replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
             expiry=ExpiryStore(pools.records),
+            ordering=OrderingStore(pools.claims, pools.records),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
             deletions=CustomerDeletions(pools.housekeeping),

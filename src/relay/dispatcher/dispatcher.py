@@ -26,6 +26,7 @@ from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
 from relay.dispatcher.maintenance.reaper import Reaper
 from relay.dispatcher.maintenance.replayer import Replayer
+from relay.dispatcher.maintenance.sequencer import Sequencer
 from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.claimer import ClaimConfig, Claimer
@@ -58,6 +59,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.replays.steps import ReplaySteps
 
@@ -112,6 +114,7 @@ class DispatcherStores:
     acks: AckStore
     replays: ReplaySteps
     expiry: ExpiryStore
+    ordering: OrderingStore
     health: HealthStore
     retention: Retention
     erasures: ErasureStore
@@ -156,6 +159,13 @@ class Dispatcher:
         publisher_wakeup = None if fleet is None else Wakeup(runtime.monotonic)
         self._wakeup = Wakeup(runtime.monotonic, forward_to=publisher_wakeup)
         self._in_flight = InFlightDeliveries(limit=config.concurrency, prefetch=config.claim.batch)
+        self._sequencer = Sequencer(
+            store=stores.ordering,
+            claimer_wakeup=self._wakeup,
+            poll_seconds=config.claim.poll_seconds,
+            runtime=runtime,
+            emit=emit,
+        )
         self._recorder = Recorder(
             queue=stores.queue,
             in_flight=self._in_flight,
@@ -163,6 +173,7 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
             quiet_seconds=config.quiet_seconds,
+            on_recorded=self._sequencer.notify,
         )
         self._executor = Executor(
             in_flight=self._in_flight,
@@ -259,6 +270,7 @@ class Dispatcher:
 
     def _on_wakeup(self) -> None:
         self._wakeup.notify()
+        self._sequencer.notify()
         self._on_listener_alive()
 
     def _on_listener_alive(self) -> None:
@@ -370,6 +382,7 @@ class Dispatcher:
             Loop.RECONCILER: reconciler.run,
             Loop.REPLAYER: replayer.run,
             Loop.EXPIRER: self._expirer.run,
+            Loop.SEQUENCER: self._sequencer.run,
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,

@@ -118,6 +118,7 @@ _FINAL_FAILURES: Mapping[object, str] = {
 
 _WAITS: Mapping[object, str] = {
     "paused": "It will be sent when the endpoint is active again.",
+    "order": "Events are sent in order, and another event must be delivered first.",
     "breaker": "The endpoint keeps failing, so we are waiting before we try again.",
     "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
 }

@@ -120,6 +120,8 @@ CREATE TABLE public.endpoints (
     channels text[] DEFAULT '{}'::text[] NOT NULL,
     uid text,
     svix_id text,
+    ordering text DEFAULT 'none'::text NOT NULL,
+    on_dead_letter text DEFAULT 'block'::text NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -128,6 +130,8 @@ CREATE TABLE public.endpoints (
     CONSTRAINT endpoints_max_in_flight_check CHECK ((max_in_flight > 0)),
     CONSTRAINT endpoints_method_check CHECK ((method = ANY (ARRAY['POST'::text, 'PUT'::text, 'PATCH'::text]))),
     CONSTRAINT endpoints_name_check CHECK ((name <> ''::text)),
+    CONSTRAINT endpoints_on_dead_letter_check CHECK ((on_dead_letter = ANY (ARRAY['block'::text, 'skip'::text]))),
+    CONSTRAINT endpoints_ordering_check CHECK ((ordering = ANY (ARRAY['none'::text, 'key'::text, 'endpoint'::text]))),
     CONSTRAINT endpoints_rate_per_second_check CHECK (((rate_per_second > (0)::double precision) AND (rate_per_second <= (100000)::double precision))),
     CONSTRAINT endpoints_retry_on_check CHECK ((retry_on = ANY (ARRAY['transient'::text, 'any'::text, 'all'::text]))),
     CONSTRAINT endpoints_secret_check CHECK (((secret_id IS NOT NULL) OR (removed_at IS NOT NULL))),
@@ -278,6 +282,8 @@ CREATE TABLE public.deliveries (
     internal_failures integer,
     cut_short_tries integer,
     is_replayed boolean,
+    order_key bigint,
+    order_no bigint,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -510,6 +516,39 @@ CREATE TABLE public.open_receipt_days (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.order_changes (
+    id bigint NOT NULL,
+    endpoint_id uuid NOT NULL,
+    reached uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL
+);
+
+ALTER TABLE public.order_changes ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.order_changes_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
+CREATE TABLE public.order_marks (
+    id bigint NOT NULL,
+    endpoint_id uuid NOT NULL,
+    order_key bigint NOT NULL,
+    held_until timestamp with time zone,
+    held_by uuid
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
+
+ALTER TABLE public.order_marks ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.order_marks_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
 CREATE TABLE public.past_generations (
     delivery_id uuid NOT NULL,
     generation integer NOT NULL,
@@ -655,7 +694,10 @@ CREATE VIEW public.shown_deliveries AS
     (d.status)::text AS status,
     d.attempts,
     d.acked_at,
-    d.due_at,
+        CASE
+            WHEN (d.due_at = public.parked_at()) THEN now()
+            ELSE d.due_at
+        END AS due_at,
     d.generation,
     (d.dead_reason)::text AS dead_reason,
     d.dead_at,
@@ -670,7 +712,20 @@ CREATE VIEW public.shown_deliveries AS
             WHEN (g.gate <> 'endpoint_concurrency'::text) THEN public.opens_at(e.*, s.*, true)
             ELSE NULL::timestamp with time zone
         END AS held_until,
-    (e.removed_at IS NOT NULL) AS endpoint_removed
+    (e.removed_at IS NOT NULL) AS endpoint_removed,
+        CASE
+            WHEN ((d.status = 'pending'::public.delivery_status) AND (d.due_at = public.parked_at())) THEN ( SELECT ARRAY[(f.id)::text, (f.receipt_id)::text, ( SELECT r.event_id
+                       FROM public.receipts r
+                      WHERE (r.id = f.receipt_id))] AS "array"
+               FROM ( SELECT f0.id,
+                        f0.receipt_id
+                       FROM public.deliveries f0
+                      WHERE ((f0.endpoint_id = d.endpoint_id) AND (f0.order_key = d.order_key) AND (f0.status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])))
+                      ORDER BY ((f0.status = 'dead'::public.delivery_status) OR (f0.due_at = public.parked_at())), f0.order_no
+                     LIMIT 1) f
+              WHERE (f.id <> d.id))
+            ELSE NULL::text[]
+        END AS awaited
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
@@ -853,6 +908,12 @@ ALTER TABLE ONLY public.old_days
 ALTER TABLE ONLY public.open_receipt_days
     ADD CONSTRAINT open_receipt_days_pkey PRIMARY KEY (tenant, day);
 
+ALTER TABLE ONLY public.order_changes
+    ADD CONSTRAINT order_changes_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.order_marks
+    ADD CONSTRAINT order_marks_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.past_generations
     ADD CONSTRAINT past_generations_pkey PRIMARY KEY (delivery_id, generation);
 
@@ -925,6 +986,8 @@ CREATE INDEX dead_letter_minutes_minute ON public.dead_letter_minutes USING btre
 
 CREATE INDEX dead_letters_noted_tenant ON public.dead_letters_noted USING btree (tenant, at);
 
+CREATE INDEX deliveries_blocking ON public.deliveries USING btree (endpoint_id, id) WHERE ((order_key IS NOT NULL) AND (status = 'dead'::public.delivery_status));
+
 CREATE INDEX deliveries_dead ON public.deliveries USING btree (tenant, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
 CREATE INDEX deliveries_dead_endpoint ON public.deliveries USING btree (endpoint_id, dead_at, id) INCLUDE (receipt_id, dead_reason) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
@@ -934,6 +997,8 @@ CREATE INDEX deliveries_dead_group ON public.deliveries USING btree (tenant, end
 CREATE INDEX deliveries_dead_of_all ON public.deliveries USING btree (dead_at, id) INCLUDE (tenant) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL) AND (tenant <> ''::text));
 
 CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, dead_reason, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
+
+CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
 
 CREATE INDEX deliveries_leased ON public.deliveries USING btree (lease_until) WHERE (status = 'in_flight'::public.delivery_status);
 
@@ -962,6 +1027,8 @@ CREATE INDEX endpoints_every_name ON public.endpoints USING btree (tenant, name)
 CREATE INDEX endpoints_expiring ON public.endpoints USING btree (id) WHERE ((removed_at IS NULL) AND ((max_age_seconds IS NOT NULL) OR ((status = 'disabled'::public.endpoint_status) AND (when_disabled = 'skip'::text))));
 
 CREATE UNIQUE INDEX endpoints_name ON public.endpoints USING btree (tenant, name) WHERE (removed_at IS NULL);
+
+CREATE INDEX endpoints_ordered ON public.endpoints USING btree (id) WHERE ((ordering <> 'none'::text) AND (removed_at IS NULL));
 
 CREATE INDEX endpoints_page ON public.endpoints USING btree (tenant, id) WHERE (removed_at IS NULL);
 
@@ -992,6 +1059,10 @@ CREATE INDEX keys_page ON public.keys USING btree (tenant, id) WHERE (revoked_at
 CREATE INDEX keys_source ON public.keys USING btree (source_id);
 
 CREATE INDEX open_receipt_days_day ON public.open_receipt_days USING btree (day);
+
+CREATE INDEX order_changes_of_endpoint ON public.order_changes USING btree (endpoint_id);
+
+CREATE INDEX order_marks_held ON public.order_marks USING btree (endpoint_id, order_key) WHERE (held_until IS NOT NULL);
 
 CREATE INDEX portal_tokens_expiry ON public.portal_tokens USING btree (expires_at);
 
@@ -1064,6 +1135,12 @@ CREATE TRIGGER an_unrouted_event_is_noted AFTER INSERT ON public.receipts FOR EA
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.note_unrouted_anew();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_rewriting();
+
+CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
+        CASE
+            WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
+            ELSE ((new.order_key IS NOT NULL) AND (new.status <> 'in_flight'::public.delivery_status))
+        END) EXECUTE FUNCTION public.keep_order();
 
 CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON public.tenants DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.kind = 'customer'::text) AND (old.removed_at IS NULL))) EXECUTE FUNCTION public.wait_for_appends();
 

@@ -78,6 +78,8 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "max_age_seconds": None,
         "disable_after_seconds": None,
         "when_disabled": "hold",
+        "ordering": "none",
+        "on_dead_letter": "block",
         "success_statuses": [],
         "method": "POST",
         "description": None,

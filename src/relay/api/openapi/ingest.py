@@ -106,6 +106,10 @@ _HEADERS: Mapping[str, Header] = {
         "The W3C trace context. Relay propagates it to each delivery attempt.",
         "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
     ),
+    "Relay-Ordering-Key": (
+        "Ordered endpoints receive events with the same key one at a time. In a batch, it is the default key.",
+        "order-4711",
+    ),
     "Relay-Subject": (
         "The person or record that the event is about, for erasure. In a batch, it is the default for all events.",
         "user_4711",
@@ -210,6 +214,11 @@ def _ingest_batch() -> dict[str, Any]:
                 "type": "string",
                 "pattern": "^[!-~]{1,255}$",
                 "description": "The event's id, which is also its idempotency key.",
+            },
+            "ordering_key": {
+                "type": "string",
+                "pattern": "^[!-~]([ -~]{0,253}[!-~])?$",
+                "description": "Ordered endpoints receive events with the same key one at a time.",
             },
             "subject": {
                 "type": "string",

@@ -100,6 +100,8 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
         streams.document(delivery)
         return
     shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
+    if awaited := delivery.get("waiting_for_event"):
+        shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
     fields = {name: value for name, value in shown.items() if name != "attempts" and value is not None}
     show(
         streams,

@@ -28,7 +28,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.blocked import best_effort, endpoint_note
-from relay.cli.output.endpoints import PATH, endpoint_path, show_endpoint, state_text
+from relay.cli.output.endpoints import PATH, endpoint_path, show_blocked_keys, show_endpoint, state_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.tenants import ALL_TENANTS
@@ -178,9 +178,31 @@ def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Str
 @json_option
 @click.pass_obj
 def show_one(streams: Streams, endpoint: str) -> None:
-    """Show one endpoint."""
+    """Show one endpoint, and its blocked ordering keys if it has any."""
     with connect(read_settings()) as relay:
-        show_endpoint(relay.call("GET", endpoint_path(relay, endpoint)), streams)
+        path = endpoint_path(relay, endpoint)
+        shown = relay.call("GET", path)
+        show_endpoint(shown, streams)
+        is_ordered = shown.get("ordering", "none") != "none"
+        if is_ordered and not streams.json and (keys := relay.call("GET", f"{path}/health")["blocked_keys"]):
+            streams.line("")
+            show_blocked_keys(keys, streams)
+
+
+@command.command("blocked-keys", epilog=example("relay endpoints blocked-keys ledger"))
+@endpoint_argument
+@json_option
+@click.pass_obj
+def blocked_keys(streams: Streams, endpoint: str) -> None:
+    """List the ordering keys that dead letters block, oldest first. At most 100 are listed."""
+    with connect(read_settings()) as relay:
+        keys = relay.call("GET", f"{endpoint_path(relay, endpoint)}/health")["blocked_keys"]
+    if streams.json:
+        streams.document(keys)
+    elif keys:
+        show_blocked_keys(keys, streams)
+    else:
+        streams.line("No ordering key is blocked.")
 
 
 @command.command("pause", epilog=example("relay endpoints pause ledger"))

@@ -15,6 +15,7 @@ from relay.cli.input.payload import read_payload
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
+from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, check_subject
 from relay.domain.files.json_text import decode_batch
 
@@ -42,22 +43,28 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     metavar="NAME",
     help="Schema to validate against, as TYPE/vN or vN. Defaults to the type's highest version, if any.",
 )
+@click.option("--ordering-key", metavar="KEY", help="Ordered endpoints receive events with the same key one at a time.")
 @click.option("--subject", metavar="TEXT", help="The person or record that the event is about, for `relay erase`.")
 @click.option(
     "--batch",
     type=click.Path(allow_dash=True),
     metavar="FILE|-",
-    help='Send a JSON array or a sequence of {"type", "event_id"?, "subject"?, "payload"} objects. Omit TYPE.',
+    help=(
+        'Send a JSON array or a sequence of {"type", "event_id"?, "ordering_key"?, "subject"?, "payload"} objects. '
+        "Omit TYPE."
+    ),
 )
 @json_option
 @click.pass_obj
-def command(
+def command(  # noqa: PLR0913 - one parameter per option
     streams: Streams,
+    *,
     event_type: str | None,
     file: str | None,
     key: str | None,
     content_type: str | None,
     schema: str | None,
+    ordering_key: str | None,
     subject: str | None,
     batch: str | None,
 ) -> None:
@@ -72,7 +79,7 @@ def command(
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
-        if event_type or key or content_type or schema or subject is not None:
+        if event_type or key or content_type or schema or subject is not None or ordering_key is not None:
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
@@ -90,11 +97,7 @@ def command(
         headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
-    if subject is not None:
-        try:
-            headers["relay-subject"] = check_subject(subject).encode()
-        except InvalidSubject as error:
-            raise click.UsageError(f"Invalid --subject. {error}.") from None
+    headers |= _label_headers(ordering_key, subject)
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     receipt = response.json()
@@ -124,6 +127,21 @@ def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
         message = str(error).replace("Idempotency-Key", "--key")
         warning = "" if has_key else ". This event had no --key, so a retry may create a duplicate."
         raise error.with_message(message + warning) from error
+
+
+def _label_headers(ordering_key: str | None, subject: str | None) -> dict[str, str | bytes]:
+    headers: dict[str, str | bytes] = {}
+    if ordering_key is not None:
+        try:
+            headers["relay-ordering-key"] = check_ordering_key(ordering_key)
+        except InvalidOrderingKey as error:
+            raise click.UsageError(f"Invalid --ordering-key. {error}.") from None
+    if subject is not None:
+        try:
+            headers["relay-subject"] = check_subject(subject).encode()
+        except InvalidSubject as error:
+            raise click.UsageError(f"Invalid --subject. {error}.") from None
+    return headers
 
 
 def _header_value(text: str, option: str) -> str:

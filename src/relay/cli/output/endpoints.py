@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 from urllib.parse import quote
 
@@ -13,7 +13,7 @@ from rich.text import Text
 from relay.cli.api.client import ApiClient
 from relay.cli.api.lookup import find_id
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import escaped_text, key_values, show
+from relay.cli.output.tables import escaped_text, key_values, show, table
 
 PATH = "/v1/endpoints"
 
@@ -50,6 +50,16 @@ def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
             {**values, "state": state_text(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items()
         ),
     )
+
+
+def show_blocked_keys(keys: Sequence[Mapping[str, Any]], streams: Streams) -> None:
+    rows = [
+        (each["ordering_key"] or "(all events)", each["receipt_id"], each["reason"], each["since"], each["waiting"])
+        for each in keys
+    ]
+    columns = ("blocked key", "dead letter", "reason", "since", "waiting")
+    show(streams, table(columns, rows, shorten=("blocked key",), omit=("since", "reason")))
+    streams.line("Later events wait until you use `relay redrive RECEIPT_ID` or `relay dlq discard`.")
 
 
 def _format_value(value: object) -> object:

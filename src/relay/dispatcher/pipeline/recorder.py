@@ -12,7 +12,7 @@ import asyncio
 import contextlib
 import math
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, assert_never
 from uuid import UUID
@@ -128,7 +128,9 @@ class Recorder:
         runtime: Runtime,
         emit: Listener,
         quiet_seconds: float = QUIET_SECONDS,
+        on_recorded: Callable[[], None] = lambda: None,
     ) -> None:
+        self._on_recorded = on_recorded
         self._queue = queue
         self._quiet_seconds = quiet_seconds
         self._in_flight = in_flight
@@ -260,6 +262,7 @@ class Recorder:
         started = self._runtime.monotonic()
         recorded = await self._queue.record([outcome.record for outcome in batch])
         self._drop(originals)
+        self._on_recorded()
         self._release_blocked(batch, recorded)
         self._emit_results(batch, recorded, self._runtime.monotonic() - started)
 

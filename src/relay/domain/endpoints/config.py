@@ -69,6 +69,21 @@ class WhenDisabled(StrEnum):
     SKIP = "skip"
 
 
+class Ordering(StrEnum):
+    """Which events an endpoint receives one at a time, in journal order: none, those with the same key, or all."""
+
+    NONE = "none"
+    KEY = "key"
+    ENDPOINT = "endpoint"
+
+
+class OnDeadLetter(StrEnum):
+    """Whether the later events of an ordering key wait for its dead letter (`block`) or continue (`skip`)."""
+
+    BLOCK = "block"
+    SKIP = "skip"
+
+
 class EndpointState(StrEnum):
     """Whether the endpoint is `active`, `paused` by a user, or `disabled` by a user or because it kept failing."""
 
@@ -262,6 +277,28 @@ class EndpointConfig:
             section="retries",
         ),
     ] = WhenDisabled.HOLD
+    ordering: Annotated[
+        Ordering,
+        Option(
+            flag="--ordering",
+            label="Ordering",
+            description=(
+                "Which events are sent one at a time, in the order of their acceptance: those with the same ordering "
+                "key (`key`), all (`endpoint`), or `none`."
+            ),
+        ),
+    ] = Ordering.NONE
+    on_dead_letter: Annotated[
+        OnDeadLetter,
+        Option(
+            flag="--on-dead-letter",
+            label="On dead letter",
+            description=(
+                "With ordering, whether later events wait until a dead letter is re-driven or discarded (`block`), or "
+                "continue without it (`skip`)."
+            ),
+        ),
+    ] = OnDeadLetter.BLOCK
     success_statuses: tuple[int, ...] = ()
     method: Annotated[
         HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import AckMode, EndpointConfig, WhenDisabled
+from relay.domain.endpoints.config import AckMode, EndpointConfig, OnDeadLetter, Ordering, WhenDisabled
 from relay.domain.endpoints.credentials import masked_url
 
 DEFAULT_MAX_ENDPOINTS = 50
@@ -44,6 +44,8 @@ class PortalCaps:
                 yield name.partition(".")[0], f"{name} must be set to at most {cap:.10g}."
         if new.when_disabled not in (WhenDisabled.SKIP, defaults.when_disabled, current.when_disabled):
             yield "when_disabled", "A portal session cannot hold deliveries for a disabled endpoint."
+        if _can_block(new) and not (_can_block(defaults) or _can_block(current)):
+            yield "on_dead_letter", "A portal session must set on_dead_letter to skip on an ordered endpoint."
         if new.ack not in (AckMode.RESPONSE, defaults.ack, current.ack):
             yield "ack", "A portal session cannot choose explicit acknowledgments."
 
@@ -59,6 +61,10 @@ class PortalCaps:
             "max_age_seconds": config.max_age_seconds or inf,
             "disable_after_seconds": config.disable_after_seconds or inf,
         }
+
+
+def _can_block(config: EndpointConfig) -> bool:
+    return config.ordering is not Ordering.NONE and config.on_dead_letter is OnDeadLetter.BLOCK
 
 
 def header_field(name: str) -> str:

@@ -67,6 +67,7 @@ class Loop(StrEnum):
     TALLY = "tally"
     CONDENSER = "condenser"
     EXPIRER = "expirer"
+    SEQUENCER = "sequencer"
 
 
 class Process(StrEnum):

@@ -14,6 +14,7 @@ import msgspec
 
 from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
+from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.gateway.parsing.cloudevents import read_structured_event
@@ -28,7 +29,10 @@ _ABSENT = msgspec.Raw(b"")
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
-_FORMAT_HINT = 'Each event must be an object with "type", "payload" and optionally "event_id", "subject" and "tenant".'
+_FORMAT_HINT = (
+    'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "subject" and '
+    '"tenant".'
+)
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
 _BAD_ID = Problem(
@@ -50,6 +54,7 @@ class BatchEvent(NamedTuple):
     payload: bytes
     tenant: str | None = None
     subject_digest: bytes | None = None
+    ordering_key: str | None = None
 
 
 class BatchCloudEvent(NamedTuple):
@@ -65,6 +70,7 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     payload: msgspec.Raw = _ABSENT
     tenant: str | msgspec.UnsetType = msgspec.UNSET
     subject: msgspec.Raw = _ABSENT
+    ordering_key: msgspec.Raw = _ABSENT
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
@@ -73,6 +79,7 @@ class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     payload: msgspec.Raw = _ABSENT
     tenant: msgspec.Raw = _ABSENT
     subject: msgspec.Raw = _ABSENT
+    ordering_key: msgspec.Raw = _ABSENT
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -167,8 +174,10 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
         if event_id is not None:
             check_key(event_id)
         subject = None if members.subject is _ABSENT else subject_digest(decode_string(members.subject) or "")
-    except InvalidSubject as error:
-        return Problem(ErrorCode.MALFORMED, f"Invalid `subject`. {error}.")
+        key = None if members.ordering_key is _ABSENT else check_ordering_key(decode_string(members.ordering_key) or "")
+    except (InvalidSubject, InvalidOrderingKey) as error:
+        name = "subject" if isinstance(error, InvalidSubject) else "ordering_key"
+        return Problem(ErrorCode.MALFORMED, f"Invalid `{name}`. {error}.")
     except InvalidEventType as error:
         return Problem(ErrorCode.MALFORMED, f"Invalid type: {error}.")
     except InvalidIdempotencyKey:
@@ -178,7 +187,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
     return BatchEvent(
-        members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant, subject
+        members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant, subject, key
     )
 
 
@@ -205,6 +214,7 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
         members.payload,
         msgspec.UNSET if tenant is None else tenant,
         members.subject,
+        members.ordering_key,
     )
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
+from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.type_from import TypeFrom, TypeHeader
@@ -25,6 +26,7 @@ TRANSFER_ENCODING = b"transfer-encoding"
 EVENT_TYPE = b"relay-event-type"
 HOPS = b"relay-hops"
 IDEMPOTENCY_KEY = b"idempotency-key"
+ORDERING_KEY = b"relay-ordering-key"
 SCHEMA = b"relay-schema"
 SUBJECT = b"relay-subject"
 TRACEPARENT = b"traceparent"
@@ -48,6 +50,7 @@ _INGEST_HEADERS = frozenset(
         EVENT_TYPE,
         HOPS,
         IDEMPOTENCY_KEY,
+        ORDERING_KEY,
         SCHEMA,
         SUBJECT,
         TRACEPARENT,
@@ -79,8 +82,10 @@ def read_headers(raw: RawHeaders) -> Headers:
     found: dict[bytes, bytes] = {}
     for name, value in raw:
         if name in _INGEST_HEADERS:
-            # A subject may contain commas, so repeated ones are joined with a character that `read_subject` rejects.
-            found[name] = found[name] + (b"\n" if name == SUBJECT else b", ") + value if name in found else value
+            # Subjects and ordering keys may contain commas, so repeated ones are joined with an invalid character.
+            found[name] = (
+                found[name] + (b"\n" if name in (SUBJECT, ORDERING_KEY) else b", ") + value if name in found else value
+            )
         elif name[:3] == CLOUDEVENT_PREFIX:
             found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
             found[name] = value
@@ -160,6 +165,16 @@ def read_subject(headers: Headers) -> bytes | None:
         return subject_digest(value.strip(b" \t").decode(errors="surrogateescape"))
     except InvalidSubject as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Subject header. {error}. Send it once, in UTF-8.") from None
+
+
+def read_ordering_key(headers: Headers) -> str | None:
+    value = headers.get(ORDERING_KEY)
+    if value is None:
+        return None
+    try:
+        return check_ordering_key(value.strip(b" \t").decode("latin-1"))
+    except InvalidOrderingKey as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Ordering-Key header. {error}. Send it once.") from None
 
 
 def read_trace_context(headers: Headers) -> Forwarded:

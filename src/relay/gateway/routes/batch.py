@@ -14,6 +14,7 @@ import msgspec
 from starlette.types import Scope
 
 from relay.domain import ids
+from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
 from relay.gateway.parsing.batch import BatchCloudEvent, BatchEvent, parse_batch, parse_cloudevents_batch
@@ -29,6 +30,7 @@ from relay.gateway.parsing.headers import (
     Headers,
     read_hops,
     read_json_content_type,
+    read_ordering_key,
     read_subject,
     read_trace_context,
 )
@@ -75,13 +77,16 @@ class BatchHandler(IngestHandler):
         authenticated = authenticated._replace(caller=replace(authenticated.caller, ignores_type_from=True))
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
-        hops, subject = read_hops(headers), read_subject(headers)
+        hops, subject, ordering_key = read_hops(headers), read_subject(headers), read_ordering_key(headers)
         body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
         parse = parse_cloudevents_batch if is_cloudevents else parse_batch
         elements = parse(body, self._max_payload_bytes)
         del body
         context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
-        posted = [_posted_event(authenticated, each, index, context, subject) for index, each in enumerate(elements)]
+        posted = [
+            _posted_event(authenticated, each, index, context, subject, ordering_key)
+            for index, each in enumerate(elements)
+        ]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
         authenticated = authenticated._replace(caller=selected)
         validated = await self._validate(callers, posted)
@@ -208,6 +213,7 @@ def _posted_event(
     index: int,
     forwarded: Forwarded,
     subject: bytes | None,
+    ordering_key: str | None,
 ) -> PostedEvent | Problem:
     if isinstance(element, BatchEvent):
         key = effective_key(authenticated, element.event_id, index)
@@ -217,11 +223,11 @@ def _posted_event(
             key,
             "application/json",
             element.payload,
-            forwarded,
+            with_ordering_key(forwarded, element.ordering_key or ordering_key),
             subject_digest=element.subject_digest or subject,
         )
     if isinstance(element, BatchCloudEvent):
-        event = element.event
+        event, forwarded = element.event, with_ordering_key(forwarded, ordering_key)
         return PostedEvent(
             event.type, event.id, event.key, STRUCTURED_CONTENT_TYPE, element.payload, forwarded, subject_digest=subject
         )

@@ -9,6 +9,7 @@ from typing import assert_never
 from starlette.types import Scope
 
 from relay.domain import ids
+from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.events.type_from import TypeFrom
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome, Validated
@@ -26,6 +27,7 @@ from relay.gateway.parsing.headers import (
     read_content_type,
     read_hops,
     read_idempotency_key,
+    read_ordering_key,
     read_schema,
     read_subject,
     read_trace_context,
@@ -124,7 +126,9 @@ class EventHandler(IngestHandler):
     async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
         posted, hops = await self._parse(request, authenticated.caller.type_from)
         posted = posted._replace(
-            key=effective_key(authenticated, posted.key), subject_digest=read_subject(request.headers)
+            key=effective_key(authenticated, posted.key),
+            subject_digest=read_subject(request.headers),
+            forwarded=with_ordering_key(posted.forwarded, read_ordering_key(request.headers)),
         )
         validated = await self._validate(authenticated.caller, posted)
         if not request.is_replay_checked:

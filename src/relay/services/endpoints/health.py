@@ -9,9 +9,10 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.delivery.circuit_breaker import BreakerState
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.egress.masking import mask_error
-from relay.domain.endpoints.config import Endpoint, EndpointState
+from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
 from relay.domain.endpoints.health import (
     TIME_BUCKETS,
     AttemptStats,
@@ -31,7 +32,9 @@ from relay.services.parsing import not_found
 from relay.store.endpoints.health import (
     DETAIL_SAMPLE_SIZE,
     LIST_SAMPLE_SIZE,
+    MAX_BLOCKED_KEYS,
     MAX_COUNTED,
+    BlockedKey,
     EndpointHealth,
     EndpointQueueHealth,
 )
@@ -145,6 +148,20 @@ class FailuresShown(BaseModel):
     delivery_id: DeliveryText
 
 
+class BlockedKeyShown(BaseModel):
+    """An ordering key, and the dead letter that blocks it until it is re-driven or discarded."""
+
+    ordering_key: str | None = Field(
+        description="Null if the endpoint's `ordering` is `endpoint`.", examples=["order-4711"]
+    )
+    event_id: str = Field(examples=["invoice-4711-created"])
+    receipt_id: ReceiptText
+    delivery_id: DeliveryText
+    since: Timestamp
+    reason: DeadReason
+    waiting: int = Field(description=f"The key's pending deliveries. {_COUNTED}", examples=[2])
+
+
 class EndpointHealthShown(BaseModel):
     """An endpoint's health in detail."""
 
@@ -166,6 +183,9 @@ class EndpointHealthShown(BaseModel):
             "The causes of recent failures, most frequent first. Only the newest deliveries of each status "
             "are examined."
         )
+    )
+    blocked_keys: list[BlockedKeyShown] = Field(
+        description=f"The ordering keys that the oldest {MAX_BLOCKED_KEYS} blocking dead letters hold up."
     )
 
 
@@ -189,7 +209,7 @@ def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed
     )
 
 
-def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
+def _detail(endpoint: Endpoint, health: EndpointHealth, blocked: list[BlockedKey]) -> EndpointHealthShown:
     queue, attempts = health.queue, health.attempts
     since = window_start(attempts, now=queue.at, window_seconds=HOUR_SECONDS, limit=DETAIL_SAMPLE_SIZE)
     counted = rates(attempts, since=since, until=queue.at)
@@ -213,6 +233,19 @@ def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
         ),
         rates=_rates(counted, time_buckets(attempts, since=since, until=queue.at)),
         failures=[_failures(group) for group in failures(attempts)],
+        blocked_keys=list(map(_blocked_key, blocked)),
+    )
+
+
+def _blocked_key(key: BlockedKey) -> BlockedKeyShown:
+    return BlockedKeyShown(
+        ordering_key=key.ordering_key,
+        event_id=key.event_id,
+        receipt_id=write(ids.RECEIPT, key.receipt_id),
+        delivery_id=str(key.delivery_id),
+        since=timestamps.write(key.since),
+        reason=DeadReason(key.reason),
+        waiting=key.waiting,
     )
 
 
@@ -277,4 +310,6 @@ async def get_endpoint_health(ctx: Context, endpoint_id: UUID) -> EndpointHealth
     health = await ctx.deps.endpoints_health.get(ctx.tenant, endpoint_id)
     if health is None:
         raise not_found("endpoint")
-    return _detail(endpoint, health)
+    is_ordered = endpoint.config.ordering is not Ordering.NONE
+    blocked = await ctx.deps.endpoints_health.blocked_keys(ctx.tenant, endpoint_id) if is_ordered else []
+    return _detail(endpoint, health, blocked)

@@ -26,6 +26,17 @@ Status = Literal["pending", "in_flight", "delivered", "dead"]
 EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 
+_AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
+
+
+class AwaitedEventShown(BaseModel):
+    """The event that an ordered delivery waits for, and its delivery to the same endpoint."""
+
+    event_id: str = Field(examples=["invoice-4711-created"])
+    receipt_id: ReceiptText
+    delivery_id: DeliveryText
+
+
 class DeliveryShown(BaseModel):
     """The delivery of an event to one endpoint."""
 
@@ -45,10 +56,11 @@ class DeliveryShown(BaseModel):
     )
     waiting_for: str | None = Field(
         description=(
-            "What the delivery is waiting for: `retry`, `ack`, or the name of the limit that blocks it. Null if it is "
-            "not waiting."
+            "What the delivery is waiting for: `retry`, `ack`, `order`, or the name of the limit that blocks it. Null "
+            "if it is not waiting."
         )
     )
+    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
     reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
         description=(
@@ -269,6 +281,7 @@ class DeliveryDetail(BaseModel):
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
     next_attempt_at: Timestamp | None
     waiting_for: str | None
+    waiting_for_event: AwaitedEventShown | None = Field(None, description=_AWAITED_HELP)
     reason: DeadReason | None
     boundary: Boundary = Field(examples=["B4"])
     last_error: str | None

@@ -16,6 +16,7 @@ from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
 from relay.services.receipts.models import (
     AttemptShown,
+    AwaitedEventShown,
     DeliveryDetail,
     DeliveryListed,
     DeliveryShown,
@@ -24,11 +25,12 @@ from relay.services.receipts.models import (
     ReceiptShown,
     RequestShown,
 )
-from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView, ReceiptView
+from relay.store.history.receipts import AttemptView, AwaitedEvent, DeliveryEvent, DeliveryView, ReceiptView
 from relay.web import timestamps
 
 WAITS_FOR_RETRY = "retry"
 WAITS_FOR_ACK = "ack"
+WAITS_FOR_ORDER = "order"
 
 
 def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
@@ -102,6 +104,8 @@ def waiting_for(view: DeliveryView) -> str | None:
         return WAITS_FOR_ACK if view.awaits_ack else None
     if view.status is not DeliveryStatus.PENDING:
         return None
+    if view.awaited is not None:
+        return WAITS_FOR_ORDER
     if view.endpoint_state is not EndpointState.ACTIVE:
         # A disabled endpoint is treated as paused: both hold deliveries until they are resumed.
         return DeferralReason.PAUSED
@@ -112,7 +116,7 @@ def waiting_for(view: DeliveryView) -> str | None:
 
 def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
-    if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE:
+    if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
     if view.held_reason == DeferralReason.ENDPOINT_CONCURRENCY and view.held_until is None:
         return None
@@ -137,12 +141,21 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "acked_at": timestamps.write_optional(view.acked_at),
         "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),
         "waiting_for": waiting_for(view),
+        "waiting_for_event": view.awaited and _awaited_event(view.awaited),
         "reason": view.dead_reason,
         "boundary": boundary(view),
         "last_error": mask_error(view.last_error),
         "redriven_at": timestamps.write_optional(view.redriven_at),
         "discarded_at": timestamps.write_optional(view.discarded_at),
     }
+
+
+def _awaited_event(awaited: AwaitedEvent) -> AwaitedEventShown:
+    return AwaitedEventShown(
+        event_id=awaited.event_id,
+        receipt_id=ids.write(ids.RECEIPT, awaited.receipt_id),
+        delivery_id=str(awaited.delivery_id),
+    )
 
 
 def _timeline_entry(entry: receipt.TimelineEntry) -> Moment:

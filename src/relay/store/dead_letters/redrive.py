@@ -214,6 +214,7 @@ class RedriveTransaction:
             delivery = ids.delivery_id(receipt, self._entropy(ids.SIBLING_BYTES))
             columns = ([delivery], [receipt], [endpoint], [ids.day_of(receipt)])
             await connection.execute(statements.text("insert_routed_deliveries"), tenant, *columns)
+            await connection.execute(statements.text("order_routed_deliveries"), tenant, [delivery])
             await connection.execute(statements.text("expect_replayed"), tenant, [receipt])
             self._progress.has_new_deliveries = True
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
@@ -406,6 +407,9 @@ class RedriveTransaction:
             [each.receipt_id for each in created],
             [each.endpoint_id for each in created],
             [each.day for each in created],
+        )
+        await self._connection.execute(
+            statements.text("order_routed_deliveries"), self._tenant, [each.id for each in created]
         )
         await self._connection.execute(
             statements.text("route_receipts"), self._tenant, list(fan_outs), list(fan_outs.values()), rules.version

@@ -37,6 +37,8 @@ order by d.id for no key update of d;
 -- still waiting for their first attempt) or `dead` (not discarded, and dead before the given time, which skips a
 -- delivery that failed again after it was selected).
 --
+-- An ordered delivery waits for its turn: a parked one stays parked, and a trigger parks one that had finished.
+--
 -- Deliveries to removed endpoints are skipped. If an endpoint is removed concurrently, the reaper dead-letters its
 -- deliveries again. The event must still exist, and reading it blocks the pruning of its day until the transaction
 -- ends.
@@ -56,7 +58,8 @@ with held as materialized (
     order by d.id for no key update of d
 ), moved as (
     update deliveries d
-    set status = 'pending', due_at = now(), generation = d.generation + 1, generation_attempts = 0,
+    set status = 'pending', generation = d.generation + 1, generation_attempts = 0,
+        due_at = case when d.status = 'pending' and d.due_at = parked_at() then d.due_at else now() end,
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
         dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null
     from held h where d.id = h.id
@@ -80,7 +83,7 @@ order by s.endpoint_id for no key update;
 -- parameters: tenant, endpoints uuid[], deliveries uuid[]
 -- index: endpoint_state_pkey, deliveries_pending, deliveries_pkey
 -- Put deliveries that this transaction queued into their endpoint's re-drive range: see functions/claim_order.sql.
--- Requires lock_endpoint_states.
+-- Requires lock_endpoint_states. Ordered deliveries keep their due times.
 --
 -- If an earlier re-drive is still pending, its range grows by one microsecond and the deliveries become due in that
 -- microsecond. Live events that arrived between the two re-drives thus stay outside the range.
@@ -102,7 +105,7 @@ with placed as materialized (
     from placed p where s.endpoint_id = p.endpoint_id
 ), held as materialized (
     select d.id from deliveries d
-    where d.tenant = $1 and d.id = any ($3::uuid[])
+    where d.tenant = $1 and d.id = any ($3::uuid[]) and d.order_key is null
       and (d.endpoint_id, d.due_at) not in (select p.endpoint_id, p.due_at from placed p)
     order by d.id for no key update
 )
@@ -174,6 +177,13 @@ insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at
 select d.id, d.receipt, d.endpoint, $1, d.day, now(), now(), pg_current_xact_id()
 from unnest($2::uuid[], $3::uuid[], $4::uuid[], $5::date[]) as d (id, receipt, endpoint, day)
 order by d.id;
+
+-- name: order_routed_deliveries
+-- parameters: tenant, deliveries uuid[]
+-- index: deliveries_pkey
+-- Park the new deliveries to ordered endpoints.
+select order_deliveries(array(
+    select d.id from deliveries d where d.id = any ($2::uuid[]) and d.tenant is not distinct from $1));
 
 -- name: route_receipts
 -- parameters: tenant, receipts uuid[], fan_outs integer[], rules version

@@ -44,6 +44,7 @@ from relay.store.endpoints.rows import config_json, decrypt_credentials, read_co
 from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
+from relay.store.queue.ordering import apply_order_change
 from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
@@ -186,10 +187,16 @@ class EndpointStore:
                 connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
+            is_reordered = (config.ordering, config.on_dead_letter) != (old.ordering, old.on_dead_letter)
+            if is_reordered:
+                await connection.execute(statements.text("add_order_change"), tenant, endpoint_id)
             changes = config_changes(old, config)
             if changes:
                 await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
                 await _report_update(connection, row, [change.field for change in changes])
+        if is_reordered:
+            # This locks deliveries, so it cannot run under the locks above. Dispatchers finish a larger backlog.
+            await apply_order_change(self._database, endpoint_id)
         return _endpoint(row, config)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:

@@ -25,6 +25,9 @@ MAX_STATS_DELIVERIES = 10_000
 MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
 
+MAX_BLOCKED_KEYS = 100
+"""The number of blocked ordering keys that are listed."""
+
 LOOKBACK_SECONDS = 86_400.0
 
 DETAIL_SAMPLE_SIZE = 250
@@ -70,6 +73,19 @@ class EndpointHealth:
     attempts: tuple[RecentAttempt, ...]
 
 
+@dataclass(frozen=True, slots=True)
+class BlockedKey:
+    """An ordering key that a dead letter blocks. `waiting` counts its pending deliveries, up to `MAX_COUNTED`."""
+
+    ordering_key: str | None
+    event_id: str
+    receipt_id: UUID
+    delivery_id: UUID
+    since: datetime
+    reason: str
+    waiting: int
+
+
 class EndpointHealthReader:
     """Read access to endpoint health."""
 
@@ -83,6 +99,13 @@ class EndpointHealthReader:
     async def get_many(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
         """Return the health of the tenant's endpoints in the given order. Recent attempts exclude deferrals."""
         return await self._read(tenant, endpoints, LIST_SAMPLE_SIZE, LIST_SAMPLE_SIZE, with_deferrals=False)
+
+    async def blocked_keys(self, tenant: str, endpoint: UUID) -> list[BlockedKey]:
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(
+                statements.text("blocked_keys"), tenant, endpoint, MAX_BLOCKED_KEYS, MAX_COUNTED
+            )
+        return [BlockedKey(*row) for row in rows]
 
     async def count_attempts(self, tenant: str, endpoint: UUID, first: UUID, before: UUID) -> dict[str, int]:
         """Count the attempts of a range of deliveries. Only the newest ones of each status are read."""

@@ -15,6 +15,8 @@
 -- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one. Likewise, `e_channels` has each
 -- event's comma-separated channels, and `e_unique` marks the events that are a `conflict` if their event id is taken.
 --
+-- Deliveries to ordered endpoints need their journal numbers, so they are inserted last: see release_ordered.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -43,6 +45,7 @@ declare
     numbers bigint[];
     first bigint;
     head record;
+    ordered uuid[];
 begin
     if not exists (select from versions v
                    where v.rules = p_rules and v.credentials = p_credentials and v.schemas = p_schemas) then
@@ -125,11 +128,13 @@ begin
         return;
     end if;
 
+    ordered := array(select e.id from endpoints e
+                     where e.id = any (d_endpoint) and e.ordering <> 'none' and e.removed_at is null);
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
     select d.id, d.receipt, d.endpoint, e.tenant, e.day, now()
     from unnest(d_event, d_id, d_receipt, d_endpoint) as d (event, id, receipt, endpoint)
     join unnest(e_tenant, e_day) with ordinality as e (tenant, day, o) on e.o = d.event
-    where e.o <> all (taken);
+    where e.o <> all (taken) and d.endpoint <> all (ordered);
 
     insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
                           outcome, closed_at)
@@ -177,6 +182,26 @@ begin
         as e (receipt, day, partition, number, tenant, source, event_id, type, schema, received,
               content_type, payload, sha256, forwarded, hops, checked_us, assigned_us, channels)
     where e.number is not null;
+
+    if ordered <> '{}' then
+        with inserted as (
+            insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
+            select d.id, d.receipt, d.endpoint, e.tenant, e.day,
+                   case when k.order_key is null then now() else parked_at() end,
+                   k.order_key, case when k.order_key is not null then e.number end
+            from unnest(d_event, d_id, d_receipt, d_endpoint) as d (event, id, receipt, endpoint)
+            join unnest(e_tenant, e_day, numbers, e_forwarded) with ordinality as e (tenant, day, number, forwarded, o)
+                on e.o = d.event
+            cross join lateral (
+                select order_key_for(p.ordering, e.forwarded::jsonb) as order_key
+                from endpoints p where p.id = d.endpoint offset 0
+            ) k
+            where e.number is not null and d.endpoint = any (ordered)
+            returning endpoint_id, order_key
+        )
+        insert into order_marks (endpoint_id, order_key)
+        select distinct i.endpoint_id, i.order_key from inserted i where i.order_key is not null;
+    end if;
 
     return query
         select n.o::integer, 'appended'::text, n.number, null::bytea, null::bytea, null::uuid,

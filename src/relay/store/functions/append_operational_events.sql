@@ -78,6 +78,7 @@ begin
                              content_type, payload, payload_sha256, hops, checked_us, assigned_us)
         values (event_day, receipt::uuid, event.partition, assigned, event.owner, 'relay:operations', 'evt_' || receipt,
                 event.type, occurred, 'application/json', body, sha256(body), 0, 0, 0);
+        perform order_deliveries(deliveries_of(array[receipt::uuid]));
     end loop;
     if assigned is not null then
         perform pg_notify('relay_wakeups', '');

@@ -23,7 +23,12 @@ begin
     update delivery_attempts a set snippet = null, reason = null, response_headers = null
     where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
       and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
-    update deliveries d set last_error = null where d.id = any (parts) and d.last_error is not null;
+    -- An ordering key moves on, but not while a request for the erased event may be in flight.
+    insert into order_marks (endpoint_id, order_key, held_until, held_by)
+    select d.endpoint_id, d.order_key, d.lease_until, d.id from deliveries d
+    where d.id = any (parts) and d.order_key is not null;
+    update deliveries d set last_error = null, order_key = null, order_no = null
+    where d.id = any (parts) and (d.last_error is not null or d.order_key is not null);
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k
     set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')

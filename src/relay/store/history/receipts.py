@@ -24,6 +24,15 @@ from relay.store.db.database import Connection, Database
 
 
 @dataclass(frozen=True, slots=True)
+class AwaitedEvent:
+    """The event that an ordered delivery waits for, and its delivery to the same endpoint."""
+
+    delivery_id: UUID
+    receipt_id: UUID
+    event_id: str
+
+
+@dataclass(frozen=True, slots=True)
 class DeliveryView:
     """A delivery as users see it.
 
@@ -57,6 +66,7 @@ class DeliveryView:
     held_until: datetime | None
     event_id: str | None = None
     event_type: str | None = None
+    awaited: AwaitedEvent | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,7 +224,7 @@ class ReceiptReader:
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
-    held = bool(row["lane_held"])
+    held, awaited = bool(row["lane_held"]), row["awaited"]
     return DeliveryView(
         id=row["id"],
         receipt_id=row["receipt_id"],
@@ -238,6 +248,7 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
         held_until=row["held_until"] if held else None,
         event_id=row.get("event_id"),
         event_type=row.get("event_type"),
+        awaited=awaited and AwaitedEvent(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
     )
 
 

@@ -193,11 +193,11 @@ from endpoints e
 cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
 cross join lateral (
     select seen.journal_day, seen.receipt_id from (
-        select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed
+        select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed, d.due_at
         from deliveries d
         where d.endpoint_id = e.id and d.status = s.status order by d.id limit 1000
     ) seen
-    where case when seen.is_replayed then false
+    where case when seen.is_replayed or seen.due_at = parked_at() then false
                when seen.received_at is not null then seen.received_at + $4::float8 * interval '1 second' > now()
                else coalesce(seen.generation_started_at + interval '1 second'
                                  * case when e.retry ? 'preset' then $3::float8

@@ -74,7 +74,7 @@ cross join lateral (
     select count(*) filter (where o.status = 'dead') as dead,
            count(*) filter (where o.received_at is not null and o.status <> 'dead') as received,
            count(*) filter (where o.attempts > 0 and o.received_at is null and o.status <> 'dead') as retrying,
-           min(o.due_at) filter (where o.attempts > 0 and o.status = 'pending') as next_at,
+           min(nullif(o.due_at, parked_at())) filter (where o.attempts > 0 and o.status = 'pending') as next_at,
            (array_agg(o.id) filter (where o.last_error is not null or o.status = 'dead'))[1] as troubled
     from (
         select * from deliveries d0
@@ -105,7 +105,7 @@ with endpoint_queue as materialized (
     where d.tenant = $1
     group by d.endpoint_id
 )
-select distinct w.receipt_id, g.blocked_by
+select distinct w.receipt_id, case when w.due_at = parked_at() then 'order' else g.blocked_by end as blocked_by
 from endpoint_queue l
 cross join lateral (
     select case when s.endpoint_status = 'active' then s.held_reason else s.endpoint_status end as blocked_by,
@@ -113,7 +113,7 @@ cross join lateral (
     from shown_deliveries s where s.id = l.delivery offset 0
 ) g
 cross join lateral unnest(l.receipts, l.dues) as w (receipt_id, due_at)
-where g.blocked_by is not null and (g.until is null or g.until > w.due_at);
+where w.due_at = parked_at() or g.blocked_by is not null and (g.until is null or g.until > w.due_at);
 
 -- name: void_among
 -- parameters: receipts uuid[]

@@ -114,6 +114,7 @@ select (select count(due_at) from deliveries where status = 'pending')
 -- received, their ack deadline. Otherwise, a paused endpoint, a dead letter or a long outage would keep the alert
 -- firing forever. Only the first 1,000 deliveries per endpoint are checked. More than that can be overdue only behind
 -- an open circuit breaker, which has its own gauge. Replayed deliveries are ignored, because their events are old by design.
+-- So are parked deliveries: the delivery that they wait for decides.
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found from these deliveries, unless there are so many that checking every endpoint is
@@ -155,11 +156,11 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
         ) e
         cross join lateral (
             select seen.journal_day, seen.receipt_id from (
-                select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed
+                select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed, d.due_at
                 from deliveries d
                 where d.endpoint_id = l.endpoint_id and d.status = l.status order by d.id limit 1000
             ) seen
-            where case when seen.is_replayed then false
+            where case when seen.is_replayed or seen.due_at = parked_at() then false
                        when seen.received_at is not null then seen.received_at + $3::float8 * interval '1 second' > now()
                        else coalesce(seen.generation_started_at + interval '1 second'
                                          * case when e.retry ? 'preset' then $2::float8
@@ -208,7 +209,7 @@ left join lateral (
                and (s.failing_since is null or not is_customer(e.tenant)) as open,
            greatest(opens_at(e, s, true), s.full_at) as opens_at
     from endpoints e join endpoint_state s on s.endpoint_id = e.id
-    where e.id = l.endpoint_id
+    where e.id = l.endpoint_id and l.due_at < parked_at()
     offset 0
 ) g on true;
 

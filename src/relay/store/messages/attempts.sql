@@ -43,7 +43,7 @@ order by case when $4::boolean then a.id end, a.id desc limit $5;
 -- name: attempted_endpoints
 -- parameters: tenant, receipt, low endpoint id, high endpoint id, is ascending, limit
 -- index: deliveries_pkey, delivery_attempts_pkey, endpoints_pkey
-select d.endpoint_id, a.is_success, case when d.status = 'pending' then d.due_at end as next_attempt
+select d.endpoint_id, a.is_success, case when d.status = 'pending' then nullif(d.due_at, parked_at()) end as next_attempt
 from (
     select d0.* from deliveries d0
     where d0.id between overlay($2::uuid::text placing '00000000' from 29)::uuid

@@ -67,7 +67,7 @@ select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
 -- too. With an endpoint, also return the state of the delivery to it.
 select m.found, m.id, m.event_id, m.type, m.channels,
        case when $3::bigint is not null then m.payload end as payload, d.status::text,
-       case when d.status = 'pending' then d.due_at end as next_attempt
+       case when d.status = 'pending' then nullif(d.due_at, parked_at()) end as next_attempt
 from (
     select w.ordinal, w.id, j.*, count(*) over () as found,
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before

@@ -55,6 +55,8 @@ $$;
 -- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one. Likewise, `e_channels` has each
 -- event's comma-separated channels, and `e_unique` marks the events that are a `conflict` if their event id is taken.
 --
+-- Deliveries to ordered endpoints need their journal numbers, so they are inserted last: see release_ordered.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -83,6 +85,7 @@ declare
     numbers bigint[];
     first bigint;
     head record;
+    ordered uuid[];
 begin
     if not exists (select from versions v
                    where v.rules = p_rules and v.credentials = p_credentials and v.schemas = p_schemas) then
@@ -165,11 +168,13 @@ begin
         return;
     end if;
 
+    ordered := array(select e.id from endpoints e
+                     where e.id = any (d_endpoint) and e.ordering <> 'none' and e.removed_at is null);
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
     select d.id, d.receipt, d.endpoint, e.tenant, e.day, now()
     from unnest(d_event, d_id, d_receipt, d_endpoint) as d (event, id, receipt, endpoint)
     join unnest(e_tenant, e_day) with ordinality as e (tenant, day, o) on e.o = d.event
-    where e.o <> all (taken);
+    where e.o <> all (taken) and d.endpoint <> all (ordered);
 
     insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
                           outcome, closed_at)
@@ -217,6 +222,26 @@ begin
         as e (receipt, day, partition, number, tenant, source, event_id, type, schema, received,
               content_type, payload, sha256, forwarded, hops, checked_us, assigned_us, channels)
     where e.number is not null;
+
+    if ordered <> '{}' then
+        with inserted as (
+            insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
+            select d.id, d.receipt, d.endpoint, e.tenant, e.day,
+                   case when k.order_key is null then now() else parked_at() end,
+                   k.order_key, case when k.order_key is not null then e.number end
+            from unnest(d_event, d_id, d_receipt, d_endpoint) as d (event, id, receipt, endpoint)
+            join unnest(e_tenant, e_day, numbers, e_forwarded) with ordinality as e (tenant, day, number, forwarded, o)
+                on e.o = d.event
+            cross join lateral (
+                select order_key_for(p.ordering, e.forwarded::jsonb) as order_key
+                from endpoints p where p.id = d.endpoint offset 0
+            ) k
+            where e.number is not null and d.endpoint = any (ordered)
+            returning endpoint_id, order_key
+        )
+        insert into order_marks (endpoint_id, order_key)
+        select distinct i.endpoint_id, i.order_key from inserted i where i.order_key is not null;
+    end if;
 
     return query
         select n.o::integer, 'appended'::text, n.number, null::bytea, null::bytea, null::uuid,
@@ -304,10 +329,48 @@ begin
                              content_type, payload, payload_sha256, hops, checked_us, assigned_us)
         values (event_day, receipt::uuid, event.partition, assigned, event.owner, 'relay:operations', 'evt_' || receipt,
                 event.type, occurred, 'application/json', body, sha256(body), 0, 0, 0);
+        perform order_deliveries(deliveries_of(array[receipt::uuid]));
     end loop;
     if assigned is not null then
         perform pg_notify('relay_wakeups', '');
     end if;
+end $$;
+
+-- Apply a change of `ordering` or `on_dead_letter` to the next `p_batch` deliveries of an endpoint's backlog.
+--
+-- A null `p_endpoint` selects the oldest change. None of the endpoint's keys is released until the last batch, which
+-- marks them all.
+create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
+declare
+    change order_changes;
+    batch uuid[];
+begin
+    select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
+    order by c.id limit 1 for update;
+    if not found then
+        return;
+    end if;
+    batch := array(
+        select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
+        cross join lateral (
+            select d0.id from deliveries d0
+            where d0.endpoint_id = change.endpoint_id and d0.status = s.status and d0.id > change.reached
+            order by d0.id limit p_batch
+        ) d
+        order by d.id limit p_batch);
+    perform from deliveries d where d.id = any (batch) order by d.id for no key update;
+    perform order_deliveries(batch);
+    if cardinality(batch) = p_batch then
+        update order_changes c set reached = batch[p_batch] where c.id = change.id;
+        return;
+    end if;
+
+    -- Keep release_ordered from dropping a mark whose cause the next statement cannot see.
+    perform pg_advisory_xact_lock(hashtext('release_ordered'));
+    insert into order_marks (endpoint_id, order_key)
+    select distinct d.endpoint_id, d.order_key from deliveries d
+    where d.endpoint_id = change.endpoint_id and d.order_key is not null and d.status in ('pending', 'in_flight', 'dead');
+    delete from order_changes c where c.id = change.id;
 end $$;
 
 -- Return an id for an attempt. Like other ids, it starts with the time in milliseconds. The remaining microseconds and
@@ -333,6 +396,16 @@ create or replace function attempts_of(p_delivery uuid, p_day date, p_is_late bo
            a.total_ms, a.display_url
     from delivery_attempts a
     where a.delivery_id = p_delivery and a.at >= p_day - 2 and a.outcome_class <> 'deferred'
+$$;
+
+-- Return whether a dead letter holds up the later deliveries of its key.
+--
+-- A delivery that was given up on purpose never does: it was discarded or erased, it exceeded `max_age_seconds`, or its
+-- endpoint was removed or disabled with `skip`.
+create or replace function blocks_key(p_on_dead_letter text, p_reason dead_reason, p_discarded_at timestamptz)
+returns boolean language sql immutable as $$
+    select p_on_dead_letter = 'block' and p_discarded_at is null
+           and p_reason not in ('too_old', 'endpoint_disabled', 'endpoint_removed')
 $$;
 
 -- Record that an endpoint's routing changed, which invalidates every gateway's routing snapshot at commit.
@@ -632,7 +705,12 @@ begin
     update delivery_attempts a set snippet = null, reason = null, response_headers = null
     where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
       and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
-    update deliveries d set last_error = null where d.id = any (parts) and d.last_error is not null;
+    -- An ordering key moves on, but not while a request for the erased event may be in flight.
+    insert into order_marks (endpoint_id, order_key, held_until, held_by)
+    select d.endpoint_id, d.order_key, d.lease_until, d.id from deliveries d
+    where d.id = any (parts) and d.order_key is not null;
+    update deliveries d set last_error = null, order_key = null, order_no = null
+    where d.id = any (parts) and (d.last_error is not null or d.order_key is not null);
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k
     set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')
@@ -664,12 +742,13 @@ end $$;
 --
 -- record_outcomes calls this after storing attempts that no longer hold a lease. Erasing and deleting write the journal
 -- row before the attempts, so the lock on that row makes one of the two transactions see the other's work.
+-- The attempt has ended, so its ordering key is no longer held.
 create or replace function erase_late_attempts(p_deliveries uuid[]) returns void language plpgsql as $$
 declare
     sent record;
 begin
     for sent in
-        select w.id, d.journal_day, d.receipt_id from unnest(p_deliveries) as w (id)
+        select w.id, d.endpoint_id, d.journal_day, d.receipt_id from unnest(p_deliveries) as w (id)
         left join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d on true
         order by w.id
     loop
@@ -677,6 +756,8 @@ begin
             where j.day = sent.journal_day and j.receipt_id = sent.receipt_id for share) then
             update delivery_attempts a set snippet = null, reason = null, response_headers = null
             where a.delivery_id = sent.id and a.outcome_class <> 'deferred';
+            update order_marks m set held_until = null
+            where m.endpoint_id = sent.endpoint_id and m.held_until is not null and m.held_by = sent.id;
         elsif not exists (select from deliveries d where d.id = sent.id) then
             delete from delivery_attempts a where a.delivery_id = sent.id;
         end if;
@@ -857,6 +938,54 @@ create or replace function note_dead_letter() returns trigger language plpgsql a
     insert into dead_letters_noted (tenant, endpoint_id, reason) values (new.tenant, new.endpoint_id, new.dead_reason);
     return null;
 end $$;
+
+-- Apply their endpoints' current `ordering` and `on_dead_letter` to deliveries that the caller has inserted or locked.
+--
+-- An ordered pending delivery is parked, and one that is no longer ordered becomes due. A delivery in flight keeps its
+-- turn. A dead letter can stop blocking its key, but cannot start to.
+create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$ begin
+    with wanted as materialized (
+        select d.id, j.number,
+               case when d.status <> 'dead'
+                         or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
+                    then order_key_for(e.ordering, j.forwarded) end as order_key
+        from unnest(p_deliveries) as w (id)
+        -- Force lookups by key, regardless of the planner's row estimate.
+        cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+        cross join lateral (
+            select e0.ordering, e0.on_dead_letter from endpoints e0
+            where e0.id = d.endpoint_id and (e0.ordering <> 'none' or d.order_key is not null) offset 0
+        ) e
+        left join lateral (
+            select j0.number, j0.forwarded from journal j0
+            where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
+        ) j on true
+        where d.status::text in ('pending', 'in_flight', 'dead')
+    ), placed as (
+        update deliveries d
+        set order_key = w.order_key, order_no = case when w.order_key is not null then w.number end,
+            due_at = case when d.status <> 'pending' then d.due_at
+                          when w.order_key is not null then parked_at()
+                          when d.due_at = parked_at() then now() else d.due_at end
+        from wanted w
+        where d.id = w.id and (w.order_key is not null or d.order_key is not null)
+        returning d.endpoint_id, d.order_key
+    )
+    insert into order_marks (endpoint_id, order_key)
+    select distinct p.endpoint_id, p.order_key from placed p where p.order_key is not null;
+end $$;
+
+-- Return a delivery's `order_key`, given its endpoint's `ordering` and its event's forwarded headers.
+--
+-- The result is null if the delivery is unordered. Two keys with the same hash only wait for each other needlessly.
+create or replace function order_key_for(p_ordering text, p_forwarded jsonb) returns bigint language sql immutable as $$
+    select case p_ordering when 'endpoint' then 0 when 'key' then hashtextextended(ordering_key_of(p_forwarded), 0) end
+$$;
+
+-- Return the ordering key among an event's forwarded headers, or null if it has none.
+create or replace function ordering_key_of(p_forwarded jsonb) returns text language sql immutable as $$
+    select jsonb_path_query_first(p_forwarded, 'strict $[*] ? (@[0] == "relay-ordering-key")[1]') #>> '{}'
+$$;
 
 -- Return the receipt ids in a range that have outstanding work.
 --
@@ -1174,6 +1303,73 @@ begin
         left join unnest(settled, settled_tokens) as s (id, token) on s.id = o.delivery and s.token = o.token
         left join unnest(closed_receipts || receipts_before, closed_outcomes || closed_before) as c (receipt, outcome)
             on c.receipt = o.receipt;
+end $$;
+
+-- Consume up to `p_batch` marks, and make the next delivery of each marked key due if it is that delivery's turn.
+--
+-- A key's deliveries sort with the one that has the turn first, then by journal position. The first one is released if
+-- it is parked. Otherwise, it is due, in flight, waiting for a retry or a blocking dead letter, and its end will mark
+-- the key again. A mark commits with its cause and is deleted with its release, so a crash loses neither.
+--
+-- Nothing else unparks an ordered delivery, and one call runs at a time. Two concurrent calls could each see a
+-- different first delivery and release both. This function never waits for a lock.
+--
+-- Return the numbers of consumed marks and released deliveries. `marks` is null if another call is running.
+create or replace function release_ordered(p_batch integer, out marks integer, out released integer)
+language plpgsql as $$
+declare
+    marked_endpoints uuid[];
+    marked_keys bigint[];
+begin
+    released := 0;
+    if not pg_try_advisory_xact_lock(hashtext('release_ordered')) then
+        return;
+    end if;
+    with consumed as (
+        delete from order_marks m where m.id = any (array(
+            select m0.id from order_marks m0 where m0.held_until is null or m0.held_until <= now()
+            order by m0.id limit p_batch for update skip locked))
+        returning m.endpoint_id, m.order_key
+    )
+    select count(*), array_agg(c.endpoint_id), array_agg(c.order_key) into marks, marked_endpoints, marked_keys
+    from consumed c;
+    if marks = 0 then
+        return;
+    end if;
+
+    -- This statement has a later snapshot, so it sees the cause of every consumed mark.
+    with first as materialized (
+        select f.id, k.endpoint_id, k.order_key
+        from (select distinct * from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)) k
+        cross join lateral (
+            select d.id, d.status, d.due_at from deliveries d
+            where d.endpoint_id = k.endpoint_id and d.order_key = k.order_key
+              and d.status in ('pending', 'in_flight', 'dead')
+            order by d.status = 'dead' or d.due_at = parked_at(), d.order_no limit 1
+        ) f
+        where f.status = 'pending' and f.due_at = parked_at()
+          -- A hold and a change of the endpoint's ordering both end with a new mark.
+          and not exists (select from order_marks h
+                          where h.endpoint_id = k.endpoint_id and h.order_key = k.order_key and h.held_until > now()
+                          offset 0)
+          and not exists (select from order_changes c where c.endpoint_id = k.endpoint_id offset 0)
+    ), unparked as (
+        update deliveries d set due_at = now()
+        where d.id = any (array(
+            select l.id from first f cross join lateral (
+                select d0.id from deliveries d0
+                where d0.id = f.id and d0.status::text = 'pending' and d0.order_key is not distinct from f.order_key
+                for no key update skip locked
+            ) l))
+        returning d.id
+    ), postponed as (
+        insert into order_marks (endpoint_id, order_key)
+        select f.endpoint_id, f.order_key from first f where f.id not in (select u.id from unparked u)
+    )
+    select count(*) into released from unparked;
+    if released > 0 then
+        perform pg_notify('relay_wakeups', '');
+    end if;
 end $$;
 
 -- Restore the void events among the given receipts, and return their ids.

@@ -477,6 +477,6 @@ cross join lateral (
     where e.id = l.endpoint_id
     offset 0
 ) g
-where g.open and (not g.suspect or $6::integer > 0)
+where g.open and l.due_at < parked_at() and (not g.suspect or $6::integer > 0)
   and least(g.max_in_flight, coalesce(($3::integer[])[p.ordinal], $4::integer))
       > coalesce(($2::integer[])[p.ordinal], 0);

@@ -137,5 +137,6 @@ class ReplaySteps:
             [replay.endpoint_id] * len(receipts),
             [ids.day_of(receipt) for receipt in receipts],
         )
+        await connection.execute(statements.text("order_routed_deliveries"), replay.tenant, deliveries)
         await connection.execute(statements.text("expect_replayed"), replay.tenant, receipts)
         return deliveries

@@ -18,6 +18,7 @@ from relay.domain.delivery.trace_context import next_traceparent, parse_tracepar
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
+from relay.domain.events import ordering_key
 from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
@@ -131,7 +132,7 @@ def _rfc3339(time: datetime) -> str:
 
 
 def _forwarded_headers(forwarded: Headers, entropy: bytes, traces: bool) -> Headers:
-    """Return the event's CloudEvents and trace headers, with a new span ID for this attempt in `traceparent`."""
+    """Return the event's ordering key, CloudEvents and trace headers. `traceparent` gets a new span ID."""
     if not forwarded:
         return (("traceparent", next_traceparent(None, entropy, roots_sampled=traces)),)
     by_name = dict(forwarded)
@@ -140,4 +141,6 @@ def _forwarded_headers(forwarded: Headers, entropy: bytes, traces: bool) -> Head
     for name, value in forwarded:
         if name.startswith("ce-") or (name == "tracestate" and parent is not None):
             headers.append((name, encode_header_value(value)))
+        elif name == ordering_key.HEADER:
+            headers.append(("Relay-Ordering-Key", value))
     return tuple(headers)

@@ -128,6 +128,12 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
             if endpoint.get("state") == "disabled":
                 state = f"disabled ({endpoint['state_reason']})"
             return f"the endpoint is {state}. To continue, use {advice.resume(delivery)}"
+        case "pending", "order":
+            awaited = delivery["waiting_for_event"]
+            return (
+                f"the delivery waits for event {_truncate(awaited['event_id'])} ({awaited['receipt_id']}), because "
+                "the endpoint receives events in order"
+            )
         case "pending", "retry":
             return f"{failed or 'its last attempt failed'}; {next_attempt(delivery, now)}"
         case "pending", None if error and not delivery["attempts"]:

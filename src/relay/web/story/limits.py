@@ -14,6 +14,7 @@ LIMIT_DESCRIPTIONS = {
     "breaker": "the circuit breaker is open after repeated failures",
     "rate_limit": "the rate limit (rate_per_second and burst) is reached",
     "retry_after": "the endpoint asked Relay to slow down",
+    "order": "another event with the same ordering key must finish first",
     "endpoint_concurrency": "the concurrency limit (max_in_flight) is reached",
 }
 

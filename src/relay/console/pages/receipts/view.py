@@ -16,7 +16,7 @@ from urllib.parse import quote, urlencode
 from relay.console.pages.events.routes import StatusBadge, receipt_status, receipt_url
 from relay.console.pages.receipts.attempts import AttemptList, attempt_lists, delivery_state
 from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
-from relay.services.receipts.models import DeliveryShown, ReceiptShown
+from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptShown
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
 from relay.ui.timeline.diagram import DeliveryTimeline, Diagram, draw
@@ -57,6 +57,7 @@ class ConsumerRow:
     acked_at: str | None
     next_attempt_at: str | None
     waits: str
+    awaited: AwaitedEventShown | None
     error: str
     can_redrive: bool
     can_discard: bool
@@ -248,6 +249,7 @@ def _consumer(receipt: ReceiptShown, delivery: DeliveryShown, acked: str | None,
         acked_at=delivery.acked_at,
         next_attempt_at=delivery.next_attempt_at,
         waits=dead or _describe_wait(waits),
+        awaited=delivery.waiting_for_event,
         error="" if is_done else escape_controls(delivery.last_error or ""),
         can_redrive=can_redrive(delivery),
         can_discard=is_dead(as_json(delivery)),

@@ -1,0 +1,60 @@
+"""Make each ordering key's next delivery due once the previous one has finished.
+
+The loop runs when events arrive and when this process records outcomes. Explicit acks, discards and erasures send no
+notification, so it also polls: often after a release, and less often the longer nothing happens. If no endpoint is
+ordered, it ignores notifications and runs one statement per poll interval.
+"""
+
+from __future__ import annotations
+
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
+from relay.store.queue.ordering import OrderingStore
+
+BATCH = 1_000
+
+PACE_SECONDS = 0.005
+"""Minimum pause after a batch that was not full."""
+
+POLL_FRACTION = 0.25
+"""The poll interval, as a fraction of the time since the last release."""
+
+
+class Sequencer:
+    """The loop that releases ordered deliveries for the whole installation. Several can run concurrently."""
+
+    def __init__(
+        self, *, store: OrderingStore, claimer_wakeup: Wakeup, poll_seconds: float, runtime: Runtime, emit: Listener
+    ) -> None:
+        self._store = store
+        self._claimer_wakeup = claimer_wakeup
+        self._poll_seconds = poll_seconds
+        self._runtime = runtime
+        self._emit = emit
+        self._wakeup = Wakeup(runtime.monotonic)
+        self._is_used = False
+
+    def notify(self) -> None:
+        """Report that a delivery was queued or has finished."""
+        if self._is_used:
+            self._wakeup.notify()
+
+    async def run(self) -> None:
+        released_at = float("-inf")
+        while True:
+            self._wakeup.reset()
+            release = await self._store.release(batch=BATCH)
+            self._is_used = release.is_used
+            self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
+            if release.released:
+                released_at = self._runtime.monotonic()
+                self._claimer_wakeup.notify()
+            if release.has_changes:
+                await self._store.apply_change()
+                continue
+            if release.marks != BATCH or not release.released:
+                await self._runtime.sleep(PACE_SECONDS)
+            if release.marks not in (None, BATCH):
+                idle_seconds = self._runtime.monotonic() - released_at
+                await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))

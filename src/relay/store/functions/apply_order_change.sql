@@ -1,0 +1,36 @@
+-- Apply a change of `ordering` or `on_dead_letter` to the next `p_batch` deliveries of an endpoint's backlog.
+--
+-- A null `p_endpoint` selects the oldest change. None of the endpoint's keys is released until the last batch, which
+-- marks them all.
+create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
+declare
+    change order_changes;
+    batch uuid[];
+begin
+    select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
+    order by c.id limit 1 for update;
+    if not found then
+        return;
+    end if;
+    batch := array(
+        select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
+        cross join lateral (
+            select d0.id from deliveries d0
+            where d0.endpoint_id = change.endpoint_id and d0.status = s.status and d0.id > change.reached
+            order by d0.id limit p_batch
+        ) d
+        order by d.id limit p_batch);
+    perform from deliveries d where d.id = any (batch) order by d.id for no key update;
+    perform order_deliveries(batch);
+    if cardinality(batch) = p_batch then
+        update order_changes c set reached = batch[p_batch] where c.id = change.id;
+        return;
+    end if;
+
+    -- Keep release_ordered from dropping a mark whose cause the next statement cannot see.
+    perform pg_advisory_xact_lock(hashtext('release_ordered'));
+    insert into order_marks (endpoint_id, order_key)
+    select distinct d.endpoint_id, d.order_key from deliveries d
+    where d.endpoint_id = change.endpoint_id and d.order_key is not null and d.status in ('pending', 'in_flight', 'dead');
+    delete from order_changes c where c.id = change.id;
+end $$;

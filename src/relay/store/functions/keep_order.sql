@@ -1,0 +1,18 @@
+-- Park a finished delivery that becomes pending again, or mark the key of an ordered delivery that has finished.
+create or replace function keep_order() returns trigger language plpgsql as $$ begin
+    if new.status = 'pending' then
+        if new.order_key is not null
+           or exists (select from endpoints e where e.id = new.endpoint_id and e.ordering <> 'none') then
+            perform order_deliveries(array[new.id]);
+        end if;
+        return null;
+    end if;
+    if new.status = 'dead' then
+        update deliveries d set order_key = null, order_no = null
+        where d.id = new.id
+          and not (select blocks_key(e.on_dead_letter, new.dead_reason, new.discarded_at)
+                   from endpoints e where e.id = new.endpoint_id);
+    end if;
+    insert into order_marks (endpoint_id, order_key) values (new.endpoint_id, new.order_key);
+    return null;
+end $$;

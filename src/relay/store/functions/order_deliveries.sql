@@ -1,0 +1,35 @@
+-- Apply their endpoints' current `ordering` and `on_dead_letter` to deliveries that the caller has inserted or locked.
+--
+-- An ordered pending delivery is parked, and one that is no longer ordered becomes due. A delivery in flight keeps its
+-- turn. A dead letter can stop blocking its key, but cannot start to.
+create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$ begin
+    with wanted as materialized (
+        select d.id, j.number,
+               case when d.status <> 'dead'
+                         or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
+                    then order_key_for(e.ordering, j.forwarded) end as order_key
+        from unnest(p_deliveries) as w (id)
+        -- Force lookups by key, regardless of the planner's row estimate.
+        cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+        cross join lateral (
+            select e0.ordering, e0.on_dead_letter from endpoints e0
+            where e0.id = d.endpoint_id and (e0.ordering <> 'none' or d.order_key is not null) offset 0
+        ) e
+        left join lateral (
+            select j0.number, j0.forwarded from journal j0
+            where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
+        ) j on true
+        where d.status::text in ('pending', 'in_flight', 'dead')
+    ), placed as (
+        update deliveries d
+        set order_key = w.order_key, order_no = case when w.order_key is not null then w.number end,
+            due_at = case when d.status <> 'pending' then d.due_at
+                          when w.order_key is not null then parked_at()
+                          when d.due_at = parked_at() then now() else d.due_at end
+        from wanted w
+        where d.id = w.id and (w.order_key is not null or d.order_key is not null)
+        returning d.endpoint_id, d.order_key
+    )
+    insert into order_marks (endpoint_id, order_key)
+    select distinct p.endpoint_id, p.order_key from placed p where p.order_key is not null;
+end $$;
