@@ -55,6 +55,7 @@ from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
@@ -286,6 +287,7 @@ class Harness:
                 acks=AckStore(database),
                 audit=AuditLog(database),
                 queue=queue,
+                pull=PullQueue(database),
                 signals=SignalStore(database),
                 schemas=schemas,
                 event_types=EventTypeStore(database),

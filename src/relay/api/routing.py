@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Annotated, Any, TypeVar
 from uuid import UUID
@@ -117,6 +117,14 @@ async def _client(request: Request) -> Client:
     return Client(request.app.state.deps, request.scope[CALLER], request.headers.get("relay-tenant"))
 
 
+async def _until_disconnected(request: Request) -> Callable[[], Awaitable[None]]:
+    async def wait() -> None:
+        while (await request.receive())["type"] != "http.disconnect":
+            pass
+
+    return wait
+
+
 def _path_id(resource: str, schema: JsonDict, parse: Callable[[str], object]) -> object:
     # `parse` validates the id instead of FastAPI, so that a malformed id returns 404.
     parameter = Path(alias="id", description=f"The {resource}'s id.", json_schema_extra=schema)
@@ -128,6 +136,7 @@ def _path_id(resource: str, schema: JsonDict, parse: Callable[[str], object]) ->
 
 
 ApiClient = Annotated[Client, Depends(_client)]
+UntilDisconnected = Annotated[Callable[[], Awaitable[None]], Depends(_until_disconnected)]
 PageParams = Annotated[PageQuery, Query()]
 EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), partial(parse_id, ids.ENDPOINT))]
 ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]

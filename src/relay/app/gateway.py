@@ -81,6 +81,7 @@ from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
+from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
@@ -277,6 +278,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         acks=AckStore(pools.api),
         audit=AuditLog(pools.api),
         queue=Queue(pools.api, pools.api),
+        pull=PullQueue(pools.api),
         signals=_signals(pools, settings),
         schemas=SchemaStore(pools.api),
         validators=parts.validators,

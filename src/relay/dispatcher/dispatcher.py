@@ -203,7 +203,9 @@ class Dispatcher:
         self._broker_loops = (
             None if fleet is None or publisher_wakeup is None else self._build_broker_loops(fleet, publisher_wakeup)
         )
-        self._expirer = Expirer(store=stores.expiry, runtime=runtime, emit=emit)
+        self._expirer = Expirer(
+            store=stores.expiry, queue=stores.queue, destinations=stores.destinations, runtime=runtime, emit=emit
+        )
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 

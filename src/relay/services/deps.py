@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
+from uuid import UUID
 
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
@@ -14,8 +15,8 @@ from relay.sandbox.pool import ValidatorPool
 from relay.services.publisher import Publisher
 from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import AckBatcher
-from relay.services.receipts.waiting import ReceiptWatcher
 from relay.services.signals.cache import SignalsCache
+from relay.services.waiting import Watcher
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
@@ -37,6 +38,7 @@ from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
+from relay.store.queue.pull import PullQueue
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
 from relay.store.svix.responses import ResponseStore
@@ -85,6 +87,7 @@ class ServiceDeps:
     acks: AckStore
     audit: AuditLog
     queue: Queue
+    pull: PullQueue
     signals: SignalStore
     schemas: SchemaStore
     event_types: EventTypeStore
@@ -124,8 +127,13 @@ class ServiceDeps:
         )
 
     @cached_property
-    def receipt_watcher(self) -> ReceiptWatcher:
-        return ReceiptWatcher(receipts=self.receipts, runtime=self.runtime, is_draining=self.is_draining)
+    def receipt_watcher(self) -> Watcher[UUID]:
+        return Watcher(self.receipts.closed_among, runtime=self.runtime, is_draining=self.is_draining)
+
+    @cached_property
+    def pull_watcher(self) -> Watcher[UUID]:
+        # Waking all of an endpoint's consumers for one delivery would flood the connection pool.
+        return Watcher(self.pull.ready_among, runtime=self.runtime, is_draining=self.is_draining, max_woken=4)
 
     @cached_property
     def signals_cache(self) -> SignalsCache:

@@ -80,6 +80,11 @@ def _check_receipt_id(text: str) -> str:
     return text
 
 
+def _check_endpoint_id(text: str) -> str:
+    ids.parse(ids.ENDPOINT, text)
+    return text
+
+
 Text = Annotated[str, Field(strict=True)]
 ReceiptText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))]
 EndpointText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))]
@@ -107,6 +112,9 @@ Consumer = Annotated[
 EventId = Annotated[str, Field(min_length=1, max_length=255), AfterValidator(without_nul)]
 ReceiptInput = Annotated[
     str, Field(strict=True), AfterValidator(_check_receipt_id), Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))
+]
+EndpointInput = Annotated[
+    str, Field(strict=True), AfterValidator(_check_endpoint_id), Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))
 ]
 FilterText = Annotated[str, Field(min_length=1, max_length=300), AfterValidator(without_nul)]
 

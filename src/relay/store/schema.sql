@@ -74,7 +74,8 @@ CREATE TYPE public.transport AS ENUM (
     'http',
     'telegram',
     'discord',
-    'slack'
+    'slack',
+    'pull'
 );
 
 CREATE TABLE public.endpoints (
@@ -478,9 +479,14 @@ CREATE TABLE public.keys (
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     revoked_at timestamp with time zone,
     expires_at timestamp with time zone,
+    endpoint_id uuid,
     CONSTRAINT keys_check CHECK (((source_id IS NULL) OR (NOT (scopes && ARRAY['admin'::text, 'operator'::text])))),
     CONSTRAINT keys_name_check CHECK ((name <> ''::text)),
-    CONSTRAINT keys_scopes_check CHECK (((scopes <> '{}'::text[]) AND (scopes <@ ARRAY['ingest'::text, 'read'::text, 'admin'::text, 'operator'::text]))),
+    CONSTRAINT keys_scopes_check CHECK (
+CASE
+    WHEN (endpoint_id IS NULL) THEN ((scopes <> '{}'::text[]) AND (scopes <@ ARRAY['ingest'::text, 'read'::text, 'admin'::text, 'operator'::text]))
+    ELSE ((scopes = ARRAY['consume'::text]) AND (source_id IS NULL))
+END),
     CONSTRAINT keys_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 

@@ -10,6 +10,7 @@ from relay.transports.chat.driver import Chat, ChatDriver
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
 from relay.transports.interface import Platforms, PreparedDestination, TransportDriver
+from relay.transports.pull.driver import PullDriver
 from relay.transports.slack.driver import SlackDriver
 from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
 
@@ -17,7 +18,11 @@ CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {
     each.name: each for each in (TelegramDriver(), DiscordDriver(), SlackDriver())
 }
 
-DRIVERS: Mapping[Transport, TransportDriver] = {Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()), **CHAT_TRANSPORTS}
+DRIVERS: Mapping[Transport, TransportDriver] = {
+    Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()),
+    **CHAT_TRANSPORTS,
+    Transport.PULL: PullDriver(),
+}
 
 
 def transport_for_url(url: str) -> Transport:

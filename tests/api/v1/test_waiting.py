@@ -14,7 +14,7 @@ import pytest
 from relay.api.v1.receipts import MAX_WAIT_SECONDS
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.services.receipts.waiting import ReceiptWatcher
+from relay.services.waiting import Watcher
 from relay.store.history.receipts import ReceiptReader
 from relay.web.problems import ProblemError
 from tests.api.harness import DEADLINE, Harness
@@ -129,10 +129,10 @@ async def test_waiters_share_one_poll_that_stops_when_idle(harness: Harness) -> 
     await harness.create()
     receipts = [UUID(hex=event["receipt_id"][4:]) for event in await harness.post_batch(200)]
     watched = harness.receipts
-    watcher = ReceiptWatcher(receipts=watched, runtime=real_runtime(), is_draining=never)
+    watcher = Watcher(watched.closed_among, runtime=real_runtime(), is_draining=never)
     disconnected = asyncio.get_running_loop().create_future()
     waits = [
-        asyncio.create_task(watcher.until_closed(each, seconds=DEADLINE, gone=disconnected)) for each in receipts * 2
+        asyncio.create_task(watcher.until_ready(each, seconds=DEADLINE, gone=disconnected)) for each in receipts * 2
     ]
     await watched.until(lambda: watched.polls >= 3)
     await harness.sql("update receipts set outcome = 'delivered', closed_at = now(), acked = 1")
@@ -143,18 +143,18 @@ async def test_waiters_share_one_poll_that_stops_when_idle(harness: Harness) -> 
 
 
 async def test_too_many_waiters_are_rejected(harness: Harness) -> None:
-    watcher = ReceiptWatcher(
-        receipts=ReceiptReader(harness.database), runtime=real_runtime(), is_draining=never, max_waiters=1
+    watcher = Watcher(
+        ReceiptReader(harness.database).closed_among, runtime=real_runtime(), is_draining=never, max_waiters=1
     )
     receipt = UUID(hex=(await harness.post_event())["receipt_id"][4:])
     disconnected = asyncio.get_running_loop().create_future()
-    first = asyncio.create_task(watcher.until_closed(receipt, seconds=DEADLINE, gone=disconnected))
+    first = asyncio.create_task(watcher.until_ready(receipt, seconds=DEADLINE, gone=disconnected))
     await asyncio.sleep(0)
     with pytest.raises(
         ProblemError,
     ) as rejected:
-        await watcher.until_closed(receipt, seconds=DEADLINE, gone=disconnected)
+        await watcher.until_ready(receipt, seconds=DEADLINE, gone=disconnected)
     assert rejected.value.problem.code == "overloaded"
     disconnected.set_result(None)
     await first
-    await watcher.until_closed(receipt, seconds=0, gone=disconnected)
+    await watcher.until_ready(receipt, seconds=0, gone=disconnected)

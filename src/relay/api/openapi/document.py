@@ -18,6 +18,7 @@ from relay.domain.auth.credentials import Scope
 TAGS = [
     {"name": "events", "description": "Send events to Relay."},
     {"name": "endpoints", "description": "Manage the endpoints that receive events."},
+    {"name": "pull", "description": "Fetch events instead of receiving requests."},
     {"name": "replays", "description": "Send past events to one endpoint."},
     {"name": "receipts", "description": "Track deliveries and retry failed ones."},
     {"name": "erasures", "description": "Erase payloads, one at a time or by subject."},

@@ -1,9 +1,10 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, erasures, portal, receipts, replays, schemas, signals
+from relay.api.v1 import credentials, endpoints, erasures, portal, pull, receipts, replays, schemas, signals
 
 ROUTERS = (
     endpoints.router,
+    pull.router,
     replays.router,
     receipts.router,
     erasures.router,

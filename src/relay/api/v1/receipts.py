@@ -10,7 +10,17 @@ from pydantic import BaseModel
 
 from relay.api.json_route import FilterRoute
 from relay.api.openapi.problems import IDEMPOTENCY_KEY, REPLAY, Responses
-from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, DeliveryId, F, PageParams, ReceiptId, Router
+from relay.api.routing import (
+    BODY_ERRORS,
+    LIST_ERRORS,
+    ApiClient,
+    DeliveryId,
+    F,
+    PageParams,
+    ReceiptId,
+    Router,
+    UntilDisconnected,
+)
 from relay.domain import ids
 from relay.services.dead_letters import redrive
 from relay.services.dead_letters import service as dead_letters
@@ -86,16 +96,11 @@ async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
     ErrorCode.OVERLOADED,
 )
 async def wait_for_receipt(
-    client: ApiClient, request: Request, receipt_id: ReceiptId, timeout: Timeout = 30.0
+    client: ApiClient, until_disconnected: UntilDisconnected, receipt_id: ReceiptId, timeout: Timeout = 30.0
 ) -> ReceiptShown:
     """Wait until a receipt closes. It closes when every delivery is acknowledged or discarded. After `timeout` seconds,
     the receipt is returned even if it is still open.
     """
-
-    async def until_disconnected() -> None:
-        while (await request.receive())["type"] != "http.disconnect":
-            pass
-
     return await service.wait_for_receipt(client, receipt_id, timeout, until_disconnected)
 
 

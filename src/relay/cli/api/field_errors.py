@@ -17,6 +17,7 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
         "name": "NAME",
         "scopes": "--scope",
         "source": "--source",
+        "endpoint": "--endpoint",
         "tenant": "--tenant",
         "expires_at": "--expires-at",
         "auth": "--auth",

@@ -59,7 +59,11 @@ def list_all(streams: Streams) -> None:
     else:
         first = ("tenant",) if everywhere else ()
         rows = [
-            (*(each[name] for name in (*first, "id", "name", "url")), ", ".join(each["event_types"]), state_text(each))
+            (
+                *(each[name] or "(pull)" for name in (*first, "id", "name", "url")),
+                ", ".join(each["event_types"]),
+                state_text(each),
+            )
             for each in endpoints
         ]
         show(
@@ -82,20 +86,23 @@ def list_all(streams: Streams) -> None:
         "relay endpoints add slack://T0123/B0456 --secret-file webhook-token.txt",
     ),
 )
-@click.argument("url")
+@click.argument("url", required=False)
+@click.option("--pull", is_flag=True, help="Add a pull endpoint, whose consumer fetches the events. It has no URL.")
 @endpoint_options(defaults=True)
 @secret_option(
     "File with your own signing secret. By default, Relay generates one. For a chat endpoint, the bot or webhook token."
 )
 @json_option
 @click.pass_obj
-def add(streams: Streams, /, url: str, **given: Any) -> None:  # noqa: ANN401 - the types depend on the flags
+def add(streams: Streams, /, url: str | None, pull: bool, **given: Any) -> None:  # noqa: ANN401 - the types depend on the flags
     """Add an endpoint at URL. The generated signing secret is shown only once.
 
     URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, discord:// with a webhook ID, or
     slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic.
     """
-    body = read_body({**given, "url": url}, streams)
+    if pull == (url is not None):
+        raise click.UsageError("Give either a URL or --pull.")
+    body = read_body({**given, "url": url}, streams) | ({"transport": "pull"} if pull else {})
     with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         created = relay.call("POST", PATH, body=body)
     streams.mark_done(

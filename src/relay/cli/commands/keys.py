@@ -85,6 +85,7 @@ def list_all(streams: Streams) -> None:
     metavar="NAME",
     help="Source to attribute this key's events to. By default, they are attributed to the key itself.",
 )
+@click.option("--endpoint", metavar="ID|NAME", help="The pull endpoint that a key with the consume scope can use.")
 @click.option(
     "--expires-at",
     type=TimestampType(is_future=True),
@@ -99,6 +100,7 @@ def create(
     name: str | None,
     scopes: tuple[str, ...],
     source: str | None,
+    endpoint: str | None,
     local: bool,
     expires_at: str | None,
 ) -> None:
@@ -112,8 +114,10 @@ def create(
     """
     if local and source is not None:
         raise click.UsageError("--local cannot create a key for a source. Omit --source or --local.")
+    if local and (endpoint is not None or Scope.CONSUME in scopes):
+        raise click.UsageError("--local cannot create a consume key. Omit --local.")
     if not scopes and not local:
-        raise click.UsageError("Missing option --scope. Choose ingest, read, admin or operator.")
+        raise click.UsageError("Missing option --scope. Choose ingest, read, consume, admin or operator.")
     requested_scopes = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
     name = name or f"{requested_scopes[-1]}-{uuid4().hex[:_NAME_SUFFIX_LENGTH]}"
     settings = read_settings()
@@ -127,6 +131,9 @@ def create(
             "expires_at": expires_at,
             "tenant": settings.tenant,
         }
+        if endpoint is not None:
+            with connect(settings) as relay:
+                body["endpoint"] = find_id(relay, "/v1/endpoints", "endpoint", endpoint)
         with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
             created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
@@ -160,6 +167,7 @@ def _create_locally(
         "name": key.name,
         "scopes": [scope.value for scope in key.scopes],
         "source": key.source,
+        "endpoint": None,
         "created_at": timestamps.write(key.created_at),
         "expires_at": timestamps.write_optional(key.expires_at),
         "secret": secret.expose(),

@@ -1,16 +1,21 @@
 """Disable endpoints that have failed for too long, and dead-letter deliveries that may no longer wait.
 
-Both limits must hold when no attempt is made, such as behind an open circuit breaker, so they have their own loop.
+Both limits must hold when no attempt is made, such as behind an open circuit breaker, so they have their own loop. It
+also ends the expired leases of pull consumers, which cannot wait for the slower reaper.
 """
 
 from __future__ import annotations
 
 import asyncio
 
+from relay.domain.delivery.pull import expired_attempt
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import poll_delay
+from relay.store.endpoints.config import Destinations
+from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.pull import dead_lettered
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 1.0, 3.0
 BATCH = 500
@@ -19,8 +24,12 @@ BATCH = 500
 class Expirer:
     """The loop that enforces endpoints' time limits for the whole installation. Several can run concurrently."""
 
-    def __init__(self, *, store: ExpiryStore, runtime: Runtime, emit: Listener) -> None:
+    def __init__(
+        self, *, store: ExpiryStore, queue: Queue, destinations: Destinations, runtime: Runtime, emit: Listener
+    ) -> None:
         self._store = store
+        self._queue = queue
+        self._destinations = destinations
         self._runtime = runtime
         self._emit = emit
         self.caught_up = asyncio.Event()
@@ -30,8 +39,10 @@ class Expirer:
         previous_duration = 0.0
         while True:
             started = self._runtime.monotonic()
-            if await self._step() < BATCH:
+            processed = await self._step()
+            if processed < BATCH:
                 self.caught_up.set()
+            if await self._expire_leases() < BATCH and processed < BATCH:
                 duration = self._runtime.monotonic() - started
                 delay = poll_delay(
                     duration,
@@ -53,3 +64,13 @@ class Expirer:
             expired += dead_letters.count
         self._emit(LoopSucceeded(Loop.EXPIRER, checked.count + expired))
         return max(checked.count, expired)
+
+    async def _expire_leases(self) -> int:
+        """Record a failed attempt for a batch of expired pull leases, and return their number."""
+        leased = await self._store.pull.find_expired(batch=BATCH)
+        if leased:
+            policies = await self._destinations.retry_policies(list({each.endpoint_id for each in leased}))
+            attempts = [expired_attempt(each, policies[each.endpoint_id][1]) for each in leased]
+            for event in dead_lettered(leased, attempts, await self._queue.record(attempts)):
+                self._emit(event)
+        return len(leased)

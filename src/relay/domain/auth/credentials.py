@@ -42,12 +42,13 @@ ORGANIZATION_SOURCE_PREFIX = "org:"
 
 
 class Scope(StrEnum):
-    """A permission of a credential. `operator` applies to all tenants; every other scope applies to one tenant."""
+    """A permission. `operator` applies to all tenants; `consume` to one endpoint, and the rest to one tenant."""
 
     INGEST = "ingest"
     READ = "read"
     ADMIN = "admin"
     OPERATOR = "operator"
+    CONSUME = "consume"
 
 
 ADMIN_SCOPES = frozenset({Scope.ADMIN, Scope.OPERATOR})
@@ -56,8 +57,9 @@ ADMIN_SCOPES = frozenset({Scope.ADMIN, Scope.OPERATOR})
 _IMPLIED_SCOPES = {
     Scope.INGEST: frozenset({Scope.INGEST}),
     Scope.READ: frozenset({Scope.READ}),
+    Scope.CONSUME: frozenset({Scope.CONSUME}),
     # An admin could create a key for any of these scopes anyway.
-    Scope.ADMIN: frozenset({Scope.INGEST, Scope.READ, Scope.ADMIN}),
+    Scope.ADMIN: frozenset({Scope.INGEST, Scope.READ, Scope.CONSUME, Scope.ADMIN}),
     Scope.OPERATOR: frozenset(Scope),
 }
 
@@ -156,6 +158,7 @@ class Key:
     scopes: frozenset[Scope]
     source: str | None
     expiry: Expiry | None = None
+    endpoint: UUID | None = None
 
     @property
     def actor(self) -> str:
@@ -188,6 +191,7 @@ class Identity:
     scopes: frozenset[Scope]
     type_from: TypeFrom | None = None
     expiry: Expiry | None = None
+    endpoint: UUID | None = None
 
 
 class AuthFailureReason(Enum):
@@ -283,7 +287,9 @@ class CredentialSet:
             return (
                 _INVALID
                 if presented.signed
-                else Identity(key.tenant, key.actor, key.actor, effective_scopes(key.scopes), expiry=key.expiry)
+                else Identity(
+                    key.tenant, key.actor, key.actor, effective_scopes(key.scopes), None, key.expiry, key.endpoint
+                )
             )
         source = self._sources.get(key.source)
         return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)

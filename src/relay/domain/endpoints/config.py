@@ -26,6 +26,7 @@ class Transport(StrEnum):
     TELEGRAM = "telegram"
     DISCORD = "discord"
     SLACK = "slack"
+    PULL = "pull"
 
 
 class SignatureProfile(StrEnum):
@@ -250,7 +251,7 @@ class EndpointConfig:
             minimum=1,
             maximum=_YEAR_SECONDS,
             section="retries",
-            api_note="If null, only the retry policy ends a delivery.",
+            api_note="If null, only the retry policy ends a delivery. For a pull endpoint, null means 7 days.",
         ),
     ] = None
     disable_after_seconds: Annotated[

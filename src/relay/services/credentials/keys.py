@@ -5,13 +5,14 @@ from __future__ import annotations
 from datetime import datetime
 from uuid import UUID
 
+from relay.domain import ids
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, new_key_secret
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
 from relay.services.credentials.models import KeyCreated, KeyNew, KeyPage, KeyShown, created_key
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
-from relay.store.auth.credentials import NoSuchKey, NoSuchSource, SourceNotBearer
+from relay.store.auth.credentials import NoSuchKey, NoSuchPullEndpoint, NoSuchSource, SourceNotBearer
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
@@ -38,6 +39,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
                 secret=secret,
                 source=new.source,
                 expires_at=expires_at,
+                endpoint=None if new.endpoint is None else ids.parse(ids.ENDPOINT, new.endpoint),
                 credentials_version=seen,
             ),
         )
@@ -45,6 +47,8 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
         raise invalid_field("name", "Another key already has this name.") from None
     except NoSuchSource:
         raise invalid_field("source", "The tenant has no source with that name.") from None
+    except NoSuchPullEndpoint:
+        raise invalid_field("endpoint", "The tenant has no pull endpoint with that id.") from None
     except SourceNotBearer:
         raise invalid_field(
             "source", "That source does not use bearer authentication, so it cannot have keys."

@@ -20,6 +20,8 @@ from relay.domain.auth.source_names import (
 from relay.domain.auth.tenants import UID, check_reference
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.fields import (
+    EndpointInput,
+    EndpointText,
     KeyText,
     SourceText,
     Text,
@@ -80,8 +82,8 @@ class KeyNew(BaseModel):
     name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
     scopes: Scopes = Field(
         description=(
-            "The key's permissions. `admin` includes `read` and `ingest`. `operator` grants `admin` access to every "
-            "tenant."
+            "The key's permissions. `admin` includes `read`, `ingest` and `consume`. `operator` grants `admin` access "
+            "to every tenant. `consume` requires `endpoint`, and cannot be combined with other scopes."
         )
     )
     source: SourceName | None = Field(
@@ -91,13 +93,16 @@ class KeyNew(BaseModel):
             "of its events."
         ),
     )
+    endpoint: EndpointInput | None = Field(
+        None, description="The pull endpoint that a `consume` key can use. Removing the endpoint revokes the key."
+    )
     tenant: TenantReference | None = Field(None, description=_TENANT_HELP)
     expires_at: TimestampInput | None = Field(
         None,
         description="When the key stops working. It defaults to the expiry of your own key, and cannot be later.",
     )
 
-    _not_null = field_validator("source", "tenant", mode="before")(reject_null)
+    _not_null = field_validator("source", "endpoint", "tenant", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _check_together(self) -> KeyNew:
@@ -105,6 +110,10 @@ class KeyNew(BaseModel):
             raise ValueError(
                 "A source's key can have only the ingest and read scopes. Create a separate key for administration"
             )
+        if (Scope.CONSUME in self.scopes) != (self.endpoint is not None):
+            raise ValueError("The consume scope and endpoint require each other. Set both or neither")
+        if self.endpoint is not None and (len(self.scopes) > 1 or self.source is not None):
+            raise ValueError("A consume key cannot have another scope or a source. Create a separate key")
         return self
 
 
@@ -116,6 +125,7 @@ class KeyShown(BaseModel):
     name: str = Field(examples=["on-call"])
     scopes: list[Scope] = Field(examples=[["admin"]])
     source: str | None
+    endpoint: EndpointText | None
     created_at: Timestamp
     expires_at: Timestamp | None
 
@@ -242,6 +252,7 @@ def _key(key: KeyRow) -> dict[str, Any]:
         "name": key.name,
         "scopes": list(key.scopes),
         "source": key.source,
+        "endpoint": None if key.endpoint is None else ids.write(ids.ENDPOINT, key.endpoint),
         "created_at": timestamps.write(key.created_at),
         "expires_at": timestamps.write_optional(key.expires_at),
     }

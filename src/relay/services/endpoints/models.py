@@ -21,6 +21,7 @@ from pydantic import (
     field_validator,
     model_validator,
 )
+from pydantic_core import PydanticKnownError
 
 from relay.domain.delivery.headers import check_custom_headers, mask_headers
 from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
@@ -167,7 +168,7 @@ class RetryRule(BaseModel):
 
 @_with_options(_create_field)
 class EndpointNew(BaseModel):
-    """The parameters for creating an endpoint. Only `url` is required."""
+    """The parameters for creating an endpoint. Only `url` is required, and a pull endpoint has none."""
 
     model_config = ConfigDict(
         extra="forbid",
@@ -179,11 +180,13 @@ class EndpointNew(BaseModel):
     )
 
     url: Text = Field(
+        "",
         description=(
             "Where to send events. The URL must use HTTPS unless the installation allows HTTP. For a chat "
             "endpoint, use `telegram://` with a chat id or @channel, `discord://` with a webhook id, or `slack://` "
-            "with the two ids in the webhook URL. Add `?thread_id=` to post in a thread or forum topic."
-        )
+            "with the two ids in the webhook URL. Add `?thread_id=` to post in a thread or forum topic. Required "
+            "unless `transport` is `pull`."
+        ),
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
     transport: Transport = Field(Transport.HTTP, description="Inferred from the URL's scheme if omitted.")
@@ -211,6 +214,23 @@ class EndpointNew(BaseModel):
             "webhook token."
         ),
     )
+
+    @model_validator(mode="before")
+    @classmethod
+    def _url_of_transport(cls, given: object) -> object:
+        """Drop a pull endpoint's null URL, and make any other endpoint's missing URL fail validation."""
+        if not isinstance(given, dict) or given.get("url") is not None:
+            return given
+        if given.get("transport") == Transport.PULL:
+            return {name: value for name, value in given.items() if name != "url"}
+        return {**given, "url": None}
+
+    @field_validator("url", mode="before")
+    @classmethod
+    def _url_required(cls, value: object) -> object:
+        if value is None:
+            raise PydanticKnownError("missing")
+        return value
 
 
 @_with_options(_change_field)
@@ -251,8 +271,8 @@ class EndpointShown(BaseModel, _OptionTypes):
     id: EndpointText
     tenant: str = Field(examples=["acct_acme"])
     name: str = Field(examples=["ledger"])
-    url: str = Field(
-        description="Possible credentials appear as `***` unless your key has the `admin` scope.",
+    url: str | None = Field(  # type: ignore[assignment]  # a pull endpoint's empty URL is shown as null
+        description="Possible credentials appear as `***` unless your key has the `admin` scope. Null for `pull`.",
         examples=["https://ledger.example.com/hooks/relay"],
     )
     transport: Transport
@@ -327,7 +347,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         "name": config.name,
-        "url": config.url if full_url else masked_url(config),
+        "url": (config.url if full_url else masked_url(config)) or None,
         "transport": config.transport,
         "event_types": list(config.event_types),
         "filter": config.filter,

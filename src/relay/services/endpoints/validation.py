@@ -21,6 +21,7 @@ from relay.domain.delivery.headers import (
     signature_collisions,
     unmask_headers,
 )
+from relay.domain.delivery.pull import DEFAULT_MAX_AGE_SECONDS
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
@@ -53,7 +54,7 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         "tls": read_tls(body.tls, None),
         "oauth2": read_oauth2(body.oauth2, None, deps.egress),
     }
-    config = EndpointConfig(**values)
+    config = _with_max_age(EndpointConfig(**values))
     check_authorization(config)
     _check_signature_headers(config)
     return config
@@ -106,10 +107,15 @@ def _changed(
         values["tls"] = read_tls(body.tls, newest.tls)
     if "oauth2" in values:
         values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, deps.egress)
-    config = replace(newest, **values)
+    config = _with_max_age(replace(newest, **values))
     check_authorization(config)
     _check_signature_headers(config)
     return config
+
+
+def _with_max_age(config: EndpointConfig) -> EndpointConfig:
+    is_unbounded = config.transport is Transport.PULL and config.max_age_seconds is None
+    return replace(config, max_age_seconds=DEFAULT_MAX_AGE_SECONDS) if is_unbounded else config
 
 
 def _is_masked(transport: Transport, url: str) -> bool:

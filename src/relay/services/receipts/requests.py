@@ -32,7 +32,7 @@ async def reconstruct_requests(
     if event is None or event.is_erased or not attempts:
         return unknown
     destination = (await deps.destinations.read([delivery.endpoint_id])).get(delivery.endpoint_id)
-    if not isinstance(destination, Destination):
+    if not isinstance(destination, Destination) or destination.transport is Transport.PULL:
         return unknown
     prepared = prepare(
         _masked(destination), user_agent=f"Relay/{__version__}", timeout_seconds=0, platforms=deps.platforms

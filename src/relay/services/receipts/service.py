@@ -124,7 +124,7 @@ async def wait_for_receipt(
     if receipt is not None and receipt.outcome is None:
         disconnected = asyncio.ensure_future(until_disconnected())
         try:
-            await ctx.deps.receipt_watcher.until_closed(receipt_id, seconds=seconds, gone=disconnected)
+            await ctx.deps.receipt_watcher.until_ready(receipt_id, seconds=seconds, gone=disconnected)
             if disconnected.done():
                 raise Disconnected
         finally:

@@ -20,6 +20,7 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_changes
 from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Transport
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
@@ -53,6 +54,10 @@ class NoSuchSource(Exception):
     """The tenant has no source with that name or id."""
 
 
+class NoSuchPullEndpoint(Exception):
+    """The tenant has no pull endpoint with that id."""
+
+
 class TenantInUse(Exception):
     """The tenant still has endpoints, sources or keys."""
 
@@ -84,6 +89,7 @@ class KeyRow:
     source: str | None
     created_at: datetime
     expires_at: datetime | None
+    endpoint: UUID | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,7 +131,7 @@ class CredentialStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
         return CredentialStore(self._database, self._vault, author)
 
-    async def create_key(
+    async def create_key(  # noqa: PLR0913 - one argument per column
         self,
         tenant: str,
         key_id: UUID,
@@ -135,12 +141,19 @@ class CredentialStore:
         secret: Secret,
         source: str | None = None,
         expires_at: datetime | None = None,
+        endpoint: UUID | None = None,
         credentials_version: int | None,
     ) -> KeyRow:
-        """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource` or `SourceNotBearer` on failure."""
+        """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource`, `SourceNotBearer` or
+        `NoSuchPullEndpoint` on failure.
+        """
         async with self._change_transaction(tenant, credentials_version) as connection:
             if not ADMIN_SCOPES & set(scopes) and await _is_open(connection):
                 raise AdminKeyRequired
+            if endpoint is not None:
+                found = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint)
+                if found is None or found["transport"] != Transport.PULL:
+                    raise NoSuchPullEndpoint
             source_id = None if source is None else await _source_for_key(connection, tenant, source)
             row = await _write_unique(
                 connection,
@@ -152,8 +165,11 @@ class CredentialStore:
                 source_id,
                 hash_secret(secret.expose()),
                 expires_at,
+                endpoint,
             )
             details = {"scopes": row["scopes"], "source": source}
+            if endpoint is not None:
+                details["endpoint"] = ids.write(ids.ENDPOINT, endpoint)
             if expires_at is not None:
                 details["expires_at"] = expires_at.isoformat()
             await self._audit(connection, tenant, AuditAction.KEY_CREATE, ids.write(ids.KEY, key_id), name, details)
@@ -414,7 +430,9 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
 
 def _key(row: asyncpg.Record, source: str | None) -> KeyRow:
     scopes = tuple(Scope(scope) for scope in row["scopes"])
-    return KeyRow(row["id"], row["tenant"], row["name"], scopes, source, row["created_at"], row["expires_at"])
+    return KeyRow(
+        row["id"], row["tenant"], row["name"], scopes, source, row["created_at"], row["expires_at"], row["endpoint_id"]
+    )
 
 
 def _source(row: asyncpg.Record) -> SourceRow:

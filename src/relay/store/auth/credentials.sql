@@ -30,15 +30,16 @@ select not exists (select from keys k where k.revoked_at is null)
 select count(*) > 1 from (select from tenants t where t.removed_at is null limit 2) as seen;
 
 -- name: insert_key
--- parameters: id, tenant, name, scopes, source id, sha256, expires at
+-- parameters: id, tenant, name, scopes, source id, sha256, expires at, endpoint id
 -- index: keys_name
-insert into keys (id, tenant, name, scopes, source_id, secret_sha256, expires_at) values ($1, $2, $3, $4, $5, $6, $7)
-returning id, tenant, name, scopes, null::text as source, created_at, expires_at;
+insert into keys (id, tenant, name, scopes, source_id, secret_sha256, expires_at, endpoint_id)
+values ($1, $2, $3, $4, $5, $6, $7, $8)
+returning id, tenant, name, scopes, null::text as source, created_at, expires_at, endpoint_id;
 
 -- name: list_keys
 -- parameters: tenant, before id, limit
 -- index: keys_page
-select k.id, k.tenant, k.name, k.scopes, s.name as source, k.created_at, k.expires_at
+select k.id, k.tenant, k.name, k.scopes, s.name as source, k.created_at, k.expires_at, k.endpoint_id
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id < $2 and k.revoked_at is null
 order by k.id desc limit $3;
@@ -64,6 +65,16 @@ select exists (
 -- index: keys_source or keys_page
 update keys k set revoked_at = now() where k.tenant = $1 and k.source_id = $2 and k.revoked_at is null
 returning k.name;
+
+-- name: revoke_keys_of_endpoint
+-- parameters: tenant, endpoint id
+-- index: keys_page or keys_name, versions_pkey
+-- The caller has locked the versions row, which serializes this with the creation of keys.
+with revoked as (
+    update keys k set revoked_at = now() where k.tenant = $1 and k.endpoint_id = $2 and k.revoked_at is null
+    returning k.id
+)
+update versions set credentials = credentials + 1 where exists (select from revoked);
 
 -- name: insert_source
 -- parameters: id, tenant, name, auth, certificate subject, sha256, secret id, type from

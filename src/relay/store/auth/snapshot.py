@@ -41,6 +41,7 @@ class _ActiveCredentials(msgspec.Struct):
     organizations: list[str]
     parents: dict[str, str]
     keys: list[tuple[str, str, list[Scope], str | None, str]]
+    consumers: list[tuple[str, str, UUID, str]]
     expiries: dict[str, tuple[datetime, float]]
     sources: list[_Source]
 
@@ -74,13 +75,18 @@ class CredentialReader:
             sha256: Expiry(at.replace(tzinfo=UTC), requested_at + seconds)
             for sha256, (at, seconds) in found.expiries.items()
         }
+        keys = {
+            bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source, expiries.get(sha256))
+            for tenant, name, scopes, source, sha256 in found.keys
+        }
+        consumers = {
+            bytes.fromhex(sha256): Key(tenant, name, frozenset({Scope.CONSUME}), None, expiries.get(sha256), endpoint)
+            for tenant, name, endpoint, sha256 in found.consumers
+        }
         return CredentialSet(
             row["credentials"],
             found.tenants,
-            {
-                bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source, expiries.get(sha256))
-                for tenant, name, scopes, source, sha256 in found.keys
-            },
+            keys | consumers,
             [_source(each, requested_at) for each in found.sources],
             organizations=found.organizations,
             parents=found.parents,

@@ -6,6 +6,8 @@
 --
 -- `expiries` has the UTC time at which a key expires, and the seconds until then. Expired keys stay in the document,
 -- because an installation without keys allows anonymous access.
+--
+-- `consumers` has the `consume` keys. They are not in `keys`, because older gateways cannot parse that scope.
 create or replace function credentials_in_force() returns jsonb language sql stable as $$
     select jsonb_build_object(
         'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.parent is null and t.removed_at is null),
@@ -24,7 +26,12 @@ create or replace function credentials_in_force() returns jsonb language sql sta
             select coalesce(jsonb_agg(jsonb_build_array(
                 k.tenant, k.name, k.scopes, s.name, encode(k.secret_sha256, 'hex'))), '[]')
             from keys k left join sources s on s.id = k.source_id
-            where k.revoked_at is null
+            where k.revoked_at is null and k.endpoint_id is null
+        ),
+        'consumers', (
+            select coalesce(jsonb_agg(jsonb_build_array(
+                k.tenant, k.name, k.endpoint_id, encode(k.secret_sha256, 'hex'))), '[]')
+            from keys k where k.revoked_at is null and k.endpoint_id is not null
         ),
         'expiries', (
             select coalesce(jsonb_object_agg(encode(k.secret_sha256, 'hex'), jsonb_build_array(

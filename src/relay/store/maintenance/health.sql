@@ -185,7 +185,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 -- if nothing is due yet, and null if no eligible endpoint has a backlog. `last` is the next cursor, or null at the end.
 --
 -- A blocked delivery counts as due once the block ends. Endpoints that are paused, disabled, removed or at their
--- concurrency limit are never late, and neither is a customer's failing endpoint.
+-- concurrency limit are never late, and neither is a pull endpoint or a customer's failing endpoint.
 --
 -- The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
 with recursive endpoint_queue as (
@@ -205,7 +205,7 @@ select extract(epoch from now() - min(greatest(l.due_at, g.opens_at)) filter (wh
 from endpoint_queue l
 left join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
-    select e.status = 'active' and e.removed_at is null and not is_full(s)
+    select e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and not is_full(s)
                and (s.failing_since is null or not is_customer(e.tenant)) as open,
            greatest(opens_at(e, s, true), s.full_at) as opens_at
     from endpoints e join endpoint_state s on s.endpoint_id = e.id

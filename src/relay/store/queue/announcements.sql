@@ -45,7 +45,7 @@ with recursive dispatchers as materialized (
         cross join lateral state_of(e.id) s
         cross join lateral (select closed_by(e, s, $3, now()) as blocked_by) f
         cross join lateral (select is_doubtful(s, $3, now()) as suspect) d
-        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null
+        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and e.transport <> 'pull'
         offset 0
     ) g on true
     where l.visits < 512 and l.opens < 64

@@ -8,7 +8,7 @@
 -- index: deliveries_pending, deliveries_pkey
 -- Lease due deliveries under the given token, visiting endpoints round-robin from the given one. At most 512 endpoints
 -- are visited, of which at most 64 are unblocked. Each gets an equal share of the batch, in due order, except that
--- bulk re-drives yield to other deliveries (see functions/claim_order.sql). Blocked endpoints are skipped.
+-- bulk re-drives yield to other deliveries (see functions/claim_order.sql). Blocked and pull endpoints are skipped.
 --
 -- The result always has at least one row, with null delivery columns if nothing was due. `last_endpoint` is the next
 -- cursor, or null if every endpoint was visited. If the batch fills early, the cursor resumes at the first endpoint
@@ -105,7 +105,7 @@ with recursive announced as materialized (
                    coalesce(closed_by(e, s, $11, now()),
                         case when r.capacity <= 0 then 'endpoint_concurrency' end) as blocked_by
         ) f
-        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null
+        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and e.transport <> 'pull'
           and (not $14 or first_due(e.id, s.looked_from) <= now())
         offset 0
     ) g on true
@@ -392,10 +392,11 @@ from tripped l where s.endpoint_id = l.endpoint_id;
 -- index: deliveries_leased
 -- Requeue deliveries with expired leases and, if `on_record` is set, store their attempts. The attempt stays counted,
 -- so a delivery that crashes its worker is not retried forever. Its timestamp is one microsecond before the claim, so
--- it cannot collide with a late result from the worker.
+-- it cannot collide with a late result from the worker. For pull endpoints, see find_expired_leases.
 with expired as materialized (
     select d.id, d.lease_token from deliveries d
     where d.status = 'in_flight' and d.lease_until < now()
+      and (select e.transport from endpoints e where e.id = d.endpoint_id) is distinct from 'pull'
     order by d.lease_until limit $1
     for no key update skip locked
 ), reaped as (
@@ -468,7 +469,7 @@ from endpoint_queue l
 cross join lateral (select array_position($1::uuid[], l.endpoint_id) as ordinal offset 0) p
 cross join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
-    select e.status = 'active' and e.removed_at is null as open, e.max_in_flight,
+    select e.status = 'active' and e.removed_at is null and e.transport <> 'pull' as open, e.max_in_flight,
            is_doubtful(s, $5, now()) as suspect,
            least(opens_at(e, s, $5),
                  case when $5 and s.breaker = 'half_open' then

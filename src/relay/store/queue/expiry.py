@@ -12,6 +12,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry.events import DeadLettered, EndpointDisabled
 from relay.store.db import statements
 from relay.store.db.database import Database
+from relay.store.queue.pull import PullQueue
 
 REPORT_AFTER_SECONDS = 10.0
 """An endpoint that has only failed for this long is reported as failing, however few attempts it had."""
@@ -30,6 +31,7 @@ class ExpiryStore:
 
     def __init__(self, database: Database) -> None:
         self._database = database
+        self.pull = PullQueue(database)
 
     async def check_failing(self, *, batch: int) -> FailingChecked:
         """Report or disable up to `batch` endpoints that have been failing for long enough."""

@@ -11,6 +11,7 @@ import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from typing import NamedTuple, assert_never
+from uuid import UUID
 
 from relay.domain.auth.credentials import (
     KEY_ACTOR_PREFIX,
@@ -68,6 +69,8 @@ class Caller:
     """Set if the credential is an API key that expires."""
     portal: PortalSession | None = None
     """Set if the credential is a portal token."""
+    endpoint: UUID | None = None
+    """The only endpoint that a `consume` key can use."""
 
     @property
     def actors_tenant(self) -> str:
@@ -160,9 +163,17 @@ class CredentialCache:
             return self._anonymous
         result = credentials.authenticate(presented, self._monotonic())
         match result:
-            case Identity(tenant, source, actor, scopes, type_from, expiry):
+            case Identity(tenant, source, actor, scopes, type_from, expiry, endpoint):
                 caller = Caller(
-                    tenant, source, actor, scopes, presented, credentials.version, type_from=type_from, expiry=expiry
+                    tenant,
+                    source,
+                    actor,
+                    scopes,
+                    presented,
+                    credentials.version,
+                    type_from=type_from,
+                    expiry=expiry,
+                    endpoint=endpoint,
                 )
                 caller = _with_organization(caller, credentials)
                 bearer = presented.bearer

@@ -99,7 +99,7 @@ def dead_letters_url(consumer: str) -> str:
 
 def redacted_url(endpoint: EndpointShown) -> str:
     """Return the endpoint's URL without anything that may be a credential."""
-    url = endpoint.url
+    url = endpoint.url or "none (pull)"
     return mask_url(url) if endpoint.transport == Transport.HTTP else url
 
 

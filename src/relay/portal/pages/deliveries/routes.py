@@ -101,7 +101,7 @@ async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | 
 
 async def _endpoint_urls(visit: Visit) -> dict[str, str]:
     listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
-    return {each.id: each.url for each in listed.data}
+    return {each.id: each.url or each.name for each in listed.data}
 
 
 routes = [

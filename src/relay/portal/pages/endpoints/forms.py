@@ -85,7 +85,7 @@ async def _form(
 
 def _values(endpoint: EndpointShown) -> dict[str, str]:
     return {
-        "url": endpoint.url,
+        "url": endpoint.url or "",
         # A text input cannot hold line breaks.
         "description": " ".join((endpoint.description or "").split()),
         "event_types": "" if endpoint.event_types == ["*"] else "\n".join(endpoint.event_types),

@@ -1,0 +1,39 @@
+"""Routes for consumers that fetch their events."""
+
+from __future__ import annotations
+
+from relay.api.routing import BODY_ERRORS, ApiClient, EndpointId, Router, UntilDisconnected
+from relay.services.pull import service
+from relay.services.pull.models import LeasesApplied, LeasesGiven, LeasesToExtend, ReceivedDeliveries, ReceiveOptions
+from relay.web.problems import ErrorCode
+
+router = Router("pull")
+
+_ERRORS = (ErrorCode.NOT_FOUND, *BODY_ERRORS, ErrorCode.INVALID)
+_DEFAULT_OPTIONS = ReceiveOptions()
+
+
+@router.operation("receive_deliveries", "POST /endpoints/{id}/receive", service.receive.permission, *_ERRORS)
+async def receive(
+    client: ApiClient, endpoint_id: EndpointId, disconnected: UntilDisconnected, body: ReceiveOptions = _DEFAULT_OPTIONS
+) -> ReceivedDeliveries:
+    """Lease a pull endpoint's due deliveries. The call returns as soon as one is due, or after `wait_seconds`."""
+    return await service.receive(client, endpoint_id, body, disconnected)
+
+
+@router.operation("ack_leases", "POST /endpoints/{id}/ack", service.ack.permission, *_ERRORS)
+async def ack(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) -> LeasesApplied:
+    """Acknowledge leased deliveries. This also works after a lease has expired, and repeating it changes nothing."""
+    return await service.ack(client, endpoint_id, body)
+
+
+@router.operation("nack_leases", "POST /endpoints/{id}/nack", service.nack.permission, *_ERRORS)
+async def nack(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) -> LeasesApplied:
+    """Reject leased deliveries. They are retried by the endpoint's retry policy. A stale lease changes nothing."""
+    return await service.nack(client, endpoint_id, body)
+
+
+@router.operation("extend_leases", "POST /endpoints/{id}/extend", service.extend.permission, *_ERRORS)
+async def extend(client: ApiClient, endpoint_id: EndpointId, body: LeasesToExtend) -> LeasesApplied:
+    """Extend leases. A stale lease changes nothing."""
+    return await service.extend(client, endpoint_id, body)

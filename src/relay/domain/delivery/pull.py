@@ -1,0 +1,111 @@
+"""The leases of pull consumers, and the attempts that end them.
+
+Each lease is one attempt. An ack completes the delivery. A nack schedules a retry by the endpoint's retry policy. An
+expired lease makes the delivery available at once, and only the attempt limit applies to it, because a single lease can
+outlast the retry window.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from datetime import datetime
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.backoff import RetryPolicy, next_retry_delay
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.domain.delivery.request import ErrorClass, PhaseTimings
+
+DEFAULT_MAX_AGE_SECONDS = 7 * 86_400.0
+"""A pull endpoint always has a maximum age. Otherwise, an abandoned one would keep its events forever."""
+
+LEASE_SYNTAX = "lse_([0-9a-f]{32})([0-9a-f]{32})"
+
+_LEASE = re.compile(LEASE_SYNTAX)
+_RESPONDED = EndpointFeedback(responded=True)
+
+
+class Lease(NamedTuple):
+    """A consumer's claim on one delivery."""
+
+    delivery_id: UUID
+    token: UUID
+
+    def __str__(self) -> str:
+        return f"lse_{self.delivery_id.hex}{self.token.hex}"
+
+    @classmethod
+    def parse(cls, text: str) -> Lease:
+        """Parse the text form of a lease, or raise `ValueError`."""
+        found = _LEASE.fullmatch(text)
+        if found is None:
+            raise ValueError("Use a lease exactly as `receive` returned it")
+        return cls(UUID(hex=found[1]), UUID(hex=found[2]))
+
+
+@dataclass(frozen=True, slots=True)
+class LeasedDelivery:
+    """A delivery that is leased to a consumer. `held_seconds` and `generation_age` are measured up to now."""
+
+    id: UUID
+    token: UUID
+    receipt_id: UUID
+    endpoint_id: UUID
+    consumer: str
+    is_customer: bool
+    claimed_at: datetime
+    attempt: int
+    generation: int
+    generation_attempt: int
+    generation_age: float
+    held_seconds: float
+    is_expired: bool
+
+    @property
+    def lease(self) -> Lease:
+        return Lease(self.id, self.token)
+
+
+def acked_attempt(leased: LeasedDelivery) -> AttemptRecord:
+    return AttemptRecord(
+        delivery_id=leased.id,
+        lease_token=leased.token,
+        receipt_id=leased.receipt_id,
+        endpoint_id=leased.endpoint_id,
+        claimed_at=leased.claimed_at,
+        attempt=leased.attempt,
+        generation=leased.generation,
+        outcome_class=OutcomeClass.SUCCESS,
+        move=DeliveryTransition.ACK,
+        delay_seconds=0.0,
+        dead_reason=None,
+        reason=None,
+        status_code=None,
+        error_class=None,
+        snippet="",
+        phases=PhaseTimings(total_ms=leased.held_seconds * 1000),
+        display_url="",
+        endpoint_feedback=_RESPONDED,
+    )
+
+
+def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> AttemptRecord:
+    """Return the attempt for a nack. `draw` is a random number in [0, 1) for jitter."""
+    delay = next_retry_delay(policy, failed_attempt=leased.generation_attempt, age=leased.generation_age, draw=draw)
+    return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")
+
+
+def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:
+    delay = None if leased.generation_attempt >= policy.max_attempts else 0.0
+    reason = f"{ErrorClass.LEASE_EXPIRED}: the consumer did not acknowledge the delivery before its lease expired"
+    return _failed_attempt(leased, delay, reason)._replace(error_class=ErrorClass.LEASE_EXPIRED, endpoint_feedback=None)
+
+
+def _failed_attempt(leased: LeasedDelivery, delay: float | None, reason: str) -> AttemptRecord:
+    failed = acked_attempt(leased)._replace(outcome_class=OutcomeClass.RETRYABLE, reason=reason)
+    if delay is None:
+        return failed._replace(move=DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)
+    return failed._replace(move=DeliveryTransition.RETRY, delay_seconds=delay)

@@ -1,0 +1,1 @@
+"""Use cases for consumers that fetch events: pull endpoints and `relay listen`."""

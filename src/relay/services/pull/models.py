@@ -1,0 +1,106 @@
+"""Request and response models for pull consumers."""
+
+from __future__ import annotations
+
+from base64 import b64encode
+from typing import Annotated
+from uuid import UUID
+
+from pydantic import AfterValidator, BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.delivery.pull import LEASE_SYNTAX, Lease
+from relay.services.fields import EXAMPLE_DELIVERY, DeliveryText, ReceiptText, Text, request_config
+from relay.store.queue.pull import PulledDelivery
+
+MAX_BATCH = 1000
+MAX_WAIT_SECONDS = 60
+MAX_VISIBILITY_SECONDS = 12 * 3600
+MAX_RESPONSE_BYTES = 4 * 1024 * 1024
+"""The limit on the payloads in one response, before base64 encoding. A single larger payload is returned alone."""
+
+_EXAMPLE_LEASE = str(Lease(UUID(EXAMPLE_DELIVERY), UUID("019ad4f1-7c31-7e02-8a4b-5c6d7e8f9a0b")))
+
+
+def _check_lease(text: str) -> str:
+    Lease.parse(text)
+    return text
+
+
+LeaseText = Annotated[
+    Text,
+    AfterValidator(_check_lease),
+    Field(json_schema_extra={"pattern": f"^{LEASE_SYNTAX}$", "examples": [_EXAMPLE_LEASE]}),
+]
+Visibility = Annotated[float, Field(strict=True, ge=0.1, le=MAX_VISIBILITY_SECONDS)]
+PayloadText = Annotated[
+    str, Field(description="The exact payload, in base64.", examples=["eyJ0eXBlIjoiaW52b2ljZS5wYWlkIn0="])
+]
+
+
+class ReceiveOptions(BaseModel):
+    """How many deliveries to lease, and for how long."""
+
+    model_config = request_config({"max": 10, "wait_seconds": 0, "visibility_seconds": 30})
+
+    max: int = Field(10, strict=True, ge=1, le=MAX_BATCH, description="The maximum number of deliveries to return.")
+    wait_seconds: float = Field(
+        0, strict=True, ge=0, le=MAX_WAIT_SECONDS, description="How long to wait if no delivery is due."
+    )
+    visibility_seconds: Visibility = Field(30, description="How long the deliveries are hidden from other calls.")
+
+
+class ReceivedDelivery(BaseModel):
+    """A leased delivery."""
+
+    delivery_id: DeliveryText = Field(description="The same in every attempt. Use it to drop duplicates.")
+    receipt_id: ReceiptText
+    event_id: str = Field(examples=["inv-1042-paid"])
+    type: str = Field(examples=["invoice.paid"])
+    attempt: int = Field(description="Starts at 1.", examples=[1])
+    lease: str = Field(description="Pass this to `ack`, `nack` or `extend`.", examples=[_EXAMPLE_LEASE])
+    payload_base64: PayloadText
+    content_type: str = Field(examples=["application/json"])
+
+    @classmethod
+    def of(cls, pulled: PulledDelivery, token: UUID) -> ReceivedDelivery:
+        return cls(
+            delivery_id=str(pulled.id),
+            receipt_id=ids.write(ids.RECEIPT, pulled.receipt_id),
+            event_id=pulled.event_id,
+            type=pulled.type,
+            attempt=pulled.attempt,
+            lease=str(Lease(pulled.id, token)),
+            payload_base64=b64encode(pulled.payload).decode(),
+            content_type=pulled.content_type,
+        )
+
+
+class ReceivedDeliveries(BaseModel):
+    """The leased deliveries, oldest first. The list is empty if none became due in time."""
+
+    data: list[ReceivedDelivery]
+
+
+class LeasesGiven(BaseModel):
+    """Leases that `receive` returned."""
+
+    model_config = request_config({"leases": [_EXAMPLE_LEASE]})
+
+    leases: list[LeaseText] = Field(max_length=MAX_BATCH)
+
+    def parsed(self) -> set[Lease]:
+        return set(map(Lease.parse, self.leases))
+
+
+class LeasesToExtend(LeasesGiven):
+    """Leases that `receive` returned, and their new duration."""
+
+    visibility_seconds: Visibility = Field(30, description="The leases last at least this long from now.")
+
+
+class LeasesApplied(BaseModel):
+    """The effect of a call on its leases."""
+
+    applied: int = Field(description="The number of leases that took effect.", examples=[1])
+    stale: int = Field(description="The number of leases that changed nothing.", examples=[0])

@@ -1,0 +1,132 @@
+"""Receive, acknowledge, reject and extend the deliveries of a pull endpoint.
+
+A delivery is returned only after its event has reached the quorum. A waiting call holds no database connection.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Awaitable, Callable
+from uuid import UUID
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.delivery.attempt import AckTelemetry
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.pull import Lease, acked_attempt, nacked_attempt
+from relay.domain.endpoints.config import Transport
+from relay.domain.ids import unix_ms
+from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
+from relay.services.context import Context, command
+from relay.services.endpoints.service import load_endpoint
+from relay.services.pull.long_poll import NOT_REPLICATED, LongPoll, is_replicated
+from relay.services.pull.models import (
+    MAX_RESPONSE_BYTES,
+    LeasesApplied,
+    LeasesGiven,
+    LeasesToExtend,
+    ReceivedDeliveries,
+    ReceivedDelivery,
+    ReceiveOptions,
+)
+from relay.store.queue.acks import AckRequest
+from relay.store.queue.pull import PulledDelivery, dead_lettered
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+
+@command(Scope.CONSUME, confirms_itself=True)
+async def receive(
+    ctx: Context, endpoint_id: UUID, options: ReceiveOptions, until_disconnected: Callable[[], Awaitable[None]]
+) -> ReceivedDeliveries:
+    """Lease due deliveries, waiting for the first one. Raise `Disconnected` if the client leaves during the wait."""
+    with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
+        while True:
+            await _require_pull_endpoint(ctx, endpoint_id)
+            token = ctx.new_id()
+            pulled = await _lease(ctx, endpoint_id, options, token)
+            if pulled and poll.is_abandoned:
+                await ctx.deps.queue.release([Lease(each.id, token) for each in pulled])
+                pulled = []
+            if pulled or not await poll.wait(ctx.deps.pull_watcher, endpoint_id):
+                return ReceivedDeliveries(data=[ReceivedDelivery.of(each, token) for each in pulled])
+
+
+async def _lease(ctx: Context, endpoint_id: UUID, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
+    deps, timeline = ctx.deps, ctx.deps.barrier.timeline
+    pulled, missing = await deps.pull.lease(
+        endpoint_id, batch=options.max, token=token, seconds=options.visibility_seconds, max_bytes=MAX_RESPONSE_BYTES
+    )
+    if missing:
+        reason = DeadReason.EVENT_MISSING
+        counts = await deps.queue.dead_letter_unsent(missing, reason, "the event is not in the journal")
+        for consumer, count in counts.items():
+            deps.emit(DeadLettered(consumer, reason, count))
+    if not pulled or not deps.barrier.standbys_needed:
+        return pulled
+    leases = [Lease(each.id, token) for each in pulled]
+    if not await is_replicated(deps.barrier, timeline):
+        await deps.queue.release(leases)
+        raise ProblemError(NOT_REPLICATED)
+    # An event may have been voided before the confirmation arrived. None can be voided after it.
+    held = await deps.queue.still_held(leases)
+    return [each for each in pulled if each.id in held]
+
+
+@command(Scope.CONSUME)
+async def ack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
+    """Complete deliveries. An expired lease still counts, because the consumer has done the work."""
+    await _require_pull_endpoint(ctx, endpoint_id)
+    deps, leases = ctx.deps, given.parsed()
+    leased = await deps.pull.find(endpoint_id, leases)
+    result = await deps.queue.record([acked_attempt(each) for each in leased])
+    unchanged = result.lost | result.acked_concurrently
+    acked = [each for each in leased if each.lease not in unchanged]
+    if acked:
+        now = deps.runtime.now().timestamp()
+        telemetry = (
+            AckTelemetry(each.id, each.receipt_id, ctx.tenant, each.consumer, now - unix_ms(each.receipt_id) / 1000)
+            for each in acked
+        )
+        deps.emit(DeliveriesAcked(tuple(telemetry)))
+    for outcome, count in Counter(result.closed.values()).items():
+        deps.emit(ReceiptsClosed(outcome, count))
+    late = await _ack_late(ctx, endpoint_id, leases - {each.lease for each in acked})
+    return _applied(len(acked) + late, leases)
+
+
+async def _ack_late(ctx: Context, endpoint_id: UUID, leases: set[Lease]) -> int:
+    lapsed = await ctx.deps.pull.find_lapsed(endpoint_id, leases) if leases else {}
+    requests = [AckRequest(ctx.tenant, receipt_id, delivery_id, None) for delivery_id, receipt_id in lapsed.items()]
+    acks = await asyncio.gather(*map(ctx.deps.ack_batcher.acknowledge, requests))
+    return sum(each is not None and each.is_new for each in acks)
+
+
+@command(Scope.CONSUME)
+async def nack(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
+    await _require_pull_endpoint(ctx, endpoint_id)
+    deps, leases = ctx.deps, given.parsed()
+    _, policy = (await deps.destinations.retry_policies([endpoint_id]))[endpoint_id]
+    leased = [each for each in await deps.pull.find(endpoint_id, leases) if not each.is_expired]
+    attempts = [nacked_attempt(each, policy, deps.runtime.draw()) for each in leased]
+    result = await deps.queue.record(attempts)
+    for event in dead_lettered(leased, attempts, result):
+        deps.emit(event)
+    return _applied(len(leased) - len(result.lost | result.acked_concurrently), leases)
+
+
+@command(Scope.CONSUME)
+async def extend(ctx: Context, endpoint_id: UUID, given: LeasesToExtend) -> LeasesApplied:
+    await _require_pull_endpoint(ctx, endpoint_id)
+    leases = given.parsed()
+    return _applied(await ctx.deps.pull.extend(endpoint_id, leases, given.visibility_seconds), leases)
+
+
+async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> None:
+    if Scope.ADMIN not in ctx.caller.scopes and ctx.caller.endpoint != endpoint_id:
+        raise reject(ErrorCode.SCOPE_MISSING, "The key can consume only from its own endpoint.", scope=str(Scope.ADMIN))
+    if (await load_endpoint(ctx, endpoint_id)).config.transport is not Transport.PULL:
+        raise reject(ErrorCode.INVALID, 'Relay pushes events to this endpoint. Create one with "transport": "pull".')
+
+
+def _applied(count: int, leases: set[Lease]) -> LeasesApplied:
+    return LeasesApplied(applied=count, stale=len(leases) - count)

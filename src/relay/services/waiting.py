@@ -1,0 +1,96 @@
+"""Let HTTP requests wait for a change in the database. One polling query serves all waiting requests."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection, Hashable
+from typing import Generic, TypeVar
+
+from relay.domain.runtime import Runtime
+from relay.web.problems import ErrorCode, reject
+
+K = TypeVar("K", bound=Hashable)
+
+POLL_SECONDS = 0.05
+
+MAX_WAITERS = 1_000
+"""Maximum number of waiting requests per watcher. This also limits the size of the polling query."""
+
+
+class Watcher(Generic[K]):
+    """Tracks this process's requests that wait for a key, such as a receipt ID. All waits end at shutdown.
+
+    `ready_among` returns the keys that are ready. Each poll wakes up to `max_woken` waiters per key, oldest first.
+    """
+
+    def __init__(
+        self,
+        ready_among: Callable[[list[K]], Awaitable[Collection[K]]],
+        *,
+        runtime: Runtime,
+        is_draining: Callable[[], bool],
+        max_waiters: int = MAX_WAITERS,
+        max_woken: int | None = None,
+    ) -> None:
+        self._ready_among = ready_among
+        self._runtime = runtime
+        self._is_draining = is_draining
+        self._max_waiters = max_waiters
+        self._max_woken = max_woken
+        self._waiters: dict[K, list[asyncio.Future[None]]] = {}
+        self._poller: asyncio.Task[None] | None = None
+        self.waiting = 0
+
+    async def until_ready(self, key: K, *, seconds: float, gone: asyncio.Future[None]) -> bool:
+        """Wait up to `seconds` for the key to be ready or for the process to shut down, and return whether either was.
+
+        Return early if the client disconnects (`gone` completes). Raises `ProblemError` (`overloaded`), or any error
+        from polling, such as `StoreUnavailable`.
+        """
+        if self.waiting >= self._max_waiters:
+            raise reject(ErrorCode.OVERLOADED, "Too many requests are waiting. Try again shortly.")
+        waiter = self._join(key)
+        try:
+            await asyncio.wait({waiter, gone}, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
+            if waiter.done():
+                await waiter
+            return waiter.done()
+        finally:
+            waiter.cancel()
+            self.waiting -= 1
+            self._forget_finished(key)
+
+    def _join(self, key: K) -> asyncio.Future[None]:
+        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._waiters.setdefault(key, []).append(waiter)
+        self.waiting += 1
+        if self._poller is None:
+            self._poller = asyncio.create_task(self._poll(), name="polling for waiting requests")
+        return waiter
+
+    def _forget_finished(self, key: K) -> None:
+        if remaining := [each for each in self._waiters.pop(key, ()) if not each.done()]:
+            self._waiters[key] = remaining
+
+    async def _poll(self) -> None:
+        try:
+            while self._waiters:
+                if self._is_draining():
+                    self._notify(self._waiters)
+                    return
+                self._notify(await self._ready_among(list(self._waiters)), limit=self._max_woken)
+                if self._waiters:
+                    await self._runtime.sleep(POLL_SECONDS)
+        except Exception as error:  # noqa: BLE001 - The error is raised again in each waiter.
+            self._notify(self._waiters, error=error)
+        finally:
+            self._poller = None
+
+    def _notify(self, keys: Collection[K], *, limit: int | None = None, error: Exception | None = None) -> None:
+        for key in list(keys):
+            for waiter in self._waiters.get(key, [])[:limit]:
+                if error is None:
+                    waiter.set_result(None)
+                else:
+                    waiter.set_exception(error)
+            self._forget_finished(key)

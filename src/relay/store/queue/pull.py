@@ -1,0 +1,87 @@
+"""Lease deliveries to pull consumers. `Queue.record` ends a lease, as it does for a dispatcher."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.pull import Lease, LeasedDelivery
+from relay.domain.telemetry.events import DeadLettered
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.deliveries import RecordResult
+
+
+class PulledDelivery(NamedTuple):
+    """A delivery that was just leased, with its event."""
+
+    id: UUID
+    receipt_id: UUID
+    attempt: int
+    event_id: str
+    type: str
+    content_type: str
+    payload: bytes
+
+
+class PullQueue:
+    """The delivery queue as pull consumers use it. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def lease(
+        self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int
+    ) -> tuple[list[PulledDelivery], list[Lease]]:
+        """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
+        rows = await self._fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes)
+        missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
+        return [PulledDelivery(*row) for row in rows if row["event_id"] is not None], missing
+
+    async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:
+        """Return the endpoints that have a due delivery or no longer exist."""
+        return {row[0] for row in await self._fetch("ready_endpoints", endpoints)}
+
+    async def find(self, endpoint: UUID, leases: Collection[Lease]) -> list[LeasedDelivery]:
+        return [LeasedDelivery(*row) for row in await self._fetch("find_leases", endpoint, *_columns(leases))]
+
+    async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
+        return [LeasedDelivery(*row) for row in await self._fetch("find_expired_leases", batch)]
+
+    async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
+        """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""
+        return {row[0]: row[1] for row in await self._fetch("find_lapsed_leases", endpoint, *_columns(leases))}
+
+    async def extend(self, endpoint: UUID, leases: Collection[Lease], seconds: float) -> int:
+        """Make the unexpired leases last at least `seconds` from now, and return their number."""
+        return len(await self._fetch("extend_leases", endpoint, *_columns(leases), seconds))
+
+    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+        async with self._database.connection() as connection:
+            return await connection.fetch(statements.text(statement), *arguments)
+
+
+def dead_lettered(
+    leased: Sequence[LeasedDelivery], attempts: Sequence[AttemptRecord], result: RecordResult
+) -> list[DeadLettered]:
+    """Return the telemetry events for the dead letters that these recorded attempts caused."""
+    unchanged = result.lost | result.acked_concurrently
+    counts = Counter(
+        (each.consumer, each.is_customer)
+        for each, attempt in zip(leased, attempts, strict=True)
+        if attempt.dead_reason is not None and each.lease not in unchanged
+    )
+    return [
+        DeadLettered(consumer, DeadReason.EXHAUSTED, count, is_customer=is_customer)
+        for (consumer, is_customer), count in counts.items()
+    ]
+
+
+def _columns(leases: Collection[Lease]) -> tuple[list[UUID], list[UUID]]:
+    return [each.delivery_id for each in leases], [each.token for each in leases]

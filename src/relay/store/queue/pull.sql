@@ -1,0 +1,97 @@
+-- The leases of pull consumers. Callers check that the endpoint belongs to their tenant.
+
+-- name: lease_deliveries
+-- parameters: endpoint uuid, batch integer, token uuid, lease seconds double precision, max bytes bigint
+-- index: endpoints_pkey, deliveries_pending, deliveries_pkey, journal_pkey
+-- Lease an active endpoint's due deliveries, in due order. The first is always taken, and the others while the payloads
+-- fit in `max bytes`. The event's columns are null if it is not in the journal.
+--
+-- The update compares the status as text to force a lookup by id, as in claim_due.
+with due as materialized (
+    select d.id, d.due_at, d.journal_day, d.receipt_id from deliveries d
+    where d.status = 'pending' and d.endpoint_id = $1 and d.due_at <= now()
+      and exists (select from endpoints e where e.id = $1 and e.status = 'active' and e.removed_at is null)
+    order by d.due_at limit $2
+    for no key update skip locked
+), sized as materialized (
+    select d.id, j.type, j.event_id, j.content_type, j.payload, j.forwarded,
+           row_number() over queue as place, sum(octet_length(j.payload)) over queue as bytes
+    from due d
+    left join lateral (
+        select * from journal j0
+        where j0.day = d.journal_day and j0.receipt_id = d.receipt_id and j0.erased_at is null offset 0
+    ) j on true
+    window queue as (order by d.due_at, j.number, d.id)
+), leased as (
+    update deliveries d
+    set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
+        attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
+        generation_started_at = coalesce(d.generation_started_at, now())
+    where d.id = any (array(select s.id from sized s where s.place = 1 or s.bytes <= $5::bigint))
+      and d.status::text = 'pending'
+    returning d.id, d.receipt_id, d.attempts
+)
+select l.id, l.receipt_id, l.attempts, s.event_id, s.type, s.content_type, s.payload
+from leased l join sized s on s.id = l.id
+order by s.place;
+
+-- name: ready_endpoints
+-- parameters: endpoints uuid[]
+-- index: endpoints_pkey, deliveries_pending
+-- Return the endpoints whose consumers should stop waiting, because a delivery is due or the endpoint is gone.
+select w.id from unnest($1::uuid[]) as w (id)
+left join lateral (select e0.status from endpoints e0 where e0.id = w.id and e0.removed_at is null offset 0) e on true
+where e.status is null
+   or e.status = 'active' and (select d.due_at from deliveries d where d.status = 'pending' and d.endpoint_id = w.id
+                               order by d.due_at limit 1) <= now();
+
+-- name: find_leases
+-- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
+-- index: deliveries_pkey, endpoints_pkey
+-- Return the endpoint's deliveries that still have these leases.
+select d.id, d.lease_token, d.receipt_id, d.endpoint_id, e.name, e.is_customer, d.claimed_at, d.attempts, d.generation,
+       d.generation_attempts, extract(epoch from now() - d.generation_started_at)::double precision,
+       extract(epoch from now() - d.claimed_at)::double precision, d.lease_until <= now()
+from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
+cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
+cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
+where d.lease_token = o.token and d.endpoint_id = $1;
+
+-- name: find_expired_leases
+-- parameters: batch integer
+-- index: deliveries_leased, endpoints_pkey
+-- Like find_leases, for the expired leases of all pull endpoints.
+select d.id, d.lease_token, d.receipt_id, d.endpoint_id, e.name, is_customer(e.tenant), d.claimed_at, d.attempts,
+       d.generation, d.generation_attempts, extract(epoch from now() - d.generation_started_at)::double precision,
+       extract(epoch from now() - d.claimed_at)::double precision, true
+from deliveries d
+cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+where d.status = 'in_flight' and d.lease_until < now() and e.transport = 'pull'
+order by d.lease_until limit $1;
+
+-- name: find_lapsed_leases
+-- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
+-- index: deliveries_pkey, delivery_attempts_pkey
+-- Return the unacknowledged deliveries for which these leases were recorded as expired, and not re-driven since.
+select distinct d.id, d.receipt_id
+from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
+cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
+where d.endpoint_id = $1 and d.status <> 'delivered' and exists (
+    select from delivery_attempts a
+    where a.delivery_id = d.id and a.at >= d.generation_started_at and a.lease_token = o.token
+      and a.generation = d.generation and a.error_class = 'lease_expired' offset 0
+);
+
+-- name: extend_leases
+-- parameters: endpoint uuid, deliveries uuid[], tokens uuid[], lease seconds double precision
+-- index: deliveries_pkey
+-- fenced
+-- Extend the leases that have not expired. A lease is never shortened.
+with held as materialized (
+    select d.id, d.endpoint_id, d.lease_until from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
+    join deliveries d on d.id = o.delivery and d.lease_token = o.token
+    order by d.id for no key update of d
+)
+update deliveries d set lease_until = greatest(d.lease_until, now() + $4 * interval '1 second')
+where d.id = any (array(select h.id from held h where h.endpoint_id = $1 and h.lease_until > clock_timestamp()))
+returning d.id;

@@ -1,0 +1,179 @@
+"""Test pull endpoints through the API."""
+
+import asyncio
+import json
+from base64 import b64decode
+
+import pytest
+
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.pull import expired_attempt
+from relay.services.pull.models import MAX_RESPONSE_BYTES
+from relay.store.queue.deliveries import FIRST_ENDPOINT
+from tests.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
+from tests.support.asgi import call
+from tests.support.consistency import assert_consistent
+from tests.support.pull import Consumer
+
+UNKNOWN_LEASE = "lse_" + "0" * 64
+
+
+async def expire_leases(harness, *, record=True):
+    await harness.sql("update deliveries set lease_until = now() - interval '1 second' where lease_until is not null")
+    if record:
+        leased = await harness.api.state.deps.pull.find_expired(batch=100)
+        await harness.queue.record([expired_attempt(each, DEFAULT) for each in leased])
+
+
+async def start_waiting(harness, consumer, *headers):
+    task = asyncio.create_task(consumer.call("receive", *headers, wait_seconds=DEADLINE))
+    async with asyncio.timeout(DEADLINE):
+        while not harness.api.state.deps.pull_watcher.waiting and not task.done():  # noqa: ASYNC110 - no event exists
+            await asyncio.sleep(0.001)
+    return task
+
+
+async def consume_key(harness, consumer):
+    admin = await harness.send("POST", "/v1/keys", {"name": "admin", "scopes": ["admin"]})
+    harness.default_headers.append(("Authorization", f"Bearer {admin.json()['secret']}"))
+    key = await harness.send("POST", "/v1/keys", {"name": "worker", "scopes": ["consume"], "endpoint": consumer.id})
+    assert (key.status, key.json()["endpoint"]) == (201, consumer.id)
+    return ("Authorization", f"Bearer {key.json()['secret']}")
+
+
+async def test_an_ack_closes_the_receipt(harness):
+    consumer = await Consumer.create(harness)
+    receipt = (await harness.post_event())["receipt_id"]
+    (item,) = await consumer.receive()
+    assert (item["receipt_id"], item["type"], item["attempt"]) == (receipt, "invoice.paid", 1)
+    assert json.loads(b64decode(item["payload_base64"])) == {"type": "invoice.paid"}
+    assert await consumer.receive() == []
+    assert await consumer.settle("ack", item) == {"applied": 1, "stale": 0}
+    assert await consumer.settle("ack", item) == {"applied": 0, "stale": 1}
+    assert (await harness.get(f"/v1/receipts/{receipt}")).json()["outcome"] == "delivered"
+    assert (await harness.get(f"/v1/deliveries/{item['delivery_id']}")).status == 200
+    await assert_consistent(harness.dsn)
+
+
+async def test_dispatchers_ignore_pull_endpoints(harness):
+    consumer = await Consumer.create(harness)
+    await harness.post_batch(2)
+    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60)
+    assert (claim.deliveries, claim.newly_blocked) == ((), ())
+    assert await harness.queue.seconds_to_next_due() is None
+    assert len(await consumer.receive(max=1)) == 1
+    await expire_leases(harness, record=False)
+    assert await harness.queue.reap(batch=10) == 0
+
+
+async def test_nacks_follow_the_retry_rule_to_a_dead_letter(harness):
+    consumer = await Consumer.create(harness, retry={"max_attempts": 2, "base_seconds": 200})
+    receipt = (await harness.post_event())["receipt_id"]
+    (first,) = await consumer.receive()
+    await consumer.settle("nack", first)
+    assert await consumer.receive() == []
+    await harness.sql("update deliveries set due_at = now()")
+    (second,) = await consumer.receive()
+    assert (second["delivery_id"], second["attempt"]) == (first["delivery_id"], 2)
+    for verb in ("nack", "extend", "ack"):
+        assert (await consumer.settle(verb, first))["applied"] == 0
+    await consumer.settle("nack", second)
+    assert [each["reason"] for each in await harness.pages("/v1/dead-letters")] == ["exhausted"]
+    assert (await harness.send("POST", f"/v1/receipts/{receipt}/redrive")).status < 300
+    assert [each["attempt"] for each in await consumer.receive()] == [3]
+
+
+async def test_an_expired_lease_can_only_be_acknowledged(harness):
+    consumer = await Consumer.create(harness)
+    receipt = (await harness.post_event())["receipt_id"]
+    (first,) = await consumer.receive()
+    await expire_leases(harness, record=False)
+    for verb in ("nack", "extend"):
+        assert (await consumer.settle(verb, first))["applied"] == 0
+    await expire_leases(harness)
+    assert [each["attempt"] for each in await consumer.receive()] == [2]
+    assert (await consumer.settle("ack", first))["applied"] == 1
+    assert (await harness.get(f"/v1/receipts/{receipt}")).json()["outcome"] == "delivered"
+    assert (await harness.get(f"/v1/deliveries/{first['delivery_id']}")).status == 200
+
+
+async def test_extend_never_shortens_a_lease(harness):
+    consumer = await Consumer.create(harness)
+    await harness.post_event()
+    (item,) = await consumer.receive(visibility_seconds=100)
+    for seconds in (1000, 1):
+        assert (await consumer.settle("extend", item, visibility_seconds=seconds))["applied"] == 1
+    assert await harness.sql("select from deliveries where lease_until > now() + interval '500 seconds'")
+
+
+async def test_a_lease_works_only_on_its_own_endpoint(harness):
+    consumer, other = await Consumer.create(harness), await Consumer.create(harness)
+    await harness.post_event()
+    (item,) = await consumer.receive()
+    for verb in ("extend", "nack", "ack"):
+        assert (await other.settle(verb, item))["applied"] == 0
+
+
+async def test_a_waiter_wakes_for_an_event_and_at_shutdown(harness):
+    consumer = await Consumer.create(harness)
+    waiting = await start_waiting(harness, consumer)
+    await harness.post_event()
+    assert len((await waiting).json()["data"]) == 1
+    waiting = await start_waiting(harness, consumer)
+    harness.draining.is_on = True
+    assert (await waiting).json() == {"data": []}
+
+
+async def test_a_paused_endpoint_returns_nothing(harness):
+    consumer = await Consumer.create(harness)
+    await harness.post_event()
+    await harness.send("POST", f"{consumer.path}/pause")
+    assert await consumer.receive(wait_seconds=0.01) == []
+
+
+@pytest.mark.slow
+async def test_a_response_is_bounded_in_bytes(harness):
+    consumer = await Consumer.create(harness)
+    body = json.dumps({"type": "big", "text": "x" * 60_000}).encode()
+    for _ in range(80):
+        await call(harness.app, "POST", "/v1/events", headers=[JSON], body=body)
+    fitting = MAX_RESPONSE_BYTES // len(body)
+    assert [len(await consumer.receive(max=100)) for _ in range(2)] == [fitting, 80 - fitting]
+
+
+async def test_a_consume_key_reaches_nothing_else_and_ends_with_its_endpoint(harness):
+    consumer, other = await Consumer.create(harness), await Consumer.create(harness)
+    key = await consume_key(harness, consumer)
+    assert (await consumer.call("receive", key)).status == 200
+    assert (await other.call("receive", key)).status == 403
+    for method, path in (("GET", consumer.path), ("GET", "/v1/receipts"), ("POST", "/v1/events"), ("POST", "/v1/keys")):
+        assert (await call(harness.app, method, path, headers=[key, JSON], body=b"{}")).status == 403
+    waiting = await start_waiting(harness, consumer, key)
+    await harness.send("DELETE", consumer.path)
+    assert (await waiting).status == 401
+    assert [each["name"] for each in await harness.pages("/v1/keys")] == ["admin"]
+
+
+async def test_invalid_requests_are_rejected(harness):
+    consumer, pushed = await Consumer.create(harness), (await harness.create())["id"]
+    await consume_key(harness, consumer)
+    for path, body in (
+        (ENDPOINTS, {"transport": "pull", "url": URL}),
+        (ENDPOINTS, {"transport": "http"}),
+        (f"{ENDPOINTS}/{pushed}/receive", {}),
+        (f"{consumer.path}/receive", {"max": 0}),
+        (f"{consumer.path}/receive", {"wait_seconds": "1"}),
+        (f"{consumer.path}/ack", {"leases": [UNKNOWN_LEASE + "\0"]}),
+        ("/v1/keys", {"name": "k", "scopes": ["consume"]}),
+        ("/v1/keys", {"name": "k", "scopes": ["consume"], "endpoint": pushed}),
+        ("/v1/keys", {"name": "k", "scopes": ["consume", "read"], "endpoint": consumer.id}),
+        ("/v1/keys", {"name": "k", "scopes": ["read"], "endpoint": consumer.id}),
+    ):
+        assert (await harness.send("POST", path, body)).status == 422, (path, body)
+
+
+async def test_a_pull_endpoint_has_no_url_and_always_a_maximum_age(harness):
+    consumer = await Consumer.create(harness)
+    changed = (await harness.send("PATCH", consumer.path, {"max_age_seconds": None})).json()
+    assert (changed["url"], changed["max_age_seconds"]) == (None, 7 * 86_400)
+    assert (await harness.send("PATCH", consumer.path, {"url": URL})).status == 422

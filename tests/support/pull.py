@@ -1,0 +1,50 @@
+"""A consumer of one pull endpoint, for tests that use the API harness."""
+
+import asyncio
+import json
+
+from tests.api.harness import ENDPOINTS, JSON
+from tests.support.asgi import call
+
+
+def connected(app):
+    """Wrap an ASGI application so that its client never disconnects."""
+
+    async def wrapped(scope, receive, send):
+        async def receive_body():
+            message = await receive()
+            return await asyncio.Future() if message["type"] == "http.disconnect" else message
+
+        await app(scope, receive_body, send)
+
+    return wrapped
+
+
+class Consumer:
+    def __init__(self, harness, endpoint_id):
+        self.harness = harness
+        self.id = endpoint_id
+        self.path = f"{ENDPOINTS}/{endpoint_id}"
+
+    @classmethod
+    async def create(cls, harness, **fields):
+        reply = await harness.send("POST", ENDPOINTS, {"transport": "pull", **fields})
+        assert reply.status == 201, reply
+        return cls(harness, reply.json()["id"])
+
+    async def call(self, verb, *headers, **body):
+        sent = [JSON, *(headers or self.harness.default_headers)]
+        return await call(
+            connected(self.harness.app), "POST", f"{self.path}/{verb}", headers=sent, body=json.dumps(body).encode()
+        )
+
+    async def receive(self, **options):
+        reply = await self.call("receive", **options)
+        assert reply.status == 200, reply
+        return reply.json()["data"]
+
+    async def settle(self, verb, *items, **options):
+        """Call `ack`, `nack` or `extend` with the items' leases."""
+        reply = await self.call(verb, leases=[each["lease"] for each in items], **options)
+        assert reply.status == 200, reply
+        return reply.json()
