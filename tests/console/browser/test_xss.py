@@ -107,6 +107,8 @@ _FIND_ACTIVE_CONTENT = """(mark) => {
     if (each.localName === "script" && !each.src.startsWith(ours + "/console/static/")) found.push(says);
     for (const attribute of each.attributes) {
       const leads = ["href", "src", "action", "formaction", "xlink:href", "data", "poster"].includes(attribute.name);
+      // The chart library positions its own elements from script.
+      if (attribute.name === "style" && each.closest(".uplot")) continue;
       if (attribute.name.startsWith("on") || ["style", "srcdoc"].includes(attribute.name)) found.push(says);
       if (leads && new URL(attribute.value, location.href).origin !== ours) found.push(says);
     }
