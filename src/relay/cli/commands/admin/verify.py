@@ -99,7 +99,7 @@ def _show(report: VerificationReport, streams: Streams) -> None:
             f"{counts.events:,}"
             + (f", and {counts.void:,} void (not replicated, so never accepted)" if counts.void else ""),
         ),
-        ("positions", _positions(report) + (f"; {pruned:,} deleted by retention" if pruned else "")),
+        ("positions", _positions(report) + (f"; {pruned:,} deleted by retention or with a customer" if pruned else "")),
         ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
         ("deliveries", f"{counts.matched:,} = {counts.delivered:,} delivered + {counts.waiting:,} waiting + {dead}"),
         ("unaccounted", f"{report.unaccounted:,}"),
