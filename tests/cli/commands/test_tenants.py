@@ -40,6 +40,22 @@ def test_tenant_option_overrides_the_variable() -> None:
     assert [call.tenant for call in api.calls] == ["ada", "bob", "cyd", None]
 
 
+def test_replay_to_a_disabled_endpoint_suggests_commands_in_the_same_tenant() -> None:
+    endpoint = {**response_example("get_endpoint"), "name": "shop", "state": "disabled", "closed_by": "disabled"}
+    replay = {**response_example("get_replay"), "status": "running", "dry_run": False}
+
+    def respond(call: Call) -> ScriptedResponse:
+        if call.method == "POST":
+            return 202, replay
+        return 200, endpoint if call.path.startswith("/v1/endpoints/") else {**replay, "status": "done"}
+
+    with scripted(respond) as api:
+        done = Shell(RELAY_URL=api.url).run("replays", "start", endpoint["id"], "--since", "7d", "--tenant", "a|b")
+    assert done.returncode == 0
+    assert "relay endpoints resume shop --tenant 'a|b'" in done.stderr.decode()
+    assert f"relay replays cancel {replay['id']} --tenant 'a|b'" in done.stderr.decode()
+
+
 def test_tenant_view_matches_tenant_list() -> None:
     def respond(call: Call) -> ScriptedResponse:
         return 200, {"data": [TENANT], "next_cursor": None} if call.method == "GET" else TENANT

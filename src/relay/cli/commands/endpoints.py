@@ -30,6 +30,7 @@ from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import PATH, endpoint_path, show_blocked_keys, show_endpoint, state_text
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.tenants import ALL_TENANTS
 
@@ -266,7 +267,7 @@ def test(streams: Streams, endpoint: str, event_type: str | None) -> None:
         streams.document(accepted)
     else:
         streams.line("Test event accepted. To follow its delivery, run:")
-        streams.line(f"relay receipt {accepted['receipt_id']} --watch")
+        streams.line(suggest("receipt", accepted["receipt_id"], "--watch"))
 
 
 @command.command("test-filter", epilog=example("relay endpoints test-filter ledger --filter-file filter.json"))

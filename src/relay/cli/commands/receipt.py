@@ -23,6 +23,7 @@ from relay.cli.output.blocked import MAX_ENDPOINTS, CommandHints, blocked_notes,
 from relay.cli.output.receipts import is_settled, receipts_table, timeline_line
 from relay.cli.output.story import ReceiptView
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show
 from relay.web.story.explanation import explain, no_route_reason
 from relay.web.story.limits import PAUSED
@@ -202,7 +203,7 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
     if not is_settled(receipt):
         yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
         return
-    redrive_command = f"`relay redrive {receipt['receipt_id']}`"
+    redrive_command = f"`{suggest('redrive', receipt['receipt_id'])}`"
     if not receipt["deliveries"]:
         yield (
             f"Not routed: {no_route_reason(receipt)}. Add an endpoint with `relay endpoints add`, then run "

@@ -18,6 +18,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.blocked import best_effort, blocked_notes
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 
 
@@ -55,7 +56,7 @@ def _print_delivery(relay: ApiClient, delivery: dict[str, Any], streams: Streams
     with best_effort(streams):
         for note in blocked_notes(relay, [delivery]):
             streams.note(note)
-    watch_command = f"relay receipt {delivery['receipt_id']} --watch"
+    watch_command = suggest("receipt", delivery["receipt_id"], "--watch")
     streams.result(
         delivery,
         f"Queued to be sent again (Relay-Generation: {delivery['generation']}). Follow it with: {watch_command}",
@@ -71,7 +72,7 @@ def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
     else:
         rows = [(each["id"], each["consumer"], each["generation"]) for each in redriven]
         show(streams, table(("re-driven", "consumer", "generation"), rows, shorten=("consumer",)))
-        streams.line(f"relay receipt {response['receipt_id']} --watch")
+        streams.line(suggest("receipt", response["receipt_id"], "--watch"))
 
 
 def _print_notes(

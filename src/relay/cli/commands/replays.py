@@ -14,9 +14,11 @@ from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
+from relay.cli.output.blocked import best_effort, endpoint_note, find_endpoint
 from relay.cli.output.endpoints import endpoint_path
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.delivery.replay import ReplayMode
 
@@ -63,10 +65,11 @@ def start(streams: Streams, /, endpoint: str, no_wait: bool, **given: Any) -> No
     with connect(read_settings()) as relay, errors_as_options(_FLAGS):
         replay = relay.call("POST", f"{endpoint_path(relay, endpoint)}/replays", body=body)
         streams.mark_done(f"replay {replay['id']} was started")
+        _note_blocked_endpoint(relay, replay, streams)
         if no_wait:
             _show(replay, streams)
         else:
-            streams.note(f"Started. To cancel, run: relay replays cancel {replay['id']}")
+            streams.note(f"Started. To cancel, run: {suggest('replays', 'cancel', replay['id'])}")
             _watch(relay, replay, streams)
 
 
@@ -104,6 +107,7 @@ def show_one(streams: Streams, replay_id: str, watch: bool) -> None:
     """Show one replay."""
     with connect(read_settings()) as relay:
         replay = relay.call("GET", _path(replay_id))
+        _note_blocked_endpoint(relay, replay, streams)
         if watch:
             _watch(relay, replay, streams)
         else:
@@ -126,9 +130,19 @@ def _path(replay_id: str) -> str:
     return f"/v1/replays/{quote(replay_id, safe='')}"
 
 
+def _note_blocked_endpoint(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
+    """Explain why a running replay may make no progress, for example because its endpoint is disabled."""
+    if replay["status"] != "running" or replay["dry_run"]:
+        return
+    with best_effort(streams):
+        endpoint = find_endpoint(relay, replay["endpoint_id"])
+        if endpoint is not None and (note := endpoint_note(endpoint)) is not None:
+            streams.note(note)
+
+
 def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
     """Show a progress bar until the replay ends. Raise `CommandFailed` if it was canceled."""
-    with ProgressBar(streams, "Counting" if replay["dry_run"] else "Replaying", _PERCENT, threshold=0) as bar:
+    with ProgressBar(streams, "Counting (%)" if replay["dry_run"] else "Replaying (%)", _PERCENT, threshold=0) as bar:
         while replay["status"] == "running":
             time.sleep(POLL_SECONDS)
             replay = relay.call("GET", _path(replay["id"]))

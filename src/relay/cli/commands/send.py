@@ -15,6 +15,7 @@ from relay.cli.input.payload import read_payload
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.subject import InvalidSubject, check_subject
 from relay.domain.files.json_text import decode_batch
@@ -111,7 +112,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     )
     duplicate_note = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
     streams.line(f"Event accepted{duplicate_note}. Endpoints: {printable(recipients)}")
-    streams.line(f"relay receipt {receipt['receipt_id']} --watch")
+    streams.line(suggest("receipt", receipt["receipt_id"], "--watch"))
 
 
 @contextmanager

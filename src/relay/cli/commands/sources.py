@@ -13,6 +13,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.credentials import Proof
 
@@ -101,7 +102,8 @@ def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | No
     }
     with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
         created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
-    streams.mark_done(f"source {created['id']} was created (run `relay sources rotate {name}` to get a new secret)")
+    rotate_command = suggest("sources", "rotate", name)
+    streams.mark_done(f"source {created['id']} was created (run `{rotate_command}` to get a new secret)")
     if streams.json:
         streams.document(created)
     else:

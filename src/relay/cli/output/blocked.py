@@ -5,7 +5,6 @@ The explanation is based on the API's JSON. If an operator must act, the explana
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any
@@ -14,6 +13,7 @@ from urllib.parse import quote
 from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.web.story.limits import blocked_note
 
 MAX_ENDPOINTS = 5
@@ -28,19 +28,19 @@ class CommandHints:
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
         """Return the command that re-drives an event. `consumer` limits it to the endpoint with that name."""
-        option = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
-        return f"`relay redrive {receipt['receipt_id']}{option}`"
+        option = () if consumer is None else ("--consumer", consumer)
+        return f"`{suggest('redrive', receipt['receipt_id'], *option)}`"
 
     def discard(self, delivery: Mapping[str, Any]) -> str:
         """Return the command that discards dead letters with this delivery's endpoint and reason."""
-        return f"`relay dlq discard --consumer {shlex.quote(delivery['consumer'])} --reason {delivery['reason']}`"
+        return f"`{suggest('dlq', 'discard', '--consumer', delivery['consumer'], '--reason', delivery['reason'])}`"
 
     def resume(self, delivery: Mapping[str, Any]) -> str:
         return resume_command(delivery["consumer"])
 
 
 def resume_command(name: str) -> str:
-    return f"`relay endpoints resume {shlex.quote(name)}`"
+    return f"`{suggest('endpoints', 'resume', name)}`"
 
 
 def endpoint_note(endpoint: Mapping[str, Any]) -> str | None:

@@ -18,6 +18,7 @@ from rich.text import Text
 
 from relay.cli.output.blocked import CommandHints
 from relay.cli.output.receipts import headline, status
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
 from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import explain
@@ -236,7 +237,7 @@ def _describe_steps(timeline: Sequence[Step], delivery: Json, width: int) -> Ite
     for number, (mark, at, facts, style) in enumerate(lines):
         if omitted > 0 and number == _FIRST_STEPS:
             yield from _wrap(
-                [Text(f"... {omitted} more:"), escaped_text(f"relay deliveries {delivery['id']}")], width, " ", 2
+                [Text(f"... {omitted} more:"), escaped_text(suggest("deliveries", delivery["id"]))], width, " ", 2
             )
         if omitted <= 0 or number < _FIRST_STEPS or number >= _FIRST_STEPS + omitted:
             pieces = [
