@@ -32,7 +32,7 @@ class Customer:
 
     def path(self, template):
         filled = re.sub(r"(\w+)/\{id\}", lambda found: f"{found[1]}/{self.ids[found[1]]}", template)
-        return filled.replace("{type}", "invoice.paid")
+        return filled.replace("{type:path}", "invoice.paid")
 
     async def open(self, method, path, **fields):
         body = urlencode(fields).encode()
@@ -213,3 +213,9 @@ async def test_customer_manages_an_endpoint(harness, organization):
     assert (await harness.send("DELETE", f"/v1/receipts/{ada.ids['events']}/payload")).status < 300
     for path in ("/deliveries", "/deliveries/{id}", "/events/{id}"):
         assert (await ada.open("GET", BASE + path)).status == 200
+
+
+async def test_catalog_opens_a_type_with_a_slash(harness, organization):
+    await harness.send("PUT", "/v1/event-types/orders/create", {"description": "An order was placed."})
+    ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
+    assert (await ada.open("GET", f"{BASE}/event-types/orders/create")).status == 200

@@ -44,4 +44,4 @@ async def show(visit: Visit) -> Response:
     )
 
 
-routes = [page("GET", "/event-types", show_list), page("GET", "/event-types/{type}", show)]
+routes = [page("GET", "/event-types", show_list), page("GET", "/event-types/{type:path}", show)]
