@@ -99,3 +99,13 @@ async def test_filter_can_be_tried_without_saving(harness):
     assert (tested["examined"], tested["matched"]) == (3, 2)
     assert [each["receipt_id"] for each in tested["samples"]] == [posted[2]["receipt_id"], posted[0]["receipt_id"]]
     assert (await harness.get(path)).json()["filter"] is None
+
+
+async def test_filter_test_skips_events_outside_the_endpoints_channels(harness):
+    endpoint = await harness.create(channels=["eu"])
+    in_channel, _ = [await post(harness, 100) for _ in range(2)]
+    await harness.sql("update journal set channels = '{eu}' where event_id = $1", in_channel["event_id"])
+
+    tested = (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/filter/test", {"filter": LARGE})).json()
+
+    assert (tested["examined"], [each["receipt_id"] for each in tested["samples"]]) == (1, [in_channel["receipt_id"]])
