@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -121,3 +122,19 @@ async def test_portal_settings_change_one_at_a_time(harness, organization):
         assert (await change(bad)).status == 422
     assert (await change({"name": "Ada"}, "ada")).status == 422
     assert (await change(None)).json()["portal"] == empty
+
+
+async def test_configured_origin_overrides_the_requests_host(harness, organization):
+    harness.api.state.deps = replace(harness.api.state.deps, portal_origin="https://webhooks.example.com")
+    harness.default_headers.append(("host", "relay.internal:8080"))
+    assert (await open_session(harness))["url"].startswith(f"https://webhooks.example.com/portal/{organization.id}#")
+
+
+async def test_replays_are_limited(harness, organization):
+    harness.default_headers[:] = [bearer((await open_session(harness))["token"])]
+    path, body = f"/v1/endpoints/{(await harness.create())['id']}/replays", {"since": "2020-01-01", "mode": "all"}
+    assert (await harness.send("POST", path, body)).status == 202
+    quota = PortalQuota.REPLAYS
+    await harness.sql("update portal_usage set used = $1 where quota = $2", PER_MINUTE[quota] - 1, quota)
+    assert (await harness.send("POST", path, body)).status == 202
+    assert (await harness.send("POST", path, body)).json()["code"] == "rate_limited"
