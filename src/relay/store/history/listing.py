@@ -73,10 +73,9 @@ class History:
             scan = _window_scan(connection, plan, tenant, first)
             windows: Sequence[int] = (limit + 1,) if plan.arguments == _NO_FILTERS else WINDOWS
             if filters.failed:
-                scan, windows = search.only_failed(scan, connection, endpoints), search.FAILED_WINDOWS
+                scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
             if filters.search is not None:
-                scan = search.only_containing(scan, connection, filters.search, search_bytes)
-                windows = windows if filters.failed else search.WINDOWS
+                scan, windows = search.only_containing(scan, connection, filters.search, search_bytes), search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
             return Page(await _load(connection, tenant, page.items, deliveries), page.next)
 

@@ -14,13 +14,10 @@ from relay.store.db import statements
 from relay.store.db.database import Connection
 from relay.store.db.paging import WindowScan
 
-WINDOWS = (200, 1_000, 3_800)
+WINDOWS = (200, 1_000, 1_300)
 """Number of events in each successive batch that is examined to fill one page."""
 
-FAILED_WINDOWS = (200, 1_000, 1_300)
-"""The batches of a filter on failed events, which costs more per event."""
-
-MAX_BYTES = 8 * 1024 * 1024
+MAX_BYTES = 4 * 1024 * 1024
 """A page's search stops after the payload that reaches this total."""
 
 
