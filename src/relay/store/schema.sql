@@ -1044,6 +1044,8 @@ CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (remov
 
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);
 
+CREATE INDEX endpoints_stopped ON public.endpoints USING btree (status, id) WHERE ((status <> 'active'::public.endpoint_status) AND (removed_at IS NULL) AND (tenant <> ''::text));
+
 CREATE UNIQUE INDEX endpoints_svix_id ON public.endpoints USING btree (tenant, svix_id, COALESCE(removed_at, 'infinity'::timestamp with time zone)) WHERE (svix_id IS NOT NULL);
 
 CREATE UNIQUE INDEX endpoints_uid ON public.endpoints USING btree (tenant, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));

@@ -3,6 +3,8 @@
 from datetime import UTC, datetime, timedelta
 from urllib.parse import urlencode
 
+import pytest
+
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.auth.tenants import TenantStore
@@ -100,3 +102,22 @@ async def test_search_tenants_stays_within_the_organization(harness):
     assert await found(harness, "/v1/tenants", "id", search="s_17") == {"acct_a1"}
     own = await TenantStore(harness.database).page("acct_a", search="globex", after="", limit=10)
     assert [each.id for each in own] == ["acct_a1"]
+
+
+@pytest.mark.parametrize("small", [0, 3], ids=["large organization", "small organization"])
+async def test_endpoints_of_all_customers_are_paged_by_state(harness, organization, monkeypatch, small):
+    monkeypatch.setattr("relay.store.auth.small_organizations.MAX_CUSTOMERS", small)
+    created = []
+    for uid in ("ada", "bob", "ada", "ada"):
+        organization.act_in(uid)
+        created.insert(0, (await harness.create())["id"])
+        if len(created) < 4:
+            await harness.send("POST", f"/v1/endpoints/{created[0]}/pause")
+    organization.act_in()
+
+    first = (await harness.get("/v1/endpoints?tenant=*&state=paused&limit=2")).json()
+    second = (await harness.get(f"/v1/endpoints?tenant=*&state=paused&cursor={first['next_cursor']}")).json()
+
+    assert [each["id"] for each in first["data"] + second["data"]] == created[1:]
+    assert [each["id"] for each in (await harness.get("/v1/endpoints?tenant=*")).json()["data"]] == created
+    assert (await harness.get("/v1/endpoints?tenant=*&state=disabled")).json()["data"] == []

@@ -110,7 +110,9 @@ async def test_organization_sees_its_customers_and_a_customer_only_itself(harnes
     assert await harness.relay.sql("select from attempt_stats where tenant = $1", bob) == []
 
 
-async def test_failing_customers_are_listed_first_and_once(harness, browser):
+@pytest.mark.parametrize("small", [0, 3], ids=["large organization", "small organization"])
+async def test_failing_customers_are_listed_first_and_once(harness, browser, monkeypatch, small):
+    monkeypatch.setattr("relay.store.auth.small_organizations.MAX_CUSTOMERS", small)
     other = await create_organization(harness.relay, "acct_other", ("zed",))
     failing = await customer_endpoints(harness, other, "zed")
     organization = await create_organization(harness.relay)

@@ -29,7 +29,9 @@ MAX_WORK = 16 * MAX_STEPS
 @query(Scope.ADMIN, portal=True)
 async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
     config = (await load_endpoint(ctx, endpoint_id)).config
-    unfiltered = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=frozenset(config.channels) or None)
+    unfiltered = Rule(
+        endpoint_id, config.name, ctx.tenant, config.event_types, channels=frozenset(config.channels) or None
+    )
     rule, rules = replace(unfiltered, filter=check_filter(given.filter or {})), RuleSet(0, [unfiltered])
     recent = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED)
     subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}

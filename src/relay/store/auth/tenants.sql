@@ -79,6 +79,13 @@ order by id limit $4;
 select t.* from tenants t where t.parent <> '' and t.parent = $1 and t.id > $2 and t.removed_at is null
 order by t.id limit $3;
 
+-- name: customer_ids
+-- parameters: organization, limit
+-- index: tenants_of_parent
+select array(
+    select t.id from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null order by t.id limit $2
+);
+
 -- name: list_customers_descending
 -- parameters: organization, before tenant, limit
 -- index: tenants_of_parent

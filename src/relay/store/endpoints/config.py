@@ -40,6 +40,7 @@ from relay.store.db.database import Connection, Database
 from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
+from relay.store.endpoints.listing import fetch_page
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
 from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
@@ -131,12 +132,8 @@ class EndpointStore:
         limit: int,
     ) -> list[Endpoint]:
         """List the tenant's endpoints older than `before`, newest first."""
-        name, scope = (
-            ("list_endpoints", tenant) if isinstance(tenant, str) else ("list_endpoints_of_all", tenant.organization)
-        )
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text(name), scope, before, limit, state, search)
-            return await self._read(connection, rows)
+            return await self._read(connection, await fetch_page(connection, tenant, state, search, before, limit))
 
     async def find(self, tenant: str, reference: str, endpoint_id: UUID | None) -> Endpoint | None:
         """Return the endpoint with `endpoint_id`, or the one whose imported ID or uid is `reference`."""

@@ -91,6 +91,32 @@ where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
        or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
 order by e.id desc limit $3;
 
+-- name: list_endpoints_among
+-- parameters: tenants text[], before id, limit, state
+-- index: endpoints_page, endpoints_pkey
+-- Like list_endpoints_of_all without a search, but read only the endpoints of the given tenants.
+select e.* from (
+    select own.id from unnest($1::text[]) as t (id)
+    cross join lateral (
+        select e0.id from endpoints e0
+        where e0.tenant = t.id and e0.id < $2 and e0.removed_at is null and ($4::text is null or e0.status::text = $4)
+        order by e0.id desc limit $3
+    ) own
+    order by own.id desc limit $3
+) page
+cross join lateral (select e1.*, e1.lane_closed_by, e1.lane_opens_at from endpoints e1 where e1.id = page.id offset 0) e
+order by e.id desc;
+
+-- name: list_stopped_endpoints_of_all
+-- parameters: organization, before id, limit, state
+-- index: endpoints_stopped, tenants_pkey
+-- Like list_endpoints_of_all without a search, for paused or disabled endpoints, which are usually few.
+select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
+where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
+  and e.status = $4::endpoint_status and e.id < $2 and e.status <> 'active' and e.removed_at is null and e.tenant <> ''
+order by e.id desc limit $3;
+
 -- name: update_endpoint
 -- parameters: tenant, id, masked config as JSON, config secret id
 -- index: endpoints_page

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
+from relay.store.auth.small_organizations import customers_if_few
 from relay.store.db import statements
 from relay.store.db.database import Database
 
@@ -47,7 +48,10 @@ class CustomerHealthReader:
         """List the failing customers of one organization or of all, most recent first."""
         position = before or (None, UUID(int=0))
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("failing_customers"), organization, *position, limit)
+            if (customers := await customers_if_few(connection, organization)) is not None:
+                rows = await connection.fetch(statements.text("failing_among_customers"), customers, *position, limit)
+            else:
+                rows = await connection.fetch(statements.text("failing_customers"), organization, *position, limit)
         return [FailingCustomer(**row) for row in rows]
 
     async def get_many(self, tenants: Sequence[str]) -> list[CustomerHealth]:

@@ -24,6 +24,22 @@ where s.failing_since > '-infinity'
 order by s.failing_since desc, s.endpoint_id desc
 limit $4;
 
+-- name: failing_among_customers
+-- parameters: tenants text[], before timestamptz, before endpoint uuid, limit
+-- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
+-- Like failing_customers, but read only the endpoints of the given customers.
+select c.tenant, latest.failing_since, latest.endpoint_id
+from unnest($1::text[]) as c (tenant)
+cross join lateral (
+    select s.failing_since, e.id as endpoint_id from endpoints e
+    cross join lateral (select s0.failing_since from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s
+    where e.tenant = c.tenant and e.removed_at is null and s.failing_since is not null
+    order by s.failing_since desc, e.id desc limit 1
+) latest
+where (latest.failing_since, latest.endpoint_id) < (coalesce($2::timestamptz, 'infinity'), $3::uuid)
+order by latest.failing_since desc, latest.endpoint_id desc
+limit $4;
+
 -- name: customer_health
 -- parameters: tenants text[]
 -- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey

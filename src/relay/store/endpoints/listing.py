@@ -1,0 +1,33 @@
+"""Choose the statement that reads a page of endpoints from the fewest rows."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain.auth.tenants import AllTenants
+from relay.domain.endpoints.config import EndpointState
+from relay.store.auth.small_organizations import customers_if_few
+from relay.store.db import statements
+from relay.store.db.database import Connection
+
+
+async def fetch_page(
+    connection: Connection,
+    tenant: str | AllTenants,
+    state: EndpointState | None,
+    search: str | None,
+    before: UUID,
+    limit: int,
+) -> list[asyncpg.Record]:
+    page = (before, limit, state)
+    if isinstance(tenant, str):
+        return await connection.fetch(statements.text("list_endpoints"), tenant, *page, search)
+    organization = tenant.organization
+    if search is None:
+        if (customers := await customers_if_few(connection, organization)) is not None:
+            return await connection.fetch(statements.text("list_endpoints_among"), [organization, *customers], *page)
+        if state not in (None, EndpointState.ACTIVE):
+            return await connection.fetch(statements.text("list_stopped_endpoints_of_all"), organization, *page)
+    return await connection.fetch(statements.text("list_endpoints_of_all"), organization, *page, search)
