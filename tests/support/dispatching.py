@@ -242,6 +242,7 @@ class DispatchHarness:
                     SignalStore(records),
                     SignalRollup(records) if self.housekeeping else _Parked(),
                     WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),
+                    destinations,
                     None if broker is None else BrokerDependencies(broker, PublisherElection(announces, gates)),
                 ),
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),

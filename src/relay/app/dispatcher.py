@@ -199,6 +199,7 @@ def _dispatcher(
             signals=SignalStore(pools.housekeeping),
             signal_days=SignalRollup(pools.retention),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),
+            destinations=destinations,
             fleet=_broker_dependencies(settings, pools, str(process), emit),
         ),
         endpoint_cache=EndpointCache(destinations, build_request),

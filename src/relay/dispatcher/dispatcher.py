@@ -49,6 +49,7 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
+from relay.store.endpoints.config import Destinations
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
@@ -122,6 +123,7 @@ class DispatcherStores:
     signals: SignalStore
     signal_days: SignalRollup
     wakeups: WakeupListener
+    destinations: Destinations
     fleet: BrokerDependencies | None = None
 
 
