@@ -154,7 +154,9 @@ def test_incomplete_endpoints_are_paused_or_skipped(source, organization):
         problems = {each["id"]: (each["outcome"], each["paused"]) for each in report["problems"]}
         assert problems == {hidden: ("created", True), rejected: ("skipped", False)}
         assert "password@" not in json.dumps(report)
-        assert outcomes(run_import(source, organization, url=url))[2] == {"unchanged": 1, "skipped": 1}
+        again = run_import(source, organization, url=url)
+        assert outcomes(again)[2] == {"unchanged": 1, "skipped": 1}
+        assert [each["id"] for each in again["problems"] if each["paused"]] == [hidden]
         assert (native_endpoint(organization)["state"], native_endpoint(organization)["event_types"]) == (
             "paused",
             ["a.b"],

@@ -142,6 +142,7 @@ class Importer:
             )
             item.paused = paused
             return
+        item.paused = bool(missing) and not wanted["disabled"] and copy["disabled"]
         changed = self._endpoint_changes(wanted, copy, is_complete=not missing)
         header_changes = fields.header_changes(headers, copied)
         has_secret = self.target.call("POST", f"{path}/secret/compare", {"key": secret})["matches"]
@@ -185,7 +186,7 @@ class Importer:
         try:
             yield item
         except Rejected as rejection:
-            item.outcome, item.reasons = "skipped", [str(rejection)]
+            item.outcome, item.paused, item.reasons = "skipped", False, [str(rejection)]
         with self._lock:
             self.report.counts[item.kind][item.outcome] += 1
             if item.reasons:
