@@ -147,3 +147,18 @@ def test_portal_token_stays_within_the_organizations_defaults(organization, serv
     assert portal.put(f"{ENDPOINTS}/{created['id']}", json={"url": URL}).json()["throttleRate"] == 10
     assert portal.patch(f"{ENDPOINTS}/{created['id']}", json={"throttleRate": 500}).status_code == 422
     assert portal.post(ENDPOINTS, json={"url": URL, "paused": True}).status_code == 403
+
+
+def test_rate_that_a_portal_token_sets_also_limits_the_burst(api, organization, server):
+    path = f"{ENDPOINTS}/{create(api)['id']}"
+    server.client(organization.portal_token("ada")).patch(path, json={"throttleRate": 2}).raise_for_status()
+    endpoint = native_endpoint(organization)
+    assert (endpoint["rate_per_second"], endpoint["burst"]) == (2, 2)
+
+
+def test_null_under_the_newer_name_does_not_hide_a_value_under_the_older_one(api):
+    api.post("/event-type", json={"name": "a.b", "description": ""})
+    created = create(api, eventTypes=None, filterTypes=["a.b"], throttleRate=None, rateLimit=3)
+    assert (created["eventTypes"], created["throttleRate"]) == (["a.b"], 3)
+    cleared = api.patch(f"{ENDPOINTS}/{created['id']}", json={"filterTypes": None}).json()
+    assert (cleared["eventTypes"], cleared["throttleRate"]) == (None, 3)

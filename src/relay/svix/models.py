@@ -12,7 +12,7 @@ from datetime import datetime
 from typing import Annotated, Any, TypeVar
 
 import msgspec
-from pydantic import AfterValidator, AliasChoices, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError, model_validator
 from pydantic.alias_generators import to_camel
 from pydantic_core import ErrorDetails, PydanticCustomError
 
@@ -24,6 +24,7 @@ from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
+_OLDER_NAMES = {"eventTypes": "filterTypes", "throttleRate": "rateLimit"}
 
 
 class Body(BaseModel):
@@ -34,6 +35,17 @@ class Body(BaseModel):
     def given(self) -> dict[str, Any]:
         """Return the fields that the request contains, including null ones, by their Python names."""
         return {name: getattr(self, name) for name in self.model_fields_set}
+
+
+class BodyWithOlderNames(Body):
+    """A body with fields that the SDK generations name differently. The newer name wins unless its value is null."""
+
+    @model_validator(mode="before")
+    @classmethod
+    def _accept_older_names(cls, body: object) -> object:
+        if not isinstance(body, dict):
+            return body
+        return body | {new: body[old] for new, old in _OLDER_NAMES.items() if old in body and body.get(new) is None}
 
 
 class Query(BaseModel):
@@ -118,10 +130,7 @@ Identifier = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[a-zA
 FeatureFlags = Annotated[list[Identifier], Field(max_length=100), AfterValidator(without_duplicates)]
 Metadata = Annotated[dict[str, str], AfterValidator(check_storable)]
 Timestamp = Annotated[datetime, BeforeValidator(_parse_timestamp)]
-ThrottleRate = Annotated[
-    Annotated[int, Field(ge=1, le=65_535)] | None, Field(validation_alias=AliasChoices("throttleRate", "rateLimit"))
-]
-"""A rate under the name that either SDK generation gives it."""
+ThrottleRate = Annotated[int, Field(ge=1, le=65_535)] | None
 
 
 def metadata_out(metadata: Mapping[str, object]) -> dict[str, str]:

@@ -14,7 +14,17 @@ from relay.services.svix import applications
 from relay.services.svix.applications import NO_SUCH_APPLICATION, ApplicationExists
 from relay.store.auth.tenants import TenantRow
 from relay.svix.errors import SvixError, error, invalid
-from relay.svix.models import Body, Identifier, Metadata, Query, Text, ThrottleRate, an_id, metadata_out, not_an_id
+from relay.svix.models import (
+    BodyWithOlderNames,
+    Identifier,
+    Metadata,
+    Query,
+    Text,
+    ThrottleRate,
+    an_id,
+    metadata_out,
+    not_an_id,
+)
 from relay.svix.paging import ListQuery
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.problems import ProblemError
@@ -27,7 +37,7 @@ router = Router()
 _Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH)]
 
 
-class ApplicationPatch(Body):
+class ApplicationPatch(BodyWithOlderNames):
     """Changes to an application."""
 
     name: _Name = ""

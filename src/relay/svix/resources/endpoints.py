@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, AliasChoices, Field
+from pydantic import AfterValidator, Field
 
 from relay.domain import ids as relay_ids
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, Transport
@@ -23,7 +23,7 @@ from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, Endpoi
 from relay.services.parsing import not_found, parse_body, parse_id
 from relay.services.svix import endpoints
 from relay.svix.errors import error, invalid
-from relay.svix.models import Body, Identifier, Metadata, Text, ThrottleRate, an_id, not_an_id
+from relay.svix.models import BodyWithOlderNames, Identifier, Metadata, Text, ThrottleRate, an_id, not_an_id
 from relay.svix.paging import ListQuery
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.responses import HttpResponse
@@ -48,14 +48,14 @@ HeaderName = Annotated[str, AfterValidator(_check_header_name)]
 _Names = Annotated[list[Identifier], Field(min_length=1, max_length=MAX_PATTERNS)]
 
 
-class EndpointPatch(Body):
+class EndpointPatch(BodyWithOlderNames):
     """Changes to an endpoint."""
 
     url: str = ""
     uid: Annotated[Identifier, not_an_id(ids.ENDPOINT)] | None = None
     description: Text = ""
     disabled: bool = False
-    event_types: _Names | None = Field(None, validation_alias=AliasChoices("eventTypes", "filterTypes"))
+    event_types: _Names | None = None
     channels: Annotated[list[str], Field(min_length=1)] | None = None
     metadata: Metadata = Field(default_factory=dict)
     throttle_rate: ThrottleRate = None
@@ -226,11 +226,12 @@ def _type_prefix(client: Client) -> str:
 async def _rate_options(client: Client, rate: int | None) -> dict[str, float]:
     if client.caller.portal is None:
         return dict.fromkeys(("rate_per_second", "burst"), rate or rules.UNTHROTTLED)
-    # A portal session cannot exceed its organization's default.
-    default = (await service.get_endpoint_defaults(client)).get(
-        "rate_per_second", EndpointConfig("", "").rate_per_second
-    )
-    return {"rate_per_second": rate or default}
+    # A portal session cannot exceed its organization's defaults.
+    defaults, fallback = await service.get_endpoint_defaults(client), EndpointConfig("", "")
+    burst = defaults.get("burst", fallback.burst)
+    if rate is None:
+        return {"rate_per_second": defaults.get("rate_per_second", fallback.rate_per_second), "burst": burst}
+    return {"rate_per_second": rate, "burst": min(rate, burst)}
 
 
 async def _check_types(client: Client, event_types: list[str] | None) -> None:
