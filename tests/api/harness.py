@@ -48,6 +48,7 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
@@ -288,6 +289,7 @@ class Harness:
                 audit=AuditLog(database),
                 queue=queue,
                 pull=PullQueue(database),
+                feed=JournalFeed(database),
                 signals=SignalStore(database),
                 schemas=schemas,
                 event_types=EventTypeStore(database),

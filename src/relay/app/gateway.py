@@ -73,6 +73,7 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
@@ -279,6 +280,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         audit=AuditLog(pools.api),
         queue=Queue(pools.api, pools.api),
         pull=PullQueue(pools.api),
+        feed=JournalFeed(pools.api),
         signals=_signals(pools, settings),
         schemas=SchemaStore(pools.api),
         validators=parts.validators,

@@ -37,6 +37,7 @@ COMMANDS = {
     "testkit": _CommandEntry("server.testkit", "Run a test receiver that simulates endpoints."),
     "send": _CommandEntry("send", "Send an event."),
     "receipt": _CommandEntry("receipt", "Show an event's delivery status, or list receipts."),
+    "listen": _CommandEntry("listen", "Forward new events to a receiver on this machine."),
     "top": _CommandEntry("top", "Show a live overview of health and throughput."),
     "endpoints": _CommandEntry("endpoints", "Manage endpoints."),
     "keys": _CommandEntry("keys", "Manage API keys and re-encrypt stored secrets."),

@@ -9,6 +9,7 @@ from uuid import UUID
 
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
+from relay.domain.events.envelope import JournalPosition
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
@@ -31,6 +32,7 @@ from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
@@ -88,6 +90,7 @@ class ServiceDeps:
     audit: AuditLog
     queue: Queue
     pull: PullQueue
+    feed: JournalFeed
     signals: SignalStore
     schemas: SchemaStore
     event_types: EventTypeStore
@@ -134,6 +137,10 @@ class ServiceDeps:
     def pull_watcher(self) -> Watcher[UUID]:
         # Waking all of an endpoint's consumers for one delivery would flood the connection pool.
         return Watcher(self.pull.ready_among, runtime=self.runtime, is_draining=self.is_draining, max_woken=4)
+
+    @cached_property
+    def feed_watcher(self) -> Watcher[JournalPosition]:
+        return Watcher(self.feed.passed_among, runtime=self.runtime, is_draining=self.is_draining, max_waiters=100)
 
     @cached_property
     def signals_cache(self) -> SignalsCache:

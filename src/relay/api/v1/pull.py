@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from relay.api.routing import BODY_ERRORS, ApiClient, EndpointId, Router, UntilDisconnected
+from relay.services.pull import listen as listening
 from relay.services.pull import service
+from relay.services.pull.listen import ListenedEvents, ListenOptions
 from relay.services.pull.models import LeasesApplied, LeasesGiven, LeasesToExtend, ReceivedDeliveries, ReceiveOptions
 from relay.web.problems import ErrorCode
 
@@ -37,3 +39,9 @@ async def nack(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) ->
 async def extend(client: ApiClient, endpoint_id: EndpointId, body: LeasesToExtend) -> LeasesApplied:
     """Extend leases. A stale lease changes nothing."""
     return await service.extend(client, endpoint_id, body)
+
+
+@router.operation("listen", "POST /listen", listening.listen.permission, *BODY_ERRORS, ErrorCode.INVALID)
+async def listen(client: ApiClient, disconnected: UntilDisconnected, body: ListenOptions) -> ListenedEvents:
+    """Read copies of new events, as `relay listen` does. This creates no deliveries and affects no receipt."""
+    return await listening.listen(client, body, disconnected)

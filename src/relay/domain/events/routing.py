@@ -90,9 +90,7 @@ class Rule:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
         if event.source == OPERATIONAL_SOURCE:
             # Replays follow the rule by which the database routes operational events. It does not apply filters.
-            patterns = set(self.patterns).intersection(matching_patterns(event.type))
-            prefix = SVIX_PREFIX if event.type.startswith(SVIX_PREFIX) else RESERVED_PREFIX
-            return any(pattern.startswith(prefix) for pattern in patterns)
+            return subscribes(self.patterns, event.type, event.source)
         if self.channels is not None and self.channels.isdisjoint(event.channels):
             return False
         return self.filter is None or self.filter.matches(event)
@@ -191,6 +189,15 @@ class _TenantRules:
         if self._index is None:
             self._index = _build_index(self.rules)
         return self._index
+
+
+def subscribes(patterns: Iterable[str], event_type: str, source: str) -> bool:
+    """Return whether any pattern selects an event. Only a pattern with its prefix selects an operational event."""
+    matching = set(patterns).intersection(matching_patterns(event_type))
+    if source != OPERATIONAL_SOURCE:
+        return bool(matching)
+    prefix = SVIX_PREFIX if event_type.startswith(SVIX_PREFIX) else RESERVED_PREFIX
+    return any(pattern.startswith(prefix) for pattern in matching)
 
 
 def matching_patterns(

@@ -32,6 +32,7 @@ LeaseText = Annotated[
     AfterValidator(_check_lease),
     Field(json_schema_extra={"pattern": f"^{LEASE_SYNTAX}$", "examples": [_EXAMPLE_LEASE]}),
 ]
+WaitSeconds = Annotated[float, Field(strict=True, ge=0, le=MAX_WAIT_SECONDS)]
 Visibility = Annotated[float, Field(strict=True, ge=0.1, le=MAX_VISIBILITY_SECONDS)]
 PayloadText = Annotated[
     str, Field(description="The exact payload, in base64.", examples=["eyJ0eXBlIjoiaW52b2ljZS5wYWlkIn0="])
@@ -44,9 +45,7 @@ class ReceiveOptions(BaseModel):
     model_config = request_config({"max": 10, "wait_seconds": 0, "visibility_seconds": 30})
 
     max: int = Field(10, strict=True, ge=1, le=MAX_BATCH, description="The maximum number of deliveries to return.")
-    wait_seconds: float = Field(
-        0, strict=True, ge=0, le=MAX_WAIT_SECONDS, description="How long to wait if no delivery is due."
-    )
+    wait_seconds: WaitSeconds = Field(0, description="How long to wait if no delivery is due.")
     visibility_seconds: Visibility = Field(30, description="How long the deliveries are hidden from other calls.")
 
 
@@ -57,6 +56,7 @@ class ReceivedDelivery(BaseModel):
     receipt_id: ReceiptText
     event_id: str = Field(examples=["inv-1042-paid"])
     type: str = Field(examples=["invoice.paid"])
+    ordering_key: str | None
     attempt: int = Field(description="Starts at 1.", examples=[1])
     lease: str = Field(description="Pass this to `ack`, `nack` or `extend`.", examples=[_EXAMPLE_LEASE])
     payload_base64: PayloadText
@@ -69,6 +69,7 @@ class ReceivedDelivery(BaseModel):
             receipt_id=ids.write(ids.RECEIPT, pulled.receipt_id),
             event_id=pulled.event_id,
             type=pulled.type,
+            ordering_key=pulled.ordering_key,
             attempt=pulled.attempt,
             lease=str(Lease(pulled.id, token)),
             payload_base64=b64encode(pulled.payload).decode(),

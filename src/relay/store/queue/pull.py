@@ -28,6 +28,7 @@ class PulledDelivery(NamedTuple):
     type: str
     content_type: str
     payload: bytes
+    ordering_key: str | None
 
 
 class PullQueue:

@@ -1,0 +1,40 @@
+-- Read one tenant's new events with their payloads, for `relay listen`.
+
+-- name: feed_head
+-- parameters: tenant
+-- index: tenants_pkey
+select h.partition, h.next_number - 1 as head
+from tenants t join journal_heads h on h.partition = t.partition where t.id = $1;
+
+-- name: feed_heads
+-- parameters:
+-- index:
+select h.partition, h.next_number - 1 as head from journal_heads h;
+
+-- name: feed_entries
+-- parameters: tenant, partition, after number, last number
+-- index: journal_partition_number_day_key
+-- The row comparison starts the scan, and the limit ends it. Positions can be missing only because they were pruned.
+select j.number, j.receipt_id, j.type, j.source, j.bytes
+from (
+    select j0.partition, j0.number, j0.tenant, j0.receipt_id, j0.type, j0.source, octet_length(j0.payload) as bytes
+    from journal j0 where (j0.partition, j0.number) > ($2::smallint, $3::bigint)
+    order by j0.partition, j0.number limit $4::bigint - $3::bigint
+) j
+where j.tenant = $1 and j.partition = $2 and j.number <= $4
+order by j.number;
+
+-- name: feed_events
+-- parameters: tenant, receipts uuid[]
+-- index: receipts_pkey or receipts_page, journal_pkey
+-- Void and erased events are omitted.
+select j.receipt_id, j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload,
+       j.forwarded, j.hops
+from unnest($2::uuid[]) as w (id)
+cross join lateral (
+    select r0.journal_day from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0
+) r
+cross join lateral (
+    select * from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id and j0.erased_at is null offset 0
+) j
+order by j.number;
