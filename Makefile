@@ -219,6 +219,10 @@ bench-retention: setup  ## Measure ingest while retention deletes old data
 bench-svix: setup  ## Compare the CPU time of posting a Svix message and posting an event
 	@$(BIN)/python -m benchmarks.svix
 
+.PHONY: bench-pull
+bench-pull: setup  ## Compare the rates of pulling and pushing the same backlog
+	@$(BIN)/python -m benchmarks.pull
+
 .PHONY: bench-claims
 bench-claims: setup  ## Measure the cost of a claim in a queue of 1,000,000 rows
 	@$(BIN)/python -m benchmarks.claim_costs

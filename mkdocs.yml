@@ -36,6 +36,8 @@ nav:
       - guides/retries.md
       - guides/filters.md
       - guides/replay.md
+      - guides/pull.md
+      - guides/listen.md
       - guides/erasure.md
       - guides/failing-endpoints.md
       - guides/operational-events.md

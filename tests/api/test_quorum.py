@@ -11,6 +11,7 @@ from relay.services.context import _NO_QUORUM, _UNCONFIRMED
 from tests.api.harness import DEADLINE, ENDPOINTS, URL, Harness
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
+from tests.support.pull import Consumer
 
 
 @pytest.fixture
@@ -120,3 +121,16 @@ async def test_change_on_stale_primary_returns_503(harness: Harness, short_timeo
         assert reply.json()["detail"] == _UNCONFIRMED.detail
     finally:
         cluster.destroy(lost)
+
+
+@pytest.mark.slow
+async def test_receive_needs_quorum_and_uses_no_attempt(
+    harness: Harness, short_timeout: Harness, cluster: Cluster
+) -> None:
+    consumer = await Consumer.create(harness)
+    await harness.post_event()
+    cluster.freeze()
+    reply = await Consumer(short_timeout, consumer.id).call("receive")
+    assert (reply.status, reply.code) == (503, "journal_quorum")
+    cluster.thaw()
+    assert [each["attempt"] for each in await consumer.receive()] == [1]

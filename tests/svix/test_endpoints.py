@@ -162,3 +162,11 @@ def test_null_under_the_newer_name_does_not_hide_a_value_under_the_older_one(api
     assert (created["eventTypes"], created["throttleRate"]) == (["a.b"], 3)
     cleared = api.patch(f"{ENDPOINTS}/{created['id']}", json={"filterTypes": None}).json()
     assert (cleared["eventTypes"], cleared["throttleRate"]) == (None, 3)
+
+
+def test_sdk_lists_a_pull_endpoint(svix, api):
+    native = api.base_url.copy_with(path="/v1/endpoints")
+    api.post(native, json={"transport": "pull"}, headers={"relay-tenant": "ada"}).raise_for_status()
+    (listed,) = svix.endpoint.list("ada").data
+    assert listed.url == ""
+    assert svix.endpoint.get("ada", listed.id) == listed

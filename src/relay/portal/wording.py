@@ -152,6 +152,8 @@ def attempt_status(attempt: AttemptShown) -> Status:
     tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
     if attempt.status_code is not None:
         return Status(f"HTTP {attempt.status_code}", tone)
+    if attempt.error_class is None:  # Only a pull consumer's ack or nack has neither a status nor an error.
+        return Status("Acknowledged" if tone == "good" else "Rejected", tone)
     return Status(_FAILURES.get(attempt.error_class, "Interrupted on our side"), tone)
 
 

@@ -108,6 +108,8 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
         operation = operations()[name]
         path = operation["path"].replace("{id}", ids.get(operation["path"].split("/")[2], ""))
         value = body
+        if operation["tags"] == ["pull"]:
+            path = operation["path"].format(id=(await harness.create(transport="pull", url=None))["id"])
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"]}
         if name == "create_portal_session":

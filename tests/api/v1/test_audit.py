@@ -177,6 +177,11 @@ CASES: dict[tuple[str, str], Case] = {
 }
 
 NOT_AUDITED = {
+    **{
+        ("POST", f"/v1/endpoints/{{id}}/{verb}"): "recorded as an attempt"
+        for verb in ("receive", "ack", "nack", "extend")
+    },
+    ("POST", "/v1/listen"): "changes nothing",
     ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
     ("POST", "/v1/endpoints/{id}/test"): "recorded as an event, whose receipt names the source",
     ("POST", "/v1/endpoints/{id}/filter/test"): "changes nothing",

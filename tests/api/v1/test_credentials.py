@@ -79,7 +79,8 @@ async def test_revoked_key_is_rejected_immediately_in_every_process(harness: Har
 @pytest.mark.parametrize("scope", [scope.value for scope in Scope])
 async def test_scope_grants_exactly_its_operations(harness: Harness, scope: str) -> None:
     await authenticate(harness, "operator")
-    key = await create(harness, KEYS, name="tried", scopes=[scope])
+    bound = {"endpoint": (await harness.create(transport="pull", url=None))["id"]} if scope == "consume" else {}
+    key = await create(harness, KEYS, name="tried", scopes=[scope], **bound)
     unknown_id = "0" * 32
     for name, operation in operations().items():
         scope_needed = required_scope(operation["method"], operation["path"])
@@ -92,7 +93,7 @@ async def test_scope_grants_exactly_its_operations(harness: Harness, scope: str)
         scope_needed = Scope.OPERATOR if name == "remove_tenant" else scope_needed
         assert is_missing == (scope_needed not in effective_scopes([Scope(scope)])), name
         assert reply.status != 401, name
-    assert await harness.count("endpoints") == 0
+    assert await harness.count("endpoints") == len(bound)
 
 
 def test_openapi_documents_required_scopes() -> None:

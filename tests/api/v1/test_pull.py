@@ -124,6 +124,26 @@ async def test_a_waiter_wakes_for_an_event_and_at_shutdown(harness):
     assert (await waiting).json() == {"data": []}
 
 
+async def test_a_waiter_that_disconnects_stops_waiting(harness):
+    consumer = await Consumer.create(harness)
+    sent = []
+    messages = [{"type": "http.disconnect"}, {"type": "http.request", "body": b'{"wait_seconds": 60}'}]
+
+    async def app(scope, _, send):
+        async def receive():
+            return messages.pop()
+
+        async def record(message):
+            sent.append(message)
+
+        await harness.app(scope, receive, record)
+        await send({"type": "http.response.start", "status": 200, "headers": []})
+        await send({"type": "http.response.body", "body": b""})
+
+    await call(app, "POST", f"{consumer.path}/receive", headers=[JSON], body=messages[1]["body"])
+    assert (sent, harness.api.state.deps.pull_watcher.waiting) == ([], 0)
+
+
 async def test_a_paused_endpoint_returns_nothing(harness):
     consumer = await Consumer.create(harness)
     await harness.post_event()

@@ -30,6 +30,10 @@ BY_ID: dict[str, tuple[str, object]] = {
     "send_test_event": ("endpoint", None),
     "rotate_secret": ("endpoint", {}),
     "test_filter": ("endpoint", {"filter": {}}),
+    "receive_deliveries": ("endpoint", {}),
+    "ack_leases": ("endpoint", {"leases": []}),
+    "nack_leases": ("endpoint", {"leases": []}),
+    "extend_leases": ("endpoint", {"leases": []}),
     "create_replay": ("endpoint", {"since": "2020-01-01", "mode": "all"}),
     "list_replays": ("endpoint", None),
     "get_replay": ("replay", None),
@@ -88,7 +92,7 @@ OPERATOR_ONLY: dict[str, object] = {
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }
-OWN_TENANT_ONLY = {"list_tenants", "get_tenant", "read_signals"}
+OWN_TENANT_ONLY = {"list_tenants", "get_tenant", "read_signals", "listen"}
 ORGANIZATIONS_ONLY = {"create_portal_session", "revoke_portal_sessions", "get_secret"}
 """Operations that a standard tenant cannot use. test_customer_isolation.py covers them."""
 PROCESS_ROUTES = {"healthz", "readyz", "metrics"}

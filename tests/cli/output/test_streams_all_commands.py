@@ -216,7 +216,7 @@ READ_ONLY = {
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
     "endpoints secret",
 }
-SERVICES = {"up", "gateway", "dispatcher", "testkit"}
+SERVICES = {"listen", "up", "gateway", "dispatcher", "testkit"}
 
 DISK_FULL = os.strerror(errno.ENOSPC)
 

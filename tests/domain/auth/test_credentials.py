@@ -43,8 +43,9 @@ SUBJECT = "CN=billing"
         (["ingest"], {"ingest"}),
         (["read"], {"read"}),
         (["ingest", "read"], {"ingest", "read"}),
-        (["admin"], {"ingest", "read", "admin"}),
-        (["operator"], {"ingest", "read", "admin", "operator"}),
+        (["consume"], {"consume"}),
+        (["admin"], {"ingest", "read", "consume", "admin"}),
+        (["operator"], {"ingest", "read", "consume", "admin", "operator"}),
     ],
 )
 def test_scope_grants_exactly_its_implied_scopes(scopes: list[str], permits: set[str]) -> None:

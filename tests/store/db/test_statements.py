@@ -22,6 +22,7 @@ FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_e
 UNFENCED_WRITES = {
     "reset_restored_deliveries": "runs while no dispatcher is connected, and keeps the lease token",
     "claim_due": "is the claim",
+    "lease_deliveries": "is a pull consumer's claim",
     "append_events": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",
     "expire_deliveries": "changes only pending deliveries",

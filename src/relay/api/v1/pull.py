@@ -43,5 +43,5 @@ async def extend(client: ApiClient, endpoint_id: EndpointId, body: LeasesToExten
 
 @router.operation("listen", "POST /listen", listening.listen.permission, *BODY_ERRORS, ErrorCode.INVALID)
 async def listen(client: ApiClient, disconnected: UntilDisconnected, body: ListenOptions) -> ListenedEvents:
-    """Read copies of new events, as `relay listen` does. This creates no deliveries and affects no receipt."""
+    """Read copies of new events. `relay listen` uses this. It creates no deliveries and affects no receipt."""
     return await listening.listen(client, body, disconnected)

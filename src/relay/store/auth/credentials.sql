@@ -68,7 +68,7 @@ returning k.name;
 
 -- name: revoke_keys_of_endpoint
 -- parameters: tenant, endpoint id
--- index: keys_page or keys_name, versions_pkey
+-- index: keys_page or keys_name
 -- The caller has locked the versions row, which serializes this with the creation of keys.
 with revoked as (
     update keys k set revoked_at = now() where k.tenant = $1 and k.endpoint_id = $2 and k.revoked_at is null

@@ -95,5 +95,7 @@ with held as materialized (
     order by d.id for no key update of d
 )
 update deliveries d set lease_until = greatest(d.lease_until, now() + $4 * interval '1 second')
-where d.id = any (array(select h.id from held h where h.endpoint_id = $1 and h.lease_until > clock_timestamp()))
+from unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
+where d.id = o.delivery and d.lease_token = o.token
+  and d.id in (select h.id from held h where h.endpoint_id = $1 and h.lease_until > clock_timestamp())
 returning d.id;

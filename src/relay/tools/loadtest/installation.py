@@ -53,7 +53,7 @@ class BenchEnvironment:
         self.settings: dict[str, str] = {}
         self.in_flight = MAX_IN_FLIGHT
         self._key = new_key()
-        self._vault = Vault([self._key])
+        self.vault = Vault([self._key])
 
     @property
     def superuser_dsn(self) -> str:
@@ -109,10 +109,10 @@ class BenchEnvironment:
         """
         await self.migrate()
         async with self.database(size=2) as database:
-            await backlog.remove_endpoints(database, self._vault)
+            await backlog.remove_endpoints(database, self.vault)
             return await backlog.add_endpoints(
                 database,
-                self._vault,
+                self.vault,
                 urls,
                 name="sink",
                 max_in_flight=self.in_flight,
@@ -123,17 +123,17 @@ class BenchEnvironment:
         """Add one endpoint per URL, each with `events` pending deliveries. Existing endpoints are kept."""
         async with self.database(size=2) as database:
             added = await backlog.add_endpoints(
-                database, self._vault, urls, name="backlog", max_in_flight=DEFAULT_IN_FLIGHT
+                database, self.vault, urls, name="backlog", max_in_flight=DEFAULT_IN_FLIGHT
             )
             shape = BacklogShape(events * len(urls), len(urls), payload_bytes)
-            await backlog.fill(database, self._vault, added, shape)
+            await backlog.fill(database, self.vault, added, shape)
 
     async def fill(self, url: str, shape: BacklogShape) -> None:
         """Replace all endpoints with new ones that point to `url`, and create a backlog for them."""
         endpoints = await self.subscribe([url] * shape.endpoints)
         self.report(f"creating a backlog of {shape.events:,} events")
         async with self.database(size=2) as database:
-            await backlog.fill(database, self._vault, endpoints, shape)
+            await backlog.fill(database, self.vault, endpoints, shape)
 
     async def count_pending(self) -> int:
         """Return the number of deliveries that are pending or in flight."""

@@ -1,0 +1,41 @@
+"""Test the leases of pull consumers."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from uuid import UUID
+
+import pytest
+
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.pull import Lease, LeasedDelivery, acked_attempt, expired_attempt, nacked_attempt
+
+IDS = [UUID(int=number) for number in range(4)]
+FIRST = LeasedDelivery(*IDS, "worker", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, 0.0, False)
+LAST = replace(FIRST, generation_attempt=DEFAULT.max_attempts)
+OLD = replace(FIRST, generation_age=DEFAULT.window_seconds + 1)
+
+
+def test_a_lease_round_trips():
+    assert Lease.parse(str(FIRST.lease)) == FIRST.lease
+
+
+@pytest.mark.parametrize("text", ["", "lse_", f"{FIRST.lease}\n", "lse_" + "g" * 64])
+def test_other_text_is_not_a_lease(text):
+    with pytest.raises(ValueError, match="lease"):
+        Lease.parse(text)
+
+
+def test_an_ack_completes_even_the_last_attempt():
+    assert acked_attempt(LAST).move is DeliveryTransition.ACK
+
+
+def test_a_nack_follows_the_whole_retry_policy():
+    assert nacked_attempt(FIRST, DEFAULT, 0.5).delay_seconds == DEFAULT.base_seconds
+    assert {nacked_attempt(each, DEFAULT, 0.5).move for each in (LAST, OLD)} == {DeliveryTransition.DEAD_LETTER}
+
+
+def test_an_expired_lease_follows_only_the_attempt_limit():
+    retried = expired_attempt(OLD, DEFAULT)
+    assert (retried.move, retried.delay_seconds) == (DeliveryTransition.RETRY, 0)
+    assert expired_attempt(LAST, DEFAULT).move is DeliveryTransition.DEAD_LETTER
