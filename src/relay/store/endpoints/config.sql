@@ -79,11 +79,12 @@ order by e.id desc limit $3;
 -- name: list_endpoints_of_all
 -- parameters: organization, before id, limit, state, search text
 -- index: endpoints_pkey, tenants_pkey
--- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null.
+-- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null. The
+-- `case` hides a condition from the planner, which without statistics would read all of endpoints_page and sort it.
 select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
-  and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
+  and e.id < $2 and case when e.removed_at is null then $4::text is null or e.status::text = $4 end
   and ($5::text is null
        or case when (select octet_length($5::text) = length($5))
                then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
