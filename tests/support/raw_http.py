@@ -74,7 +74,7 @@ class RawConnection(asyncio.Protocol):
 
     async def close(self) -> None:
         """Close the connection and drop unsent data."""
-        if self._transport is not None:
+        if self._transport is not None and not self._lost.is_set():
             self._transport.abort()
         await self._lost.wait()
 
