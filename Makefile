@@ -195,6 +195,10 @@ bench-fan-out: setup  ## Measure the cost of 1,000 endpoints that share a receip
 bench-horizon: setup  ## Measure throughput while another transaction holds an old snapshot
 	@$(BIN)/python -m benchmarks.horizon
 
+.PHONY: bench-ordering
+bench-ordering: setup  ## Measure ordered delivery, and unordered delivery beside 1,000,000 parked rows
+	@$(BIN)/python -m benchmarks.ordering
+
 .PHONY: bench-flat
 bench-flat: setup  ## Check that the cost per delivery stays flat at scale; ONLY=tls runs one case
 	@$(BIN)/python -m benchmarks.flat $(foreach name,$(ONLY),--only $(name))

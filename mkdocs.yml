@@ -38,6 +38,7 @@ nav:
       - guides/replay.md
       - guides/pull.md
       - guides/listen.md
+      - guides/ordering.md
       - guides/erasure.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
@@ -77,6 +78,7 @@ nav:
       - decisions/embedded-postgresql.md
       - decisions/flow-control.md
       - decisions/load-testing.md
+      - decisions/ordering.md
       - decisions/outbound-http.md
       - decisions/pooling-and-sharding.md
       - decisions/postgresql-queue.md

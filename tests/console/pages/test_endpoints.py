@@ -15,7 +15,9 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.endpoints.health import BreakerShown
 from relay.services.endpoints.models import EndpointShown
+from relay.store.queue.ordering import OrderingStore
 from tests.console.harness import Browser, ConsoleHarness, Page
+from tests.support.failing import exhaust
 
 PATH = "/console/endpoints"
 HOSTILE = "<script>alert(1)</script>"
@@ -203,3 +205,17 @@ async def test_credentials_are_redacted(harness: ConsoleHarness, browser: Browse
         assert "s3cr3t-value" not in page.markup
         assert "h1dden-value" not in page.markup
         assert endpoint["secret"] not in page.markup
+
+
+async def test_blocked_key_is_listed_and_its_dead_letter_is_linked(harness: ConsoleHarness, browser: Browser) -> None:
+    relay = harness.relay
+    endpoint = await relay.create(ordering="key")
+    first, second = [await relay.post_event(relay_ordering_key=HOSTILE) for _ in range(2)]
+    await OrderingStore(relay.database, relay.database).release(batch=10)
+    await exhaust(relay)
+
+    page, receipt = await detail(browser, endpoint), await browser.get(f"/console/receipts/{second['receipt_id']}")
+
+    assert HOSTILE in unescape(page.markup)
+    assert HOSTILE not in page.markup
+    assert f'href="/console/receipts/{first["receipt_id"]}"' in receipt.markup

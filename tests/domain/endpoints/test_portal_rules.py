@@ -9,7 +9,15 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.egress.policy import EgressPolicy, check_address
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import AckMode, EndpointConfig, OAuth2Options, TlsOptions, WhenDisabled
+from relay.domain.endpoints.config import (
+    AckMode,
+    EndpointConfig,
+    OAuth2Options,
+    OnDeadLetter,
+    Ordering,
+    TlsOptions,
+    WhenDisabled,
+)
 
 PLAIN = EndpointConfig("shop", "https://a.test/hook?key=1")
 OAUTH2 = OAuth2Options("https://auth.test/token", "id", Secret("secret"))
@@ -63,3 +71,10 @@ def test_only_the_development_switch_relaxes_public_only():
     policy = EgressPolicy(allow_cidrs=(ip_network("10.0.0.0/8"),), public_only=True)
     assert check_address(policy, "10.0.0.1") is not None
     assert check_address(replace(policy, allow_private=True), "10.0.0.1") is None
+
+
+def test_session_can_order_an_endpoint_but_not_let_dead_letters_block_it():
+    caps, blocking = portal.PortalCaps(DEFAULTS, DEFAULT, 10), replace(DEFAULTS, ordering=Ordering.KEY)
+    assert [field for field, _ in caps.errors(None, blocking)] == ["on_dead_letter"]
+    assert list(caps.errors(blocking, blocking)) == []
+    assert list(caps.errors(None, replace(blocking, on_dead_letter=OnDeadLetter.SKIP))) == []

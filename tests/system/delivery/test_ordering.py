@@ -1,4 +1,4 @@
-"""Relay does not guarantee order or delay deliveries for it, but its headers let receivers restore the order."""
+"""By default, Relay does not delay deliveries for order, but its headers let receivers restore the order."""
 
 from __future__ import annotations
 

@@ -14,6 +14,7 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.envelope import Envelope
+from relay.domain.events.ordering_key import with_ordering_key
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.config import EndpointStore
@@ -29,12 +30,13 @@ DEAD_LETTER_BATCH_SIZE = 5_000
 
 @dataclass(frozen=True, slots=True)
 class BacklogShape:
-    """The size of a backlog. Each event goes to `fan_out` endpoints, chosen round-robin."""
+    """The size of a backlog. Each event goes to `fan_out` endpoints. Endpoints and keys are used round-robin."""
 
     events: int
     endpoints: int
     payload_bytes: int
     fan_out: int = 1
+    ordering_keys: int = 0
 
     @property
     def deliveries(self) -> int:
@@ -116,7 +118,8 @@ async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shap
     for start in range(0, shape.events, batch_size):
         numbers = range(start, min(start + batch_size, shape.events))
         events = [
-            _new_event(_recipients(endpoints, n, shape), body, digest, snapshot.partitions[TENANT]) for n in numbers
+            _new_event(_recipients(endpoints, n, shape), body, digest, snapshot.partitions[TENANT], _key(n, shape))
+            for n in numbers
         ]
         await journal.append(snapshot.versions, events)
 
@@ -126,7 +129,11 @@ def _recipients(endpoints: Sequence[UUID], number: int, shape: BacklogShape) -> 
     return [endpoints[index % len(endpoints)] for index in range(first, first + shape.fan_out)]
 
 
-def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int) -> NewEvent:
+def _key(number: int, shape: BacklogShape) -> str | None:
+    return f"key-{number % shape.ordering_keys}" if shape.ordering_keys else None
+
+
+def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int, key: str | None) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
@@ -139,6 +146,7 @@ def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition:
         content_type="application/json",
         payload=body,
         payload_sha256=digest,
+        forwarded=with_ordering_key((), key),
     )
     deliveries = zip(ids.delivery_ids(receipt, len(endpoints), os.urandom), endpoints, strict=True)
     return NewEvent(envelope, partition, None, tuple(deliveries))

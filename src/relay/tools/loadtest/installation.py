@@ -132,6 +132,10 @@ class BenchEnvironment:
         """Replace all endpoints with new ones that point to `url`, and create a backlog for them."""
         endpoints = await self.subscribe([url] * shape.endpoints)
         self.report(f"creating a backlog of {shape.events:,} events")
+        await self.enqueue(endpoints, shape)
+
+    async def enqueue(self, endpoints: Sequence[UUID], shape: BacklogShape) -> None:
+        """Create a backlog for existing endpoints."""
         async with self.database(size=2) as database:
             await backlog.fill(database, self.vault, endpoints, shape)
 

@@ -1,0 +1,154 @@
+"""Test ordered delivery through the API. The tests take the dispatcher's steps themselves."""
+
+import os
+
+import pytest
+
+from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.ordering import OrderingStore
+from relay.store.replays.steps import ReplaySteps
+from tests.api.harness import ENDPOINTS, JSON, new_id
+from tests.support.asgi import call
+from tests.support.failing import exhaust, succeed, sweep
+
+BATCH = "/v1/events/batch"
+
+
+async def post(harness, *names, key="k"):
+    return [await harness.post_event(idempotency_key=name, relay_ordering_key=key) for name in names]
+
+
+async def claim(harness):
+    """Release and claim every delivery that has its turn, and return them by event ID."""
+    await OrderingStore(harness.database, harness.database).release(batch=100)
+    await harness.sql("update endpoint_state set answered_at = now()")
+    claimed = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=100, token=new_id(), lease_seconds=60)
+    return {each.event_id: each for each in claimed.deliveries}
+
+
+async def drain(harness):
+    """Acknowledge everything that can be sent, and return the event IDs of each round."""
+    rounds = []
+    while claimed := await claim(harness):
+        rounds.append(" ".join(sorted(claimed)))
+        for each in claimed.values():
+            await succeed(harness, each)
+    return rounds
+
+
+async def block(harness, **options):
+    """Dead-letter `a`, which `b` waits for. Return the endpoint's path and the two receipts."""
+    endpoint = await harness.create(ordering="key", **options)
+    accepted = await post(harness, "a", "b")
+    await exhaust(harness, (await claim(harness))["a"])
+    return f"{ENDPOINTS}/{endpoint['id']}", *(f"/v1/receipts/{each['receipt_id']}" for each in accepted)
+
+
+@pytest.mark.parametrize(
+    ("ordering", "rounds"), [("none", ["a b c d e"]), ("key", ["a c d e", "b"]), ("endpoint", list("abcde"))]
+)
+async def test_batch_is_sent_in_order(harness, ordering, rounds):
+    await harness.create(ordering=ordering)
+    keys = [{"ordering_key": "x"}, {"ordering_key": "x"}, {"ordering_key": "y"}, {}, {}]
+    events = [{"type": "t", "event_id": name, "payload": 1, **key} for name, key in zip("abcde", keys, strict=True)]
+    await harness.send("POST", BATCH, events)
+    assert await drain(harness) == rounds
+
+
+async def test_invalid_keys_are_rejected(harness):
+    keys = ["", " k", "é", "k" * 256, "a\x00", "\ud800", None, 1, ["k"]]
+    reply = await harness.send("POST", BATCH, [{"type": "t", "payload": 1, "ordering_key": key} for key in keys])
+    assert [each["error"]["code"] for each in reply.json()["data"]] == ["malformed"] * len(keys)
+    for values in ([""], ["k" * 256], ["a", "b"]):
+        headers = [JSON, *(("relay-ordering-key", value) for value in values)]
+        assert (await call(harness.app, "POST", "/v1/events", headers=headers, body=b'{"type": "t"}')).status == 400
+
+
+async def test_blocked_key_is_shown_but_not_late(harness):
+    endpoint, _, second = await block(harness)
+    await post(harness, "c", key="other")
+    assert await drain(harness) == ["c"]
+
+    (waiting,) = (await harness.get(second)).json()["deliveries"]
+    (blocked,) = (await harness.get(f"{endpoint}/health")).json()["blocked_keys"]
+    assert (waiting["waiting_for"], waiting["next_attempt_at"]) == ("order", None)
+    assert waiting["waiting_for_event"] == {name: blocked[name] for name in ("event_id", "receipt_id", "delivery_id")}
+    assert (blocked["ordering_key"], blocked["event_id"], blocked["waiting"]) == ("k", "a", 1)
+    assert await harness.queue.seconds_to_next_due() is None
+    async with harness.health.reporting() as reporter:
+        assert not (await reporter.measure()).oldest_open_receipt_age > 0
+
+
+async def test_bulk_redrive_keeps_the_order(harness):
+    await block(harness)
+    await harness.send("POST", "/v1/dead-letters/redrive", {})
+    assert await drain(harness) == ["a", "b"]
+
+
+async def test_expired_dead_letter_releases_its_key(harness):
+    await block(harness)
+    await harness.sql("select expire_dead_letters(0, 10)")
+    assert await drain(harness) == ["b"]
+
+
+async def test_delivery_that_is_too_old_does_not_block(harness):
+    await harness.create(ordering="key", max_age_seconds=60)
+    first, _ = await post(harness, "a", "b")
+    await harness.sql(
+        "update deliveries set id = overlay(id::text placing '0100' from 1)::uuid where id = $1",
+        first["deliveries"][0]["id"],
+    )
+    await sweep(harness)
+    assert await drain(harness) == ["b"]
+
+
+async def test_backlog_of_a_skipping_endpoint_can_be_redriven_in_order(harness):
+    path = f"{ENDPOINTS}/{(await harness.create(ordering='key', when_disabled='skip'))['id']}"
+    await post(harness, "a", "b")
+    await harness.send("POST", f"{path}/disable")
+    await sweep(harness)
+    await harness.send("POST", f"{path}/resume")
+    await post(harness, "c")
+    assert await drain(harness) == ["c"]
+    await harness.send("POST", "/v1/dead-letters/redrive", {})
+    assert await drain(harness) == ["a", "b"]
+
+
+@pytest.mark.parametrize("is_replay", [True, False])
+async def test_unrouted_events_are_sent_in_order(harness, is_replay):
+    await post(harness, "a", "b")
+    endpoint = await harness.create(ordering="key")
+    if is_replay:
+        await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "missing"})
+        await ReplaySteps(harness.database, entropy=os.urandom).take_step()
+    else:
+        await harness.send("POST", "/v1/dead-letters/redrive", {})
+    assert await drain(harness) == ["a", "b"]
+
+
+async def test_operational_events_are_sent_in_order(harness):
+    await harness.sql("update tenants set operational_events = true")
+    await harness.create(name="monitor", ordering="endpoint", event_types=["relay.endpoint.created"])
+    await harness.create(name="other")
+    assert len(await drain(harness)) == await harness.count("deliveries") == 2
+
+
+async def test_nothing_is_released_while_a_backlog_is_reordered(harness):
+    await harness.create()
+    await post(harness, "a", "b", "c")
+    await harness.sql("update endpoints set ordering = 'key'")
+    await harness.sql("insert into order_changes (endpoint_id) select id from endpoints")
+    store = OrderingStore(harness.database, harness.database)
+    while (release := await store.release(batch=100)).has_changes:
+        assert release.released == 0
+        await store.apply_change(batch=1)
+    assert await drain(harness) == ["a", "b", "c"]
+
+
+async def test_locked_delivery_is_released_later(harness):
+    await harness.create(ordering="key")
+    await post(harness, "a")
+    async with harness.database.transaction() as connection:
+        await connection.execute("select from deliveries for update")
+        assert await claim(harness) == {}
+    assert await drain(harness) == ["a"]
