@@ -15,8 +15,9 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.tools.loadtest.backlog import TENANT, BacklogShape, new_id
+from relay.tools.loadtest.backlog import TENANT, BacklogShape
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment, sink_url
+from relay.tools.loadtest.measurement.cpu import tree_seconds
 from relay.tools.loadtest.processes import ChildProcess, child_process
 
 UNORDERED, BESIDE_PARKED, ORDERED = "unordered", "unordered beside parked rows", "ordered"
@@ -29,10 +30,7 @@ WARM_UP_SHARE = 0.15
 DRAIN_TIMEOUT_SECONDS = 120.0
 
 _PARK = """
-    with endpoint as (
-        insert into endpoints (id, tenant, name, url, event_types, rate_per_second, burst, max_in_flight, ordering)
-        values ($1, $2, 'parked', 'http://127.0.0.1:1/', '{parked}', 1, 1, 1, 'key')
-    ), state as (insert into endpoint_state (endpoint_id) values ($1))
+    with ordered as (update endpoints set ordering = 'key' where id = $1)
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
     select r.id, r.id, $1, $2, current_date, parked_at(), n % $4, n
     from generate_series(1, $3::integer) n, lateral (select lpad(to_hex(n), 32, '0')::uuid as id) r
@@ -43,12 +41,12 @@ def report(line: str) -> None:
     print(line, flush=True)
 
 
-async def park(env: BenchEnvironment, rows: int) -> None:
-    """Add an endpoint with parked deliveries. No key is marked, so they are never released and need no events."""
+async def park(env: BenchEnvironment, endpoint: UUID, rows: int) -> None:
+    """Park deliveries to an endpoint. No key is marked, so they are never released and need no events."""
     report(f"parking {rows:,} deliveries")
     connection = await asyncpg.connect(env.dsn)
     try:
-        await connection.execute(_PARK, new_id(), TENANT, rows, KEYS)
+        await connection.execute(_PARK, endpoint, TENANT, rows, KEYS)
         await connection.execute("vacuum analyze deliveries")
     finally:
         await connection.close()
@@ -62,14 +60,16 @@ async def wait_for_requests(sink: ChildProcess, count: int) -> tuple[int, float]
     return arrived, time.monotonic()
 
 
-async def drain(env: BenchEnvironment, endpoint: UUID, sink: ChildProcess, shape: BacklogShape) -> float:
-    """Queue a backlog, drain it with one dispatcher, and return the deliveries per second."""
+async def drain(env: BenchEnvironment, endpoint: UUID, sink: ChildProcess, shape: BacklogShape) -> tuple[float, float]:
+    """Drain a new backlog with one dispatcher. Return the deliveries per second and the CPU seconds of each."""
     await env.enqueue([endpoint], shape)
     first = sink.request_counts()["requests"]
-    with env.dispatcher(1):
+    with env.dispatcher(1) as dispatcher:
         start_count, start = await wait_for_requests(sink, first + int(shape.events * WARM_UP_SHARE))
+        cpu_before = tree_seconds(dispatcher.pid) + env.postgres_seconds()
         end_count, end = await wait_for_requests(sink, first + shape.events)
-    return (end_count - start_count) / (end - start)
+        cpu = tree_seconds(dispatcher.pid) + env.postgres_seconds() - cpu_before
+    return (end_count - start_count) / (end - start), cpu / (end_count - start_count)
 
 
 async def measure(plain: BenchEnvironment, crowded: BenchEnvironment, options: argparse.Namespace) -> bool:
@@ -79,8 +79,8 @@ async def measure(plain: BenchEnvironment, crowded: BenchEnvironment, options: a
         unordered, ordered = await plain.subscribe([url, url])
         async with plain.database() as database, database.connection() as connection:
             await connection.execute("update endpoints set ordering = 'key' where id = $1", ordered)
-        (beside_parked,) = await crowded.subscribe([url])
-        await park(crowded, options.parked)
+        beside_parked, blocked = await crowded.subscribe([url, url])
+        await park(crowded, blocked, options.parked)
         cases = {
             UNORDERED: (plain, unordered, 0),
             BESIDE_PARKED: (crowded, beside_parked, 0),
@@ -90,8 +90,9 @@ async def measure(plain: BenchEnvironment, crowded: BenchEnvironment, options: a
         for _ in range(options.rounds):
             for name, (env, endpoint, keys) in cases.items():
                 shape = BacklogShape(options.events, 1, PAYLOAD_BYTES, ordering_keys=keys)
-                rates[name].append(await drain(env, endpoint, sink, shape))
-                report(f"{name:>30} {rates[name][-1]:8,.0f} deliveries/s")
+                rate, cpu = await drain(env, endpoint, sink, shape)
+                rates[name].append(rate)
+                report(f"{name:>30} {rate:8,.0f} deliveries/s {cpu * 1e6:6,.0f} µs of CPU time each")
     shares = {name: statistics.median(rates[name]) / statistics.median(rates[UNORDERED]) for name in MIN_SHARES}
     for name, share in shares.items():
         report(f"{name}: {share:.0%} of the unordered rate; target: {MIN_SHARES[name]:.0%}")
