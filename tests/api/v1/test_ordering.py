@@ -152,3 +152,17 @@ async def test_locked_delivery_is_released_later(harness):
         await connection.execute("select from deliveries for update")
         assert await claim(harness) == {}
     assert await drain(harness) == ["a"]
+
+
+async def test_pull_consumer_gets_the_next_event_right_after_an_ack_or_erasure(harness):
+    created = await harness.send("POST", ENDPOINTS, {"transport": "pull", "ordering": "key"})
+    path = f"{ENDPOINTS}/{created.json()['id']}"
+    await post(harness, "a", "b", "c")
+
+    async def receive():
+        (delivery,) = (await harness.send("POST", f"{path}/receive", {"max": 10, "wait_seconds": 0})).json()["data"]
+        return delivery
+
+    await harness.send("POST", f"{path}/ack", {"leases": [(await receive())["lease"]]})
+    await harness.send("DELETE", f"/v1/receipts/{(await receive())['receipt_id']}/payload")
+    assert (await receive())["event_id"] == "c"

@@ -10,9 +10,7 @@ from __future__ import annotations
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.store.queue.ordering import OrderingStore
-
-BATCH = 1_000
+from relay.store.queue.ordering import RELEASE_BATCH, OrderingStore
 
 PACE_SECONDS = 0.005
 """Minimum pause after a batch that was not full."""
@@ -44,7 +42,7 @@ class Sequencer:
         released_at = float("-inf")
         while True:
             self._wakeup.reset()
-            release = await self._store.release(batch=BATCH)
+            release = await self._store.release()
             self._is_used = release.is_used
             self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
             if release.released:
@@ -53,8 +51,8 @@ class Sequencer:
             if release.has_changes:
                 await self._store.apply_change()
                 continue
-            if release.marks != BATCH or not release.released:
+            if release.marks != RELEASE_BATCH or not release.released:
                 await self._runtime.sleep(PACE_SECONDS)
-            if release.marks not in (None, BATCH):
+            if release.marks not in (None, RELEASE_BATCH):
                 idle_seconds = self._runtime.monotonic() - released_at
                 await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))

@@ -14,7 +14,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import Lease, acked_attempt, nacked_attempt
-from relay.domain.endpoints.config import Transport
+from relay.domain.endpoints.config import Endpoint, Ordering, Transport
 from relay.domain.ids import unix_ms
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
 from relay.services.context import Context, command
@@ -41,7 +41,9 @@ async def receive(
     """Lease due deliveries, waiting for the first one. Raise `Disconnected` if the client leaves during the wait."""
     with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
         while True:
-            await _require_pull_endpoint(ctx, endpoint_id)
+            endpoint = await _require_pull_endpoint(ctx, endpoint_id)
+            if endpoint.config.ordering is not Ordering.NONE:
+                await ctx.deps.pull.release_ordered()
             token = ctx.new_id()
             pulled = await _lease(ctx, endpoint_id, options, token)
             if pulled and poll.is_abandoned:
@@ -121,11 +123,13 @@ async def extend(ctx: Context, endpoint_id: UUID, given: LeasesToExtend) -> Leas
     return _applied(await ctx.deps.pull.extend(endpoint_id, leases, given.visibility_seconds), leases)
 
 
-async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> None:
+async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
     if Scope.ADMIN not in ctx.caller.scopes and ctx.caller.endpoint != endpoint_id:
         raise reject(ErrorCode.SCOPE_MISSING, "The key can consume only from its own endpoint.", scope=str(Scope.ADMIN))
-    if (await load_endpoint(ctx, endpoint_id)).config.transport is not Transport.PULL:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    if endpoint.config.transport is not Transport.PULL:
         raise reject(ErrorCode.INVALID, 'Relay pushes events to this endpoint. Create one with "transport": "pull".')
+    return endpoint
 
 
 def _applied(count: int, leases: set[Lease]) -> LeasesApplied:

@@ -23,9 +23,12 @@ begin
     update delivery_attempts a set snippet = null, reason = null, response_headers = null
     where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
       and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
-    -- An ordering key moves on, but not while a request for the erased event may be in flight.
+    -- An ordering key moves on, but not while a request for the erased event may be in flight. A pull consumer's
+    -- lease can last for hours, and holds nothing.
     insert into order_marks (endpoint_id, order_key, held_until, held_by)
-    select d.endpoint_id, d.order_key, d.lease_until, d.id from deliveries d
+    select d.endpoint_id, d.order_key,
+           (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.transport::text <> 'pull'), d.id
+    from deliveries d
     where d.id = any (parts) and d.order_key is not null;
     update deliveries d set last_error = null, order_key = null, order_no = null
     where d.id = any (parts) and (d.last_error is not null or d.order_key is not null);

@@ -8,6 +8,9 @@ from uuid import UUID
 from relay.store.db import statements
 from relay.store.db.database import Database
 
+RELEASE_BATCH = 1_000
+"""The number of marks that one release consumes."""
+
 CHANGE_BATCH = 5_000
 """The number of deliveries that one transaction reorders."""
 
@@ -36,7 +39,7 @@ class OrderingStore:
         self._claims = claims
         self._records = records
 
-    async def release(self, *, batch: int) -> Release:
+    async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
         """Check up to `batch` marked keys, and make the next delivery of each due if it has the turn."""
         async with self._claims.connection() as connection:
             (row,) = await connection.fetch(statements.text("release_ordered"), batch)

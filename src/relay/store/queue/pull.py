@@ -16,6 +16,7 @@ from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.deliveries import RecordResult
+from relay.store.queue.ordering import OrderingStore
 
 
 class PulledDelivery(NamedTuple):
@@ -44,6 +45,10 @@ class PullQueue:
         rows = await self._fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes)
         missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
         return [PulledDelivery(*row) for row in rows if row["event_id"] is not None], missing
+
+    async def release_ordered(self) -> None:
+        """Make the ordered deliveries due whose turn has come, without waiting for a dispatcher to do so."""
+        await OrderingStore(self._database, self._database).release()
 
     async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:
         """Return the endpoints that have a due delivery or no longer exist."""
