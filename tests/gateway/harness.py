@@ -20,17 +20,17 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.events.schema import parse_schema_name
 from relay.domain.runtime import Runtime
+from relay.domain.schemas.name import parse_schema_name
 from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
 from relay.gateway.append.appender import AppendTuning
 from relay.sandbox.pool import ValidatorLimits, ValidatorPool
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import SchemaStore
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from tests.store.timeouts import DEADLINE, AdjustableBarrier, until_available

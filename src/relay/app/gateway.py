@@ -60,6 +60,8 @@ from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
+from relay.store.catalog.event_types import EventTypeStore
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -72,10 +74,8 @@ from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
-from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
-from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.messages.attempts import AttemptStore

@@ -19,9 +19,9 @@ from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.single import EventHandler
 from relay.gateway.validation import PayloadValidator
 from relay.sandbox.pool import ValidatorPool
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import SchemaStore
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import CredentialCache

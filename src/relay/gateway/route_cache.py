@@ -16,10 +16,10 @@ from relay.domain.events.envelope import Envelope
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.event import FilterInput
 from relay.gateway.routes import responses
+from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Versions
 from relay.store.journal.routing_rules import RoutingSnapshot
-from relay.store.journal.schemas import SchemaCatalog, SchemaStore
 
 _MAX_CACHED_ROUTES = 10_000
 

@@ -12,14 +12,14 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from relay.domain.events.operational import RESERVED_PREFIX
-from relay.domain.events.schema import SchemaName, format_version
 from relay.domain.runtime import Runtime
+from relay.domain.schemas.name import SchemaName, format_version
 from relay.gateway.append.submission import Validated
 from relay.gateway.route_cache import RouteCache
 from relay.sandbox.json_schema import CompiledSchema, compile_schema, parse_json
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
+from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.db.errors import StoreUnavailable
-from relay.store.journal.schemas import SchemaCatalog, SchemaStore
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000

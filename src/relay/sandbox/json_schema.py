@@ -23,7 +23,7 @@ from jsonschema_rs import (
     meta,
 )
 
-from relay.domain.events.schema_dialects import DEFAULT_DIALECT, Dialect, dialect_of
+from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 

@@ -16,7 +16,7 @@ from typing import BinaryIO
 
 import msgspec
 
-from relay.domain.events.schema_limits import InvalidSchema, analyze_schema
+from relay.domain.schemas.limits import InvalidSchema, analyze_schema
 from relay.portability.resources import limit_memory
 from relay.sandbox.json_schema import (
     CompiledSchema,

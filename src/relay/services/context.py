@@ -25,11 +25,11 @@ from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.tenants import TenantStore
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.errors import NoSuchTenant, StoreUnavailable
 from relay.store.db.filters import UnknownConsumer
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
-from relay.store.journal.schemas import SchemaStore
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.problems import ErrorCode, Problem, ProblemError

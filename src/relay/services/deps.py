@@ -22,6 +22,8 @@ from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
 from relay.store.auth.tenants import TenantStore
+from relay.store.catalog.event_types import EventTypeStore
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.config import Destinations, EndpointStore
@@ -31,10 +33,8 @@ from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
-from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
-from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore

@@ -10,13 +10,13 @@ import msgspec
 from pydantic import AfterValidator, BaseModel, Field
 
 from relay.domain.events.routing import InvalidEventType, check_event_type
-from relay.domain.events.schema import format_version
+from relay.domain.schemas.name import format_version
 from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Text, request_config, without_nul
 from relay.services.parsing import invalid_field
 from relay.services.schemas import VersionText
+from relay.store.catalog.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
 from relay.store.db.errors import LimitReached
-from relay.store.journal.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
 from relay.web import paging
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 

@@ -8,7 +8,7 @@ from uuid import UUID
 
 from pydantic import BaseModel
 
-from relay.domain.events.schema import SchemaName
+from relay.domain.schemas.name import SchemaName
 from relay.services.fields import Idempotent
 from relay.services.readiness import DurabilityShown
 from relay.web.auth.caller import Caller

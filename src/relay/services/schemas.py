@@ -8,13 +8,13 @@ from typing import Annotated
 
 from pydantic import BaseModel, Field
 
-from relay.domain.events.schema import MAX_VERSION, InvalidSchemaName, SchemaName, format_version, parse_schema_name
+from relay.domain.schemas.name import MAX_VERSION, InvalidSchemaName, SchemaName, format_version, parse_schema_name
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded
 from relay.services.context import Context, command, query
 from relay.services.fields import TYPE_HELP, PageQuery, Timestamp
 from relay.services.parsing import invalid_field
+from relay.store.catalog.schemas import ListedSchema
 from relay.store.db.errors import SchemaLimitReached
-from relay.store.journal.schemas import ListedSchema
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, invalid, reject
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from relay.services.schemas import MAX_SCHEMA_BYTES
-from relay.store.journal.schemas import MAX_SCHEMAS
+from relay.store.catalog.schemas import MAX_SCHEMAS
 from tests.api.harness import JSON, Harness
 from tests.support.asgi import Reply, call
 

@@ -15,9 +15,9 @@ from relay.domain.events.routing import Rule, RuleSet
 from relay.gateway.append.groups import KEY_REUSED, MAX_BYTES, MAX_ROWS, AppendGroup, outcomes, take_group
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.route_cache import RoutingTable
+from relay.store.catalog.schemas import SchemaCatalog
 from relay.store.journal.append import Appended, AppendResult, Versions
 from relay.store.journal.routing_rules import RoutingSnapshot
-from relay.store.journal.schemas import SchemaCatalog
 from relay.store.replication.barrier import Durability
 from relay.web.auth.caller import ANONYMOUS, Caller
 from tests.gateway.harness import TENANT, new_id

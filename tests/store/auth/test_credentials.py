@@ -14,7 +14,7 @@ import pytest
 from relay.domain.auth.credentials import Proof, Scope, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.events.schema import parse_schema_name
+from relay.domain.schemas.name import parse_schema_name
 from relay.store.auth.credentials import (
     AdminKeyRequired,
     CredentialsChanged,
@@ -27,11 +27,11 @@ from relay.store.auth.credentials import (
 )
 from relay.store.auth.signed_requests import SignedRequest, SignedRequests
 from relay.store.auth.snapshot import CredentialReader
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
-from relay.store.journal.schemas import SchemaStore
 from tests.store.harness import new_id
 from tests.store.reuse import reuse_database
 from tests.support.credentials import MAX_UUID, TENANT, CredentialFactory

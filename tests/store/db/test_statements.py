@@ -131,7 +131,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "history/receipts.sql",
         "history/signals.sql",
         "journal/matching.sql",
-        "journal/schemas.sql",
+        "catalog/schemas.sql",
         "messages/attempts.sql",
         "replays/jobs.sql",
     )

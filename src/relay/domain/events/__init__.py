@@ -1,1 +1,1 @@
-"""Rules for events: envelopes, routing, schemas and receipts."""
+"""Rules for events: envelopes, routing and receipts."""

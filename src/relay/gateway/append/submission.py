@@ -15,7 +15,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.events.envelope import Envelope
-from relay.domain.events.schema import SchemaName
+from relay.domain.schemas.name import SchemaName
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
 

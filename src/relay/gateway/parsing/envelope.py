@@ -9,8 +9,8 @@ from typing import NamedTuple
 from relay.domain import ids
 from relay.domain.events.envelope import Envelope
 from relay.domain.events.idempotency import fingerprint
-from relay.domain.events.schema import SchemaName
 from relay.domain.runtime import Runtime
+from relay.domain.schemas.name import SchemaName
 from relay.gateway.append.submission import Submission, Validated
 from relay.gateway.parsing.headers import Forwarded
 from relay.web.auth.caller import Caller

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Mapping
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
-from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.type_from import TypeFrom, TypeHeader
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
 from relay.web.problems import ErrorCode, reject

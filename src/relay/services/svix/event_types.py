@@ -9,7 +9,7 @@ from typing import Any
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.services.context import Context, command, query
 from relay.services.event_types import NO_SUCH_EVENT_TYPE, is_visible, store_entry
-from relay.store.journal.event_types import CatalogEntry, CatalogRow
+from relay.store.catalog.event_types import CatalogEntry, CatalogRow
 from relay.web.problems import ProblemError
 
 

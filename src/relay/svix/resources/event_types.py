@@ -13,7 +13,7 @@ from relay.sandbox.json_schema import SchemaCompileError, check_draft_7
 from relay.services.event_types import is_deeper_than, remove_event_type
 from relay.services.svix import event_types
 from relay.services.svix.event_types import EventTypeExists
-from relay.store.journal.event_types import CatalogRow
+from relay.store.catalog.event_types import CatalogRow
 from relay.svix.errors import error
 from relay.svix.models import Body, FeatureFlags, Identifier, Query, Text
 from relay.svix.paging import ListQuery

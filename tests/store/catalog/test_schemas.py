@@ -6,10 +6,10 @@ import asyncio
 
 import pytest
 
-from relay.domain.events.schema import SchemaName
+from relay.domain.schemas.name import SchemaName
+from relay.store.catalog.event_types import EventTypeStore
+from relay.store.catalog.schemas import SchemaStore
 from relay.store.journal.append import StaleSnapshot
-from relay.store.journal.event_types import EventTypeStore
-from relay.store.journal.schemas import SchemaStore
 from tests.store.harness import SOURCE, TENANT, Harness, event
 from tests.store.reuse import reuse_database
 

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 from urllib.parse import unquote, urljoin, urlsplit
 
-from relay.domain.events.schema_dialects import DEFAULT_DIALECT, Dialect, dialect_of
+from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
 
 MAX_JSON_DEPTH = 64
 

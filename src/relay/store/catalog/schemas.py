@@ -14,7 +14,7 @@ from datetime import datetime
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
-from relay.domain.events.schema import SchemaName
+from relay.domain.schemas.name import SchemaName
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name, parse_version
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name, parse_version
 
 
 @pytest.mark.parametrize(

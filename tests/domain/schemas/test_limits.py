@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.events.schema_limits import (
+from relay.domain.schemas.limits import (
     MAX_JSON_DEPTH,
     MAX_SCHEMA_DEPTH,
     MAX_WEIGHT,

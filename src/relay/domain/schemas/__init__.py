@@ -1,0 +1,1 @@
+"""Rules for JSON Schemas: names, dialects and cost limits."""

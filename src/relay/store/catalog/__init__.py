@@ -1,0 +1,1 @@
+"""The event catalog and the versioned schemas of event types."""
