@@ -4,11 +4,15 @@ import re
 from dataclasses import dataclass, replace
 from urllib.parse import urlencode
 
+import pytest
+
 from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.portal import create_portal
+from relay.portal import create_portal, wording
 from relay.portal.app import PAGES
+from relay.portal.pages.deliveries.routes import Row, latest_failure
+from relay.services.receipts.models import DeliveryShown
 from tests.api.harness import attempt_record
 from tests.console.harness import FORM, Page
 from tests.support.asgi import call
@@ -219,3 +223,35 @@ async def test_catalog_opens_a_type_with_a_slash(harness, organization):
     await harness.send("PUT", "/v1/event-types/orders/create", {"description": "An order was placed."})
     ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
     assert (await ada.open("GET", f"{BASE}/event-types/orders/create")).status == 200
+
+
+async def test_search_for_a_delivery_id_opens_only_the_customers_own_delivery(organization):
+    ada, bob = await customer(organization, "ada"), await customer(organization, "bob")
+    search = f"{BASE}/deliveries?search={ada.ids['deliveries']}"
+    assert (await ada.open("GET", search)).reply.headers["location"] == ada.path(f"{BASE}/deliveries/{{id}}")
+    assert (await bob.open("GET", search)).status == 200
+
+
+@pytest.mark.parametrize(
+    ("status", "last_error", "cause"),
+    [
+        ("dead", "503 (server_error)", "HTTP 503"),
+        ("pending", "connect_refused: 10.0.0.1", "Connection refused"),
+        ("dead", "local: see the dispatcher's logs", ""),
+        ("dead", None, ""),
+        ("delivered", "503 (server_error)", ""),
+    ],
+)
+def test_failure_cause_never_repeats_the_stored_error(status, last_error, cause):
+    delivery = DeliveryShown.model_construct(status=status, last_error=last_error, redriven_at=None)
+    assert wording.failure_cause(delivery) == cause
+
+
+@pytest.mark.parametrize(
+    ("statuses", "position"), [(["pending", "dead"], 1), (["delivered", "dead"], None), (["pending"], None)]
+)
+def test_endpoint_is_failing_until_a_newer_delivery_succeeds(statuses, position):
+    rows = [
+        Row(None, DeliveryShown.model_construct(status=each, last_error=None, redriven_at=None)) for each in statuses
+    ]
+    assert latest_failure(rows) is (None if position is None else rows[position].delivery)

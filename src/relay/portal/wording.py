@@ -6,6 +6,7 @@ chooses its own text by error code, and never shows a stored error or reason.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import NamedTuple, cast
 
@@ -13,6 +14,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.rejection import EgressRejectionReason
+from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
@@ -32,8 +34,6 @@ NOTICES = {
     "paused": "Endpoint paused.",
     "resumed": "The endpoint is active again.",
     "rotated": "Secret rotated. Reveal the new secret and update your server.",
-    "tested": "Test event queued.",
-    "resent": "The event was queued to be sent again.",
 }
 
 ENDPOINT_STATES = {
@@ -46,6 +46,8 @@ ENDPOINT_STATES = {
         "Once it works, re-enable it, then recover failed deliveries and replay missed events.",
     ),
 }
+
+_GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
 
 _INTERNAL_HEADERS = frozenset(
     {"Relay-Receipt-Id", "Relay-Received-At", "Relay-Journal-Position", "Relay-Generation", "Relay-Hops", "User-Agent"}
@@ -148,6 +150,15 @@ def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:
     return delivery.last_error is not None and not is_resent
 
 
+def failure_cause(delivery: DeliveryShown) -> str:
+    """Return a few words on why a delivery failed, or an empty string if it has not failed or the cause is internal."""
+    if not has_failed(delivery):
+        return ""
+    # A stored error starts with the status code or the error class.
+    code = re.split(r"[ :]", delivery.last_error or "")[0]
+    return f"HTTP {code}" if code.isdecimal() else _FAILURES.get(code, "")
+
+
 def attempt_status(attempt: AttemptShown) -> Status:
     tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
     if attempt.status_code is not None:
@@ -155,6 +166,11 @@ def attempt_status(attempt: AttemptShown) -> Status:
     if attempt.error_class is None:  # Only a pull consumer's ack or nack has neither a status nor an error.
         return Status("Acknowledged" if tone == "good" else "Rejected", tone)
     return Status(_FAILURES.get(attempt.error_class, "Interrupted on our side"), tone)
+
+
+def endpoint_caption(endpoint: EndpointShown) -> str:
+    """Return an endpoint's description, or else its name unless Relay generated that from the host."""
+    return endpoint.description or ("" if _GENERATED_NAME.fullmatch(endpoint.name) else endpoint.name)
 
 
 def main_headers(headers: Mapping[str, str]) -> dict[str, str]:

@@ -36,6 +36,10 @@ _LANGUAGES = {
     "rb": "Ruby",
     "sh": "Send a signed request with curl",
 }
+_USAGE = {
+    "py": "# Pass the raw request body, before you parse it as JSON. If verification fails, respond with 400.",
+    "js": "// Pass the raw request body, before you parse it as JSON. If verification fails, respond with 400.",
+}
 _LIBRARIES: Mapping[str, tuple[tuple[str, str, str], ...]] = {
     SignatureProfile.STANDARD: (
         ("py", "import standardwebhooks", "standardwebhooks."),
@@ -85,7 +89,8 @@ def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:
     assignments = {"py": f'secret = "{secret}"', "js": f'const secret = "{secret}";'}
     for language, imports, start in _LIBRARIES[profile]:
         call = next(line for line in _read(f"libraries.{language}.txt").splitlines() if line.startswith(start))
-        yield Snippet(_LANGUAGES[language], f"{imports}\n\n{assignments[language]}\n{call.partition(' //')[0]}")
+        lines = (imports, "", assignments[language], "", _USAGE[language], call.partition(" //")[0])
+        yield Snippet(_LANGUAGES[language], "\n".join(lines))
 
 
 @cache

@@ -18,6 +18,7 @@ from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
 from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, get_delivery, get_payload, get_receipt, list_receipts
 from relay.ui import payloads
+from relay.web.problems import ErrorCode, ProblemError
 
 _FILTERS = ("type", "search", "since")
 _MAX_ENDPOINTS = 100
@@ -38,7 +39,17 @@ def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> 
     return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
 
 
+def latest_failure(rows: Iterable[Row]) -> DeliveryShown | None:
+    """Return the newest delivery that has a result, if that result is a failure."""
+    for _, delivery in rows:
+        if delivery is not None and (delivery.status == "delivered" or has_failed(delivery)):
+            return delivery if has_failed(delivery) else None
+    return None
+
+
 async def show_list(visit: Visit) -> Response:
+    if delivery_id := await _find_delivery(visit, visit.query("search") or ""):
+        return visit.redirect(f"/deliveries/{delivery_id}")
     endpoint_id, only_failed = visit.query("endpoint"), visit.query("status") == "failed"
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
     if endpoint_id is not None:
@@ -90,7 +101,17 @@ async def show_delivery(visit: Visit) -> Response:
 async def resend(visit: Visit) -> Response:
     delivery_id = parse_delivery_id(visit.request.path_params["id"])
     await redrive_delivery(visit.client, delivery_id)
-    return visit.redirect(f"/deliveries/{delivery_id}", "resent")
+    return visit.redirect(f"/deliveries/{delivery_id}")
+
+
+async def _find_delivery(visit: Visit, text: str) -> str | None:
+    """Return the id of the delivery that `text` names. Receivers know it from the `webhook-id` header."""
+    try:
+        return (await get_delivery(visit.client, parse_delivery_id(text.strip()))).id
+    except ProblemError as rejection:
+        if rejection.problem.code is not ErrorCode.NOT_FOUND:
+            raise
+        return None
 
 
 async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | None:

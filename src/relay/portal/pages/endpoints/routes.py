@@ -9,7 +9,7 @@ from starlette.responses import Response
 
 from relay.domain import ids
 from relay.portal.pages.catalog.routes import current_event_types
-from relay.portal.pages.deliveries.routes import log_rows
+from relay.portal.pages.deliveries.routes import latest_failure, log_rows
 from relay.portal.pages.endpoints.forms import current_endpoint, filter_text
 from relay.portal.requests import PAGE_SIZE, Visit, page
 from relay.services.endpoints import service
@@ -42,10 +42,12 @@ async def show(visit: Visit, secret: str | None = None) -> Response:
     endpoint = await current_endpoint(visit)
     recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
     replays = await list_replays(visit.client, visit.path_id(ids.ENDPOINT), PageQuery(limit=_RECENT, cursor=None))
+    rows = log_rows((await list_receipts(visit.client, recent)).data, endpoint.id)
     return visit.render(
         "endpoints/detail.html",
         endpoint=endpoint,
-        rows=log_rows((await list_receipts(visit.client, recent)).data, endpoint.id),
+        rows=rows,
+        failure=latest_failure(rows),
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),
@@ -69,7 +71,7 @@ async def rotate_secret(visit: Visit) -> Response:
 
 async def send_test(visit: Visit) -> Response:
     accepted = await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), visit.form.get("type") or None)
-    return visit.redirect(f"/deliveries/{accepted.result.deliveries[0].id}", "tested")
+    return visit.redirect(f"/deliveries/{accepted.result.deliveries[0].id}")
 
 
 async def pause(visit: Visit) -> Response:
