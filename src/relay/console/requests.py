@@ -225,6 +225,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "is_anonymous": visit is not None and visit.visitor.is_anonymous,
         "actor": None if caller is None else caller.actor,
         "tenant": None if caller is None else caller.tenant,
+        "tenant_name": None if visit is None else visit.visitor.tenant_name,
         "has_customers": visit is not None and visit.own_client.caller.is_organization,
         "is_operator": visit is not None and visit.is_operator,
         "home": None if caller is None else caller.home,

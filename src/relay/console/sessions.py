@@ -44,6 +44,8 @@ class Visitor:
     token: str
     is_new: bool
     caller: Caller | None
+    tenant_name: str | None = None
+    """The name of the tenant that the user has switched to."""
 
     @property
     def is_anonymous(self) -> bool:
@@ -75,7 +77,7 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
             caller = await _authenticate(deps, session.secret_sha256, session.tenant)
     except ProblemError:
         return Visitor(token, submitted is None, None)
-    visitor = Visitor(token, submitted is None, caller)
+    visitor = Visitor(token, submitted is None, caller, None if session is None else session.tenant_name)
     if visitor.is_anonymous and not is_local_host(request.headers.get("host", "")):
         raise ProblemError(CROSS_SITE)
     return visitor

@@ -311,7 +311,8 @@ async def test_operator_switches_tenant_and_back(harness: ConsoleHarness, operat
     await browser.post(TENANTS, {"id": "acct_acme", "name": "Acme"})
     assert "acct_acme" in (await browser.get(TENANTS)).text
     assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).location == "/console/?said=moved"
-    assert "acct_acme" in (await browser.get("/console/")).texts("notice elsewhere")[0]
+    banner = (await browser.get("/console/")).texts("notice elsewhere")[0]
+    assert all(each in banner for each in ("Acme", "acct_acme"))
     await browser.post(f"{TENANTS}/look", {"tenant": ""})
     assert (await browser.get("/console/")).texts("notice elsewhere") == []
 

@@ -23,6 +23,7 @@ class Session(NamedTuple):
 
     secret_sha256: bytes
     tenant: str | None
+    tenant_name: str | None = None
 
 
 class Sessions:

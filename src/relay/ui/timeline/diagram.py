@@ -120,6 +120,7 @@ class Swimlane:
     full_name: str
     status_text: str
     is_stopped: bool
+    is_retrying: bool
     segments: tuple[Segment, ...]
     markers: tuple[Marker, ...]
 
@@ -252,6 +253,7 @@ def _swimlane(timeline: DeliveryTimeline, number: int, scale: TimeScale, closed_
         full_name=name,
         status_text=timeline.status_text,
         is_stopped=timeline.delivery["status"] == "dead",
+        is_retrying=timeline.delivery["status"] == "pending" and bool(timeline.delivery.get("last_error")),
         segments=tuple(segments),
         markers=tuple(_deduplicate(_markers(timeline.steps, scale))),
     )
