@@ -86,7 +86,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--events", type=int, default=20_000, help="the size of each backlog")
     parser.add_argument("--endpoints", type=int, default=4)
-    parser.add_argument("--batch", type=int, default=100, help="deliveries per call to receive")
+    parser.add_argument("--batch", type=int, default=500, help="deliveries per call to receive")
     options = parser.parse_args()
     shape = BacklogShape(options.events, options.endpoints, PAYLOAD_BYTES)
     ratio = statistics.median(pull / push for push, pull in asyncio.run(compare(options.rounds, shape, options.batch)))

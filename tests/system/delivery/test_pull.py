@@ -1,16 +1,26 @@
 """Pull consumers and `relay listen`, against real processes."""
 
 import json
+import shlex
 from base64 import b64decode
 
 import pytest
 
+from tests.support.doc_blocks import block
 from tests.support.installation import Service, api, eventually, post
 
 DEADLINE = 60.0
 EVENT = b'{"type": "invoice.paid"}'
 
 pytestmark = pytest.mark.slow
+
+
+def documented(page):
+    return [shlex.split(line)[1:] for line in block(page, "relay ").text.splitlines()]
+
+
+ADD_ENDPOINT, CREATE_KEY = documented("docs/guides/pull.md")
+(LISTEN,) = documented("docs/guides/listen.md")
 
 
 def call(gateway, endpoint, verb, **body):
@@ -23,7 +33,7 @@ def start(installation, *options):
     gateway = installation.gateway()
     assert installation.dispatcher().started
     installation.environment["RELAY_URL"] = gateway.url
-    added = installation.run("endpoints", "add", "--pull", "--name", "worker", *options)
+    added = installation.run(*ADD_ENDPOINT, *options)
     assert added.returncode == 0, added.stderr
     return gateway, json.loads(added.stdout)["id"]
 
@@ -41,7 +51,7 @@ async def test_expired_leases_end_in_a_dead_letter(installation, transport):
 
     admin = installation.run("keys", "create", "admin", "--scope", "admin")
     installation.environment["RELAY_API_KEY"] = json.loads(admin.stdout)["secret"]
-    key = installation.run("keys", "create", "worker", "--scope", "consume", "--endpoint", "worker")
+    key = installation.run(*CREATE_KEY)
     assert json.loads(key.stdout)["endpoint"] == endpoint
 
 
@@ -67,7 +77,7 @@ def test_ordered_deliveries_are_leased_one_per_key(installation):
 
 async def test_listen_forwards_signed_copies_across_a_restart(installation, receiver):
     gateway = installation.gateway()
-    arguments = ("listen", "--forward-to", receiver.url("/verify"), "--type", "invoice.*")
+    arguments = tuple(receiver.url("/verify") if each.startswith("http:") else each for each in LISTEN)
     environment = {**installation.environment, "RELAY_URL": gateway.url}
     listener = Service("listen", arguments, environment, installation.directory / "listen.log")
     installation.services.append(listener)
