@@ -73,17 +73,7 @@ class JournalPublisher:
             raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=self.max_payload_bytes)
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
-        validated = await self.validator.validate(
-            ValidationRequest(
-                caller.tenant,
-                caller.source,
-                posted.key,
-                posted.type,
-                posted.requested_schema,
-                posted.payload,
-                caller.organization,
-            )
-        )
+        validated = await self.validator.validate(ValidationRequest.of(caller, posted))
         if isinstance(validated, Problem):
             await self.senders.recheck(caller)
             raise ProblemError(validated)

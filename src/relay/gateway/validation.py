@@ -15,11 +15,13 @@ from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import SchemaName, format_version
 from relay.gateway.append.submission import Validated
+from relay.gateway.parsing.envelope import PostedEvent
 from relay.gateway.route_cache import RouteCache
 from relay.sandbox.json_schema import CompiledSchema, compile_schema, parse_json
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
 from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.caller import Caller
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000
@@ -61,6 +63,18 @@ class ValidationRequest(NamedTuple):
     requested_schema: SchemaName | None
     payload: bytes
     organization: str | None = None
+
+    @classmethod
+    def of(cls, caller: Caller, event: PostedEvent) -> ValidationRequest:
+        return cls(
+            caller.tenant,
+            caller.source,
+            event.key,
+            event.type,
+            event.requested_schema,
+            event.payload,
+            caller.organization,
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,7 +37,7 @@ logger = logging.getLogger(__name__)
 _AUTHENTICATION_HEADERS = (AUTHORIZATION, TENANT, *origin.HEADERS)
 _COMMON_HEADERS = ((b"access-control-allow-origin", b"*"), (b"cache-control", b"no-store"))
 """Any site may call the API, because it does not use cookies. Some responses contain secrets."""
-_NOBODY = Caller("", "", "", frozenset())
+_UNAUTHENTICATED = Caller("", "", "", frozenset())
 """The caller of public operations. It has no scopes."""
 _NOT_AN_ORGANIZATION = (
     "This API needs an organization's key. Create an organization with `relay tenants create`, then create a key in it."
@@ -97,7 +97,7 @@ class SvixApi:
 
     async def _authenticate(self, route: Route, headers: Mapping[bytes, bytes]) -> Caller:
         if route.permission is None:
-            return _NOBODY
+            return _UNAUTHENTICATED
         authenticator = self._deps.authenticator
         authenticate = authenticator.authenticate if route.ingests else authenticator.authenticate_fresh
         relevant = {name: headers[name] for name in _AUTHENTICATION_HEADERS if name in headers}

@@ -94,7 +94,7 @@ async def run_with_faults(installation, halfway):
                 for key in KEYS:
                     producers.create_task(produce(client, urls, key, numbers, choices))
                 count = numbers.start * len(KEYS) + faults.randrange(1, len(KEYS))
-                await eventually(lambda count=count: flaky.has_accepted(count), DEADLINE, "the round is under way")
+                await eventually(lambda count=count: flaky.has_accepted(count), DEADLINE, "the round is in progress")
                 if index == ROUNDS // 2:
                     await halfway(dispatchers)
                 await kill_worker(victim)

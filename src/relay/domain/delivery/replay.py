@@ -12,7 +12,7 @@ from relay.domain.events.routing import TEST_EVENT_TYPE, matching_patterns
 
 
 class DeliveryHistory(StrEnum):
-    """What has become of an event's delivery to one endpoint."""
+    """The state of an event's delivery to one endpoint."""
 
     MISSING = "missing"
     FAILED = "failed"

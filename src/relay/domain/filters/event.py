@@ -19,7 +19,7 @@ MISSING = object()
 _UNPARSED = object()
 
 
-class TooMuchWork(Exception):
+class WorkLimitExceeded(Exception):
     """The filters have used up the event's work limit."""
 
 
@@ -43,9 +43,9 @@ class FilterInput:
         return self._data
 
     def spend(self, steps: int) -> None:
-        """Deduct work that is about to be done. Raise `TooMuchWork` if it exceeds the remaining limit."""
+        """Deduct work that is about to be done. Raise `WorkLimitExceeded` if it exceeds the remaining limit."""
         if steps > self.steps_left:
-            raise TooMuchWork
+            raise WorkLimitExceeded
         self.steps_left -= steps
 
 

@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from relay.domain.filters.event import FIELDS, MISSING, FilterInput, TooMuchWork
+from relay.domain.filters.event import FIELDS, MISSING, FilterInput, WorkLimitExceeded
 from relay.domain.filters.operators import OPERATORS, Test, equals
 
 MAX_BYTES = 4096
@@ -53,7 +53,7 @@ class Filter:
 
     def matches(self, event: FilterInput) -> bool:
         """Return whether the event matches. An event that is too expensive to examine does, so that it is not lost."""
-        with suppress(TooMuchWork):
+        with suppress(WorkLimitExceeded):
             return self._test(event, event)
         return True
 

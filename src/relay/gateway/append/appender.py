@@ -33,7 +33,7 @@ from relay.domain.telemetry.events import (
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
 from relay.gateway.append.groups import MAX_ROWS, NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
 from relay.gateway.append.submission import DRAINING, Submission, SubmissionQueue, resolve_all
-from relay.gateway.append.tenant_limits import BlockedTenants, Holdings
+from relay.gateway.append.tenant_limits import BlockedTenants, QueueUsage
 from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
@@ -166,7 +166,7 @@ class Appender:
         self._blocked = BlockedTenants()
         self._is_backlogged = False
         # Counted only while the queue is full, and at most once per append.
-        self._holdings: Holdings | None = None
+        self._usage: QueueUsage | None = None
 
     def submit(self, submission: Submission) -> None:
         """Queue an event for the journal. The result, including any rejection, is set on `submission.outcome`."""
@@ -233,11 +233,11 @@ class Appender:
         waiting = len(self._queue) + self._confirmer.waiting + self._revalidator.waiting
         waiting_bytes = self._queue.payload_bytes + self._confirmer.payload_bytes
         if not waiting or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
-            self._holdings = None
+            self._usage = None
             return None
-        if self._holdings is None:
-            self._holdings = Holdings([*self._queue, *self._confirmer.submissions, *self._revalidator.submissions])
-        held = self._holdings
+        if self._usage is None:
+            self._usage = QueueUsage([*self._queue, *self._confirmer.submissions, *self._revalidator.submissions])
+        held = self._usage
         if not (
             fair_share.fits(count, held=held.events[tenant], total=waiting, limit=self._max_waiting)
             and fair_share.fits(size, held=held.bytes[tenant], total=waiting_bytes, limit=self._max_waiting_bytes)
@@ -305,7 +305,7 @@ class Appender:
             self._queue.interleave_tenants()
         recheck_caller = partial(self._credential_cache.recheck, credentials)
         group = take_group(self._queue, routes, self._barrier.durability, self._runtime.entropy, recheck_caller)
-        self._is_backlogged, self._holdings = bool(self._queue), None
+        self._is_backlogged, self._usage = bool(self._queue), None
         for submission, rejection in group.rejected:
             submission.resolve(rejection)
         return group

@@ -50,7 +50,7 @@ class BlockedTenants:
         return problem if now < until and submission.key is None else None
 
 
-class Holdings:
+class QueueUsage:
     """The number of waiting events and their payload bytes, by tenant."""
 
     def __init__(self, waiting: Iterable[Submission]) -> None:

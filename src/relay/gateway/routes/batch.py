@@ -143,16 +143,7 @@ class BatchHandler(IngestHandler):
             elif self._runtime.monotonic() > deadline:
                 validated.append(OVERLOADED)
             else:
-                request = ValidationRequest(
-                    caller.tenant,
-                    caller.source,
-                    each.key,
-                    each.type,
-                    each.requested_schema,
-                    each.payload,
-                    caller.organization,
-                )
-                validated.append(await self._validator.validate(request))
+                validated.append(await self._validator.validate(ValidationRequest.of(caller, each)))
         return validated
 
     def _build_submissions(

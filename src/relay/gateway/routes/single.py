@@ -153,16 +153,7 @@ class EventHandler(IngestHandler):
         return self._response(outcome)
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
-        request = ValidationRequest(
-            caller.tenant,
-            caller.source,
-            posted.key,
-            posted.type,
-            posted.requested_schema,
-            posted.payload,
-            caller.organization,
-        )
-        validated = await self._validator.validate(request)
+        validated = await self._validator.validate(ValidationRequest.of(caller, posted))
         if isinstance(validated, Problem):
             await self._senders.recheck(caller)
             raise ProblemError(validated)
