@@ -20,5 +20,5 @@ def test_blocked_key_is_listed_and_explained(relay, shell):
     (blocked,) = asyncio.run(eventually(blocked_keys, 60, "the key is blocked"))
 
     assert (blocked["ordering_key"], blocked["receipt_id"], blocked["waiting"]) == ("order-7", first["receipt_id"], 1)
-    assert "order-7" in shell.run("endpoints", "show", "ordered").stdout
-    assert first["receipt_id"] in shell.run("receipt", second["receipt_id"]).stdout
+    assert b"order-7" in shell.run("endpoints", "show", "ordered").stdout
+    assert first["receipt_id"].encode() in shell.run("receipt", second["receipt_id"]).stdout
