@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from tests.cli.conftest import run_on_terminal
 from tests.support.installation import eventually
 
 pytestmark = pytest.mark.slow
@@ -20,5 +21,5 @@ def test_blocked_key_is_listed_and_explained(relay, shell):
     (blocked,) = asyncio.run(eventually(blocked_keys, 60, "the key is blocked"))
 
     assert (blocked["ordering_key"], blocked["receipt_id"], blocked["waiting"]) == ("order-7", first["receipt_id"], 1)
-    assert b"order-7" in shell.run("endpoints", "show", "ordered").stdout
-    assert first["receipt_id"].encode() in shell.run("receipt", second["receipt_id"]).stdout
+    assert "order-7" in run_on_terminal(shell, "endpoints", "show", "ordered")
+    assert first["receipt_id"] in run_on_terminal(shell, "receipt", second["receipt_id"])

@@ -214,7 +214,7 @@ BACKUP_COMMANDS = ["backup {folder}/relay.dump", "mark-restored", "restore {fold
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
-    "endpoints secret",
+    *("endpoints secret", "endpoints blocked-keys"),
 }
 SERVICES = {"listen", "up", "gateway", "dispatcher", "testkit"}
 
