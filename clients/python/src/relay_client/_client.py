@@ -1,0 +1,271 @@
+"""The sync and async clients. They only perform the I/O of the shared `Operations`."""
+
+# ruff: noqa: A002 - `type` and `max` are the names in Relay's API
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import threading
+import time
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
+from typing import Any, Self, TypeVar, cast
+
+import httpx
+
+from relay_client._errors import APIError
+from relay_client._models import Accepted, Event, Message
+from relay_client._operations import Operation, Operations, Step
+
+T = TypeVar("T")
+
+
+class Relay:
+    """A client for one Relay installation. Create it once and share it between threads.
+
+    `tenant` is the default tenant of every call. `timeout` limits each network operation, in seconds. A failed request
+    is retried up to `max_retries` times. Pass `http_client` to configure TLS or a proxy; you must close it yourself.
+    """
+
+    def __init__(
+        self,
+        url: str,
+        api_key: str | None = None,
+        *,
+        tenant: str | None = None,
+        timeout: float = 30,
+        max_retries: int = 8,
+        http_client: httpx.Client | None = None,
+    ) -> None:
+        self._http = http_client or httpx.Client()
+        self._owns_http = http_client is None
+        self._operations = Operations(self._http.build_request, url, api_key, tenant, timeout, max_retries)
+
+    def send(
+        self,
+        type: str,
+        payload: object,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        ordering_key: str | None = None,
+        subject: str | None = None,
+        content_type: str = "application/json",
+    ) -> Accepted:
+        """Publish an event. Bytes are sent unchanged, and any other payload is serialized as JSON.
+
+        Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
+        """
+        operation = self._operations.send(type, payload, tenant, idempotency_key, ordering_key, subject, content_type)
+        return self._run(operation)
+
+    def send_batch(self, events: Iterable[Event]) -> list[Accepted | APIError]:
+        """Publish up to 1,000 events, and return a result for each. Check them all: a failed event does not raise."""
+        return self._run(self._operations.send_batch(events))
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        json: object = None,
+        params: Mapping[str, Any] | None = None,
+        tenant: str | None = None,
+    ) -> Any:
+        """Call any route of the API, and return the parsed response."""
+        return self._run(self._operations.request(method, path, json, params, tenant))
+
+    def paginate(self, path: str, *, tenant: str | None = None, **params: Any) -> Iterator[dict[str, Any]]:
+        """Iterate over every item of a list, such as `/v1/receipts`. `params` are its query parameters."""
+        while True:
+            page = self.request("GET", path, params=params, tenant=tenant)
+            yield from page["data"]
+            if page.get("next_cursor") is None:
+                return
+            params["cursor"] = page["next_cursor"]
+
+    def receive(
+        self, endpoint_id: str, *, max: int = 10, wait_seconds: int = 20, visibility_seconds: int = 30
+    ) -> list[Message]:
+        """Lease up to `max` messages from a pull endpoint, waiting up to `wait_seconds` for the first."""
+        return self._run(self._operations.receive(endpoint_id, max, wait_seconds, visibility_seconds))
+
+    def ack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        """Mark messages as processed."""
+        self._run(self._operations.update_leases(endpoint_id, "ack", messages))
+
+    def nack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        """Mark messages as failed, so that the endpoint's retry rule applies."""
+        self._run(self._operations.update_leases(endpoint_id, "nack", messages))
+
+    def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: int = 30) -> None:
+        """Renew the leases of messages."""
+        operation = self._operations.update_leases(
+            endpoint_id, "extend", messages, visibility_seconds=visibility_seconds
+        )
+        self._run(operation)
+
+    def consume(
+        self,
+        endpoint_id: str,
+        handler: Callable[[Message], object],
+        *,
+        stop: threading.Event | None = None,
+        max: int = 10,
+        wait_seconds: int = 20,
+        visibility_seconds: int = 30,
+    ) -> None:
+        """Call `handler` with each message of a pull endpoint, until `stop` is set.
+
+        A message is acked when the handler returns. If it raises, the exception is logged and the message is nacked.
+        """
+        if inspect.iscoroutinefunction(handler):
+            raise TypeError("An async handler needs AsyncRelay.")
+        stopped = stop.is_set if stop else lambda: False
+        self._run(self._operations.consume(endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+
+    def close(self) -> None:
+        if self._owns_http:
+            self._http.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _run(self, operation: Operation[T]) -> T:
+        try:
+            step = next(operation)
+            while True:
+                try:
+                    result = self._perform(step)
+                except Exception as error:  # noqa: BLE001 - the operation handles it or raises it again
+                    step = operation.throw(error)
+                else:
+                    step = operation.send(result)
+        except StopIteration as finished:
+            return cast("T", finished.value)
+
+    def _perform(self, step: Step) -> object:
+        if isinstance(step, httpx.Request):
+            return self._http.send(step)
+        if not callable(step):
+            time.sleep(step)
+        elif inspect.isawaitable(step()):
+            raise TypeError("The handler returned an awaitable, which needs AsyncRelay.")
+        return None
+
+
+class AsyncRelay:
+    """The asyncio version of `Relay`, with the same arguments and methods."""
+
+    def __init__(
+        self,
+        url: str,
+        api_key: str | None = None,
+        *,
+        tenant: str | None = None,
+        timeout: float = 30,
+        max_retries: int = 8,
+        http_client: httpx.AsyncClient | None = None,
+    ) -> None:
+        self._http = http_client or httpx.AsyncClient()
+        self._owns_http = http_client is None
+        self._operations = Operations(self._http.build_request, url, api_key, tenant, timeout, max_retries)
+
+    async def send(
+        self,
+        type: str,
+        payload: object,
+        *,
+        tenant: str | None = None,
+        idempotency_key: str | None = None,
+        ordering_key: str | None = None,
+        subject: str | None = None,
+        content_type: str = "application/json",
+    ) -> Accepted:
+        operation = self._operations.send(type, payload, tenant, idempotency_key, ordering_key, subject, content_type)
+        return await self._run(operation)
+
+    async def send_batch(self, events: Iterable[Event]) -> list[Accepted | APIError]:
+        return await self._run(self._operations.send_batch(events))
+
+    async def request(
+        self,
+        method: str,
+        path: str,
+        *,
+        json: object = None,
+        params: Mapping[str, Any] | None = None,
+        tenant: str | None = None,
+    ) -> Any:
+        return await self._run(self._operations.request(method, path, json, params, tenant))
+
+    async def paginate(self, path: str, *, tenant: str | None = None, **params: Any) -> AsyncIterator[dict[str, Any]]:
+        while True:
+            page = await self.request("GET", path, params=params, tenant=tenant)
+            for item in page["data"]:
+                yield item
+            if page.get("next_cursor") is None:
+                return
+            params["cursor"] = page["next_cursor"]
+
+    async def receive(
+        self, endpoint_id: str, *, max: int = 10, wait_seconds: int = 20, visibility_seconds: int = 30
+    ) -> list[Message]:
+        return await self._run(self._operations.receive(endpoint_id, max, wait_seconds, visibility_seconds))
+
+    async def ack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        await self._run(self._operations.update_leases(endpoint_id, "ack", messages))
+
+    async def nack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        await self._run(self._operations.update_leases(endpoint_id, "nack", messages))
+
+    async def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: int = 30) -> None:
+        operation = self._operations.update_leases(
+            endpoint_id, "extend", messages, visibility_seconds=visibility_seconds
+        )
+        await self._run(operation)
+
+    async def consume(
+        self,
+        endpoint_id: str,
+        handler: Callable[[Message], object],
+        *,
+        stop: asyncio.Event | None = None,
+        max: int = 10,
+        wait_seconds: int = 20,
+        visibility_seconds: int = 30,
+    ) -> None:
+        stopped = stop.is_set if stop else lambda: False
+        await self._run(self._operations.consume(endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+
+    async def aclose(self) -> None:
+        if self._owns_http:
+            await self._http.aclose()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    async def _run(self, operation: Operation[T]) -> T:
+        try:
+            step = next(operation)
+            while True:
+                try:
+                    result = await self._perform(step)
+                except Exception as error:  # noqa: BLE001 - the operation handles it or raises it again
+                    step = operation.throw(error)
+                else:
+                    step = operation.send(result)
+        except StopIteration as finished:
+            return cast("T", finished.value)
+
+    async def _perform(self, step: Step) -> object:
+        if isinstance(step, httpx.Request):
+            return await self._http.send(step)
+        result = step() if callable(step) else asyncio.sleep(step)
+        return await result if inspect.isawaitable(result) else result

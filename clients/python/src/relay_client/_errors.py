@@ -1,0 +1,88 @@
+"""The client's exceptions."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+class RelayError(Exception):
+    """The base class of the client's exceptions."""
+
+    idempotency_key: str | None = None
+    """The key of the event that failed. If you send the event again with this key, it cannot be duplicated."""
+
+    retry_after: float | None = None
+    """The number of seconds that Relay asked you to wait."""
+
+    retryable: bool = False
+    """Whether the same request may succeed later."""
+
+
+class InvalidSignature(RelayError):
+    """A webhook's signature is missing, wrong or expired."""
+
+
+class APIConnectionError(RelayError):
+    """No response arrived. The request may or may not have taken effect."""
+
+    retryable = True
+
+
+class APIError(RelayError):
+    """An error response. `code` is Relay's stable error code, or None if the response is not a problem document."""
+
+    def __init__(self, status: int, problem: dict[str, Any]) -> None:
+        super().__init__(status, problem)
+        self.status = status
+        self.problem = problem
+        self.code: str | None = problem.get("code")
+        self.detail: str = problem.get("detail", "")
+        self.retryable = status in (408, 429) or status >= 500
+
+    def __str__(self) -> str:
+        errors = "".join(f" {each.get('pointer')}: {each.get('detail')}" for each in self.problem.get("errors", ()))
+        return f"{self.status} {self.code or 'error'}: {self.detail}{errors}"
+
+
+class InvalidRequestError(APIError):
+    """The request is malformed, too large or invalid (400, 413, 415 or 422)."""
+
+
+class AuthenticationError(APIError):
+    """The API key is missing, unknown or revoked (401)."""
+
+
+class PermissionDeniedError(APIError):
+    """The API key lacks the required scope (403)."""
+
+
+class NotFoundError(APIError):
+    """The resource or tenant does not exist (404)."""
+
+
+class ConflictError(APIError):
+    """The request conflicts with an earlier one, for example by reusing its idempotency key (409)."""
+
+
+class RateLimitError(APIError):
+    """The tenant exceeded its rate limit (429)."""
+
+
+class ServerError(APIError):
+    """Relay or a proxy failed (5xx)."""
+
+
+_BY_STATUS: dict[int, type[APIError]] = {
+    **dict.fromkeys((400, 413, 415, 422), InvalidRequestError),
+    401: AuthenticationError,
+    403: PermissionDeniedError,
+    404: NotFoundError,
+    409: ConflictError,
+    429: RateLimitError,
+}
+
+
+def api_error(status: int, problem: dict[str, Any], retry_after: float | None) -> APIError:
+    error = _BY_STATUS.get(status, ServerError if status >= 500 else APIError)(status, problem)
+    error.retry_after = retry_after
+    return error

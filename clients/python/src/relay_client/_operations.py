@@ -1,0 +1,262 @@
+"""The logic of every call, without I/O, so that the sync and async clients share it.
+
+An operation is a generator. It yields a request to send, a number of seconds to sleep, or a function to call. The
+client performs that step, and then sends the result into the generator or throws the exception into it.
+"""
+
+from __future__ import annotations
+
+import logging
+import random
+import re
+import time
+from base64 import b64decode
+from collections.abc import Callable, Generator, Iterable, Mapping
+from dataclasses import dataclass, replace
+from datetime import datetime
+from email.utils import mktime_tz, parsedate_tz
+from functools import partial
+from typing import Any, TypeAlias, TypeVar
+from urllib.parse import quote
+
+import httpx
+
+from relay_client._errors import APIConnectionError, APIError, RelayError, api_error
+from relay_client._models import Accepted, Event, Message, encode, encode_json, new_key
+
+T = TypeVar("T")
+Step: TypeAlias = httpx.Request | float | Callable[[], object]
+Operation: TypeAlias = Generator[Step, Any, T]
+
+MAX_RETRY_AFTER_SECONDS = 60.0
+"""A call that is asked to wait longer than this raises its error instead."""
+
+_HEADER_VALUE = re.compile(r"(?! )[^\x00-\x1f\x7f\ud800-\udfff]+(?<! )")
+_NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
+
+log = logging.getLogger("relay_client")
+
+
+def backoff(failures: int) -> float:
+    """Return a delay with jitter that doubles with each failure, up to 8 seconds."""
+    return 0.25 * 2.0 ** min(failures, 5) * random.uniform(0.5, 1)  # noqa: S311 - jitter is not a secret
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Operations:
+    """The calls to one Relay. `build_request` is the method of the HTTP client that will send them."""
+
+    build_request: Callable[..., httpx.Request]
+    url: str
+    api_key: str | None
+    tenant: str | None
+    timeout: float
+    max_retries: int
+
+    def __post_init__(self) -> None:
+        if not re.match("https?://[^/]", self.url, re.IGNORECASE):
+            raise ValueError("`url` must start with http:// or https:// and a host.")
+
+    def send(
+        self,
+        event_type: str,
+        payload: object,
+        tenant: str | None,
+        key: str | None,
+        ordering_key: str | None,
+        subject: str | None,
+        content_type: str,
+    ) -> Operation[Accepted]:
+        key = new_key() if key is None else key
+        # Relay reads a key that starts with a quote as a quoted string.
+        header = encode(key).decode() if str(key).startswith('"') else key
+        headers = {
+            "Content-Type": content_type,
+            "Idempotency-Key": header,
+            "Relay-Event-Type": event_type or "",
+            "Relay-Ordering-Key": ordering_key,
+            "Relay-Subject": subject,
+            "Relay-Tenant": tenant,
+        }
+        try:
+            body, _ = yield from self._call(
+                self._build("POST", "/v1/events", encode(payload), headers), repeatable=True
+            )
+        except RelayError as error:
+            error.idempotency_key = key
+            raise
+        return _accepted(body)
+
+    def send_batch(self, events: Iterable[Event]) -> Operation[list[Accepted | APIError]]:
+        """Post the events in one request. Only a failure of the whole request is retried."""
+        events = list(events)
+        if not events:
+            return []
+        request = self._build("POST", "/v1/events/batch", b"[%b]" % b",".join(map(_batch_item, events)), {})
+        body, retry_after = yield from self._call(request, repeatable=True)
+        results: list[Accepted | APIError] = []
+        for event, item in zip(events, body["data"], strict=True):
+            if "error" in item:
+                error = api_error(item["error"]["status"], item["error"], retry_after)
+                error.idempotency_key = event.idempotency_key
+                results.append(error)
+            else:
+                results.append(_accepted(item))
+        return results
+
+    def request(
+        self, method: str, path: str, json: object, params: Mapping[str, Any] | None, tenant: str | None
+    ) -> Operation[Any]:
+        content = None if json is None else encode(json)
+        request = self._build(method, path, content, {"Relay-Tenant": tenant})
+        query = {
+            name: value.isoformat() if isinstance(value, datetime) else value
+            for name, value in (params or {}).items()
+            if value is not None
+        }
+        request.url = request.url.copy_merge_params(query)
+        body, _ = yield from self._call(request, repeatable=request.method in ("GET", "HEAD", "PUT"))
+        return body
+
+    def receive(self, endpoint_id: str, limit: int, wait: float, visibility: float) -> Operation[list[Message]]:
+        options = {"max": limit, "wait_seconds": wait, "visibility_seconds": visibility}
+        body = yield from replace(self, timeout=self.timeout + wait)._pull(endpoint_id, "receive", options)
+        return [_message(item) for item in body["data"]]
+
+    def update_leases(
+        self, endpoint_id: str, action: str, messages: Iterable[Message], **options: float
+    ) -> Operation[None]:
+        if leases := [message.lease for message in messages]:
+            yield from self._pull(endpoint_id, action, {"leases": leases, **options})
+
+    def consume(
+        self,
+        endpoint_id: str,
+        handler: Callable[[Message], object],
+        stopped: Callable[[], bool],
+        limit: int,
+        wait: float,
+        visibility: float,
+    ) -> Operation[None]:
+        while not stopped():
+            try:
+                messages = yield from self.receive(endpoint_id, limit, wait, visibility)
+                yield from self._handle(endpoint_id, handler, messages, visibility)
+            except RelayError as error:
+                if not error.retryable:
+                    raise
+                log.warning("Could not pull from %s, and will try again: %s", endpoint_id, error)
+                yield min(error.retry_after or 1.0, MAX_RETRY_AFTER_SECONDS)
+
+    def _handle(
+        self, endpoint_id: str, handler: Callable[[Message], object], messages: list[Message], visibility: float
+    ) -> Operation[None]:
+        leased_at = time.monotonic()
+        for index, message in enumerate(messages):
+            if time.monotonic() - leased_at > visibility / 10:
+                leased_at = time.monotonic()
+                yield from self.update_leases(endpoint_id, "extend", messages[index:], visibility_seconds=visibility)
+            action = "ack"
+            try:
+                yield partial(handler, message)
+            except Exception:
+                log.exception("The handler failed on delivery %s.", message.delivery_id)
+                action = "nack"
+            yield from self.update_leases(endpoint_id, action, [message])
+
+    def _pull(self, endpoint_id: str, action: str, options: Mapping[str, object]) -> Operation[Any]:
+        request = self._build("POST", f"/v1/endpoints/{quote(endpoint_id, safe='')}/{action}", encode(options), {})
+        body, _ = yield from self._call(request, repeatable=True)
+        return body
+
+    def _build(self, method: str, path: str, content: bytes | None, headers: Mapping[str, str | None]) -> httpx.Request:
+        defaults = {
+            "Authorization": f"Bearer {self.api_key}" if self.api_key else None,
+            "Content-Type": None if content is None else "application/json",
+            "Relay-Tenant": self.tenant,
+        }
+        encoded = {
+            name.encode(): _header_value(name, value)
+            for name, value in (*defaults.items(), *headers.items())
+            if value is not None
+        }
+        url = f"{self.url.rstrip('/')}/{path.lstrip('/')}"
+        return self.build_request(method, url, content=content, headers=encoded, timeout=self.timeout)
+
+    def _call(self, request: httpx.Request, *, repeatable: bool) -> Operation[tuple[Any, float | None]]:
+        """Send the same request until it succeeds, and return the response's body and `Retry-After`.
+
+        A request that is not `repeatable` is retried only if it cannot have taken effect.
+        """
+        failures = 0
+        while True:
+            error: RelayError
+            try:
+                response: httpx.Response = yield request
+            except httpx.RequestError as cause:
+                error = APIConnectionError(f"No response from Relay: {cause!r}")
+                error.__cause__ = cause
+                had_no_effect = isinstance(cause, _NOT_SENT)
+            else:
+                body, retry_after = _body(response), _retry_after(response.headers.get("Retry-After", ""))
+                if response.is_success and (request.method != "POST" or not isinstance(body, bytes)):
+                    return body, retry_after
+                problem = (
+                    body if isinstance(body, dict) else {"detail": f"Unexpected response: {response.text[:200]!r}"}
+                )
+                error = api_error(response.status_code, problem, retry_after)
+                had_no_effect = response.status_code == 429
+            delay = max(error.retry_after or 0.0, backoff(failures))
+            may_retry = error.retryable and (repeatable or had_no_effect)
+            if not may_retry or failures >= self.max_retries or delay > MAX_RETRY_AFTER_SECONDS:
+                raise error
+            failures += 1
+            yield delay
+
+
+def _header_value(name: str, value: object) -> bytes:
+    if not isinstance(value, str) or not _HEADER_VALUE.fullmatch(value):
+        raise ValueError(f"The value for {name} must be non-empty text without control characters or outer spaces.")
+    return value.encode()
+
+
+def _body(response: httpx.Response) -> Any:
+    """Return the parsed JSON, None for a 204, or else the bytes."""
+    if response.status_code == 204:
+        return None
+    try:
+        return response.json()
+    except ValueError:
+        return response.content
+
+
+def _retry_after(header: str) -> float | None:
+    """Parse `Retry-After`, which is a number of seconds or a date."""
+    if re.fullmatch(r"[0-9]+(\.[0-9]+)?", header):
+        return float(header)
+    date = parsedate_tz(header)
+    return max(0.0, mktime_tz(date) - time.time()) if date and date[0] <= 9999 else None
+
+
+def _batch_item(event: Event) -> bytes:
+    fields = {
+        "type": event.type,
+        "event_id": event.idempotency_key,
+        "tenant": event.tenant,
+        "ordering_key": event.ordering_key,
+        "subject": event.subject,
+    }
+    if fields["event_id"] is None:
+        raise ValueError("An event's `idempotency_key` must be a string. Omit it to generate one.")
+    head = encode({name: value for name, value in fields.items() if value is not None})
+    return b'%b,"payload":%b}' % (head[:-1], encode_json(event.payload))
+
+
+def _accepted(item: Mapping[str, Any]) -> Accepted:
+    received_at = datetime.fromisoformat(item["received_at"])
+    return Accepted(item["receipt_id"], item["event_id"], item["journal_pos"], received_at, item["deliveries"])
+
+
+def _message(item: Mapping[str, Any]) -> Message:
+    fields = {name: item[name] for name in ("delivery_id", "receipt_id", "type", "attempt", "lease", "content_type")}
+    return Message(**fields, payload=b64decode(item["payload_base64"]))

@@ -1,0 +1,100 @@
+"""Verify the signatures of all of Relay's profiles. Each is an HMAC-SHA256 of a prefix and the body."""
+
+from __future__ import annotations
+
+import hmac
+import re
+import time
+from base64 import b64decode, b64encode
+from collections.abc import Iterable, Iterator
+from typing import Any, Literal, NamedTuple, Protocol
+
+from relay_client._errors import InvalidSignature
+
+Profile = Literal["relay", "standard", "svix", "stripe", "github"]
+
+
+class _Headers(Protocol):
+    def items(self) -> Iterable[tuple[Any, Any]]: ...
+
+
+class _Signed(NamedTuple):
+    """The signatures of one profile in a request, and the text that they cover before the body."""
+
+    profile: Profile
+    timestamp: str | None
+    prefix: str
+    signatures: list[str]
+
+
+def verify(
+    body: bytes | str,
+    headers: _Headers | Iterable[tuple[Any, Any]],
+    secret: str | Iterable[str],
+    *,
+    tolerance: float = 300,
+    profile: Profile | None = None,
+) -> None:
+    """Raise `InvalidSignature` unless the request was signed with `secret` within `tolerance` seconds of now.
+
+    `body` is the raw request body. Header names can have any case. During a rotation, `secret` can be a list. The
+    headers determine the signature profile, unless you restrict it with `profile`.
+    """
+    secrets = [secret] if isinstance(secret, str) else list(secret or ())
+    if not secrets or not all(isinstance(each, str) and each for each in secrets):
+        raise ValueError("`secret` must be a non-empty string, or a list of them.")
+    if not isinstance(body, bytes | bytearray | memoryview | str):
+        raise TypeError("`body` must be the raw request body, not parsed JSON.")
+    raw = body.encode(errors="surrogatepass") if isinstance(body, str) else bytes(body)
+    pairs = headers.items() if hasattr(headers, "items") else headers
+    lowered = {_text(name).lower(): _text(value).strip() for name, value in pairs}
+    candidates = [each for each in _parse(lowered) if each.signatures and profile in (None, each.profile)]
+    if not candidates:
+        raise InvalidSignature("The request has no signature.")
+    valid = [each for each in candidates if any(_matches(each, raw, key) for key in secrets)]
+    if not valid:
+        raise InvalidSignature("The signature does not match. Check the secret, and pass the body unchanged.")
+    if not any(_is_recent(each.timestamp, tolerance) for each in valid):
+        raise InvalidSignature(f"The signature's timestamp is more than {tolerance:g} seconds from this clock.")
+
+
+def _text(value: object) -> str:
+    return value.decode("latin-1") if isinstance(value, bytes) else str(value)
+
+
+def _parse(headers: dict[str, str]) -> Iterator[_Signed]:
+    def values(header: str, label: str, separator: str = ",") -> list[str]:
+        parts = (part.strip() for part in headers.get(header, "").split(separator))
+        return [part.removeprefix(label) for part in parts if part.startswith(label)]
+
+    timestamp = headers.get("relay-timestamp", "")
+    yield _Signed("relay", timestamp, f"{timestamp}.", values("relay-signature", "v1="))
+    standard: dict[Profile, str] = {"standard": "webhook", "svix": "svix"}
+    for profile, name in standard.items():
+        timestamp = headers.get(f"{name}-timestamp", "")
+        prefix = f"{headers.get(f'{name}-id', '')}.{timestamp}."
+        yield _Signed(profile, timestamp, prefix, values(f"{name}-signature", "v1,", " "))
+    timestamp = next(iter(values("stripe-signature", "t=")), "")
+    yield _Signed("stripe", timestamp, f"{timestamp}.", values("stripe-signature", "v1="))
+    yield _Signed("github", None, "", values("x-hub-signature-256", "sha256="))
+
+
+def _matches(signed: _Signed, body: bytes, secret: str) -> bool:
+    message = signed.prefix.encode(errors="replace") + body
+    if signed.profile in ("standard", "svix"):
+        try:
+            key = b64decode(secret.removeprefix("whsec_"), validate=True)
+        except ValueError:
+            return False  # The secret belongs to another profile.
+        if not key:
+            return False
+        expected = b64encode(hmac.digest(key, message, "sha256"))
+    else:
+        expected = hmac.digest(secret.encode(), message, "sha256").hex().encode()
+    return any(hmac.compare_digest(expected, each.encode(errors="replace")) for each in signed.signatures)
+
+
+def _is_recent(timestamp: str | None, tolerance: float) -> bool:
+    if timestamp is None:  # GitHub's format has no timestamp.
+        return True
+    return bool(re.fullmatch("[0-9]{1,15}", timestamp)) and abs(time.time() - int(timestamp)) <= tolerance
