@@ -72,7 +72,8 @@ run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its
 .PHONY: test-tools
 test-tools: .tools/debian .tools/npm .tools/svix  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/svix .tools/wheels .tools/kubernetes: | $(DEV)
+.tools/npm .tools/svix .tools/wheels .tools/kubernetes .tools/typescript: | $(DEV)
+.tools/typescript: clients/typescript/package-lock.json
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
@@ -94,7 +95,7 @@ test:  ## Run every check and all tests except the slow ones (under 10 minutes)
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
 .PHONY: test-full
-test-full: test .tools/wheels .tools/kubernetes  ## Run `make test`, then the long drills, soaks and repeated failovers
+test-full: test .tools/wheels .tools/kubernetes .tools/typescript  ## Run `make test`, then the long drills, soaks and repeated failovers
 	@$(PYTEST) -m slow
 
 FUZZ_SECONDS ?= 600
@@ -152,7 +153,7 @@ lint: $(DEV)  ## Lint all code with ruff
 	@$(BIN)/ruff check .
 
 .PHONY: types
-types: $(DEV)  ## Type-check src with mypy
+types: $(DEV)  ## Type-check src and the Python client with mypy
 	@$(BIN)/mypy
 
 .PHONY: contracts
@@ -255,8 +256,9 @@ docs: $(DOCS_VENV)/.installed  ## Build the manual as a searchable site in build
 	@$(DOCS_VENV)/bin/mkdocs build --strict
 
 .PHONY: reference
-reference: $(DEV)  ## Regenerate the parts of the docs that come from the code
+reference: $(DEV) .tools/typescript  ## Regenerate the docs and the TypeScript types that come from the code
 	@$(BIN)/python -m scripts.generate_docs
+	@$(BIN)/python -m scripts.generate_typescript
 
 .PHONY: screenshots
 screenshots: setup test-tools  ## Regenerate the screenshots in docs/images
@@ -292,4 +294,4 @@ $(LOCK_VENV)/bin/pip-compile:
 clean:  ## Remove build output and tools, but no data
 	rm -rf $(VENV) $(LOCK_VENV) $(HA_VENV) $(DOCS_VENV) .tools build dist src/*.egg-info .mypy_cache .ruff_cache .pytest_cache .import_linter_cache \
 		.hypothesis .coverage htmlcov
-	find src tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +
+	find src clients examples tests benchmarks scripts -name __pycache__ -type d -prune -exec rm -rf {} +

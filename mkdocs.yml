@@ -27,6 +27,9 @@ nav:
       - guides/portal.md
       - guides/portal-sessions.md
       - guides/publishing.md
+      - guides/python-client.md
+      - guides/typescript-client.md
+      - guides/outbox.md
       - guides/files.md
       - guides/endpoints.md
       - guides/event-catalog.md

@@ -67,7 +67,7 @@ class Peer:
         head = self.read_head()
         if head is None:
             return None
-        length = int(head.values("content-length")[0])
+        length = int(next(iter(head.values("content-length")), 0))
         while len(self._unread) < length:
             data = self.socket.recv(65536)
             if not data:

@@ -85,7 +85,7 @@ class Relay:
             params["cursor"] = page["next_cursor"]
 
     def receive(
-        self, endpoint_id: str, *, max: int = 10, wait_seconds: int = 20, visibility_seconds: int = 30
+        self, endpoint_id: str, *, max: int = 10, wait_seconds: float = 20, visibility_seconds: float = 30
     ) -> list[Message]:
         """Lease up to `max` messages from a pull endpoint, waiting up to `wait_seconds` for the first."""
         return self._run(self._operations.receive(endpoint_id, max, wait_seconds, visibility_seconds))
@@ -98,7 +98,7 @@ class Relay:
         """Mark messages as failed, so that the endpoint's retry rule applies."""
         self._run(self._operations.update_leases(endpoint_id, "nack", messages))
 
-    def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: int = 30) -> None:
+    def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: float = 30) -> None:
         """Renew the leases of messages."""
         operation = self._operations.update_leases(
             endpoint_id, "extend", messages, visibility_seconds=visibility_seconds
@@ -112,8 +112,8 @@ class Relay:
         *,
         stop: threading.Event | None = None,
         max: int = 10,
-        wait_seconds: int = 20,
-        visibility_seconds: int = 30,
+        wait_seconds: float = 20,
+        visibility_seconds: float = 30,
     ) -> None:
         """Call `handler` with each message of a pull endpoint, until `stop` is set.
 
@@ -212,7 +212,7 @@ class AsyncRelay:
             params["cursor"] = page["next_cursor"]
 
     async def receive(
-        self, endpoint_id: str, *, max: int = 10, wait_seconds: int = 20, visibility_seconds: int = 30
+        self, endpoint_id: str, *, max: int = 10, wait_seconds: float = 20, visibility_seconds: float = 30
     ) -> list[Message]:
         return await self._run(self._operations.receive(endpoint_id, max, wait_seconds, visibility_seconds))
 
@@ -222,7 +222,7 @@ class AsyncRelay:
     async def nack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
         await self._run(self._operations.update_leases(endpoint_id, "nack", messages))
 
-    async def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: int = 30) -> None:
+    async def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: float = 30) -> None:
         operation = self._operations.update_leases(
             endpoint_id, "extend", messages, visibility_seconds=visibility_seconds
         )
@@ -235,8 +235,8 @@ class AsyncRelay:
         *,
         stop: asyncio.Event | None = None,
         max: int = 10,
-        wait_seconds: int = 20,
-        visibility_seconds: int = 30,
+        wait_seconds: float = 20,
+        visibility_seconds: float = 30,
     ) -> None:
         stopped = stop.is_set if stop else lambda: False
         await self._run(self._operations.consume(endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))

@@ -47,6 +47,7 @@ class Message:
 
     delivery_id: str
     receipt_id: str
+    event_id: str
     type: str
     attempt: int
     lease: str

@@ -40,7 +40,7 @@ def verify(
     `body` is the raw request body. Header names can have any case. During a rotation, `secret` can be a list. The
     headers determine the signature profile, unless you restrict it with `profile`.
     """
-    secrets = [secret] if isinstance(secret, str) else list(secret or ())
+    secrets: list[Any] = [secret] if isinstance(secret, str) else list(secret or ())
     if not secrets or not all(isinstance(each, str) and each for each in secrets):
         raise ValueError("`secret` must be a non-empty string, or a list of them.")
     if not isinstance(body, bytes | bytearray | memoryview | str):

@@ -1,0 +1,109 @@
+"""Retries, errors and paging of the sync and async clients, against a scripted server."""
+
+import inspect
+import json
+import time
+from contextlib import asynccontextmanager
+
+import httpx
+import pytest
+
+from relay_client import APIConnectionError, APIError, AsyncRelay, ConflictError, RateLimitError, Relay, ServerError
+from tests.api.openapi_document import operations
+from tests.support.installation import NO_CA_CONTEXT
+from tests.support.scripted_server import ScriptedServer
+
+ACCEPTED = (202, operations()["post_event"]["responses"]["202"]["content"]["application/json"]["example"])
+RESET = None
+
+
+async def done(result):
+    return await result if inspect.isawaitable(result) else result
+
+
+@pytest.fixture(params=[(Relay, httpx.Client), (AsyncRelay, httpx.AsyncClient)], ids=["sync", "async"])
+def scripted(request):
+    """Return a context manager with a client and the requests of a server that sends the given responses."""
+    client_class, http_class = request.param
+
+    @asynccontextmanager
+    async def start(*responses, **options):
+        remaining = list(responses)
+
+        def script(peer):
+            while peer.read_request() is not None:
+                if (response := remaining.pop(0)) is RESET:
+                    peer.reset()
+                    return
+                peer.respond(response[0], json.dumps(response[1]).encode(), *response[2:])
+
+        http = http_class(verify=NO_CA_CONTEXT, trust_env=False)
+        with ScriptedServer(script) as server:
+            try:
+                yield client_class(server.url(""), "key", http_client=http, **options), server.requests
+            finally:
+                await done(http.close() if client_class is Relay else http.aclose())
+
+    return start
+
+
+async def test_a_lost_response_is_retried_with_the_same_request(scripted):
+    async with scripted(RESET, ACCEPTED) as (relay, requests):
+        accepted = await done(relay.send("a", {"text": "é\ud800"}, tenant="acme", ordering_key="k"))
+
+    first, second = requests
+    assert first == second
+    assert json.loads(first.body) == {"text": "é\ud800"}
+    assert first.values("Relay-Tenant") + first.values("Relay-Ordering-Key") == ["acme", "k"]
+    assert len(first.values("Idempotency-Key")) == 1
+    assert accepted.receipt_id == ACCEPTED[1]["receipt_id"]
+
+
+@pytest.mark.slow
+async def test_a_retry_waits_for_retry_after(scripted):
+    async with scripted((503, {}, b"Retry-After: 1"), ACCEPTED) as (relay, _):
+        started = time.monotonic()
+        await done(relay.send("a", {}))
+        assert time.monotonic() - started >= 1
+
+
+@pytest.mark.parametrize(
+    ("response", "max_retries", "kind"),
+    [
+        ((409, {"code": "idempotency_key_reused"}), 8, ConflictError),
+        ((429, {}, b"Retry-After: 3600"), 8, RateLimitError),
+        ((429, {}, b"Retry-After: Fri, 31 Dec 2100 23:59:59 GMT"), 8, RateLimitError),
+        ((301, "moved"), 8, APIError),
+        ((502, "bad gateway"), 0, ServerError),
+        (RESET, 0, APIConnectionError),
+    ],
+)
+async def test_a_final_error_is_typed_and_has_the_key(scripted, response, max_retries, kind):
+    async with scripted(response, max_retries=max_retries) as (relay, requests):
+        with pytest.raises(kind) as raised:
+            await done(relay.send("a", {}))
+
+    assert [each.values("Idempotency-Key") for each in requests] == [[raised.value.idempotency_key]]
+
+
+async def test_a_post_without_a_key_is_not_repeated(scripted):
+    async with scripted((503, {}), (201, {})) as (relay, _):
+        with pytest.raises(ServerError):
+            await done(relay.request("POST", "/v1/endpoints", json={}))
+
+
+async def test_bad_arguments_send_nothing(scripted):
+    async with scripted() as (relay, requests):
+        for event_type, payload in [("a\nb", {}), (None, {}), ("a", float("nan")), ("a", object())]:
+            with pytest.raises((TypeError, ValueError)):
+                await done(relay.send(event_type, payload))
+    assert requests == []
+
+
+async def test_paging_continues_after_an_empty_page(scripted):
+    pages = [(200, {"data": data, "next_cursor": cursor}) for data, cursor in [([1], "a"), ([], "b"), ([2], None)]]
+    async with scripted(*pages) as (relay, requests):
+        items = relay.paginate("/v1/receipts", type="x")
+        assert (list(items) if isinstance(relay, Relay) else [item async for item in items]) == [1, 2]
+
+    assert requests[-1].line.split()[1] == "/v1/receipts?type=x&cursor=b"

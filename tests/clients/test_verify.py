@@ -1,0 +1,32 @@
+"""`relay_client.verify` against Relay's signer."""
+
+from contextlib import nullcontext
+
+import pytest
+
+from relay.domain.endpoints.config import SignatureProfile
+from relay_client import InvalidSignature, verify
+from tests.clients.signed import BODY, NEW, PROFILES, cases, signed
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_accepts_only_valid_requests(profile):
+    for body, headers, secret, is_valid in cases(profile):
+        with nullcontext() if is_valid else pytest.raises(InvalidSignature):
+            verify(body, headers, secret)
+
+
+def test_accepts_asgi_headers_and_only_svix_names():
+    headers = signed(SignatureProfile.SVIX)
+    verify(BODY, [(name.encode(), value.encode()) for name, value in headers.items() if "svix" in name], NEW.expose())
+
+
+def test_profile_excludes_the_others():
+    with pytest.raises(InvalidSignature):
+        verify(BODY, signed(SignatureProfile.GITHUB), NEW.expose(), profile="relay")
+
+
+@pytest.mark.parametrize("secret", ["", None, [], [""]])
+def test_an_empty_secret_is_an_error(secret):
+    with pytest.raises(ValueError, match="secret"):
+        verify(BODY, signed(SignatureProfile.RELAY), secret)
