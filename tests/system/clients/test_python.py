@@ -82,7 +82,9 @@ async def test_a_rate_limit_only_delays_rows(db, shared_dsn, installation):
     with Relay(installation.gateway().url) as anonymous:
         key = anonymous.request("POST", "/v1/keys", json={"name": "operator", "scopes": ["operator"]})["secret"]
     with Relay(installation.services[0].url, key) as relay:
-        relay.request("POST", "/v1/tenants", json={"id": "limited", "limits": {"events_per_second": 5}})
+        relay.request(
+            "POST", "/v1/tenants", json={"id": "limited", "name": "Limited", "limits": {"events_per_second": 5}}
+        )
         for number in range(20):
             outbox.enqueue(db, "a", number, tenant="limited", ordering_key=str(number % 2))
         assert outbox.forward(shared_dsn, relay, once=True) == 20
