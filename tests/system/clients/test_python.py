@@ -83,10 +83,10 @@ async def test_a_rate_limit_only_delays_rows(db, shared_dsn, installation):
         key = anonymous.request("POST", "/v1/keys", json={"name": "operator", "scopes": ["operator"]})["secret"]
     with Relay(installation.services[0].url, key) as relay:
         relay.request(
-            "POST", "/v1/tenants", json={"id": "limited", "name": "Limited", "limits": {"events_per_second": 5}}
+            "POST", "/v1/tenants", json={"id": "acct_limited", "name": "Limited", "limits": {"events_per_second": 5}}
         )
         for number in range(20):
-            outbox.enqueue(db, "a", number, tenant="limited", ordering_key=str(number % 2))
+            outbox.enqueue(db, "a", number, tenant="acct_limited", ordering_key=str(number % 2))
         assert outbox.forward(shared_dsn, relay, once=True) == 20
 
 
