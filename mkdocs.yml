@@ -22,33 +22,38 @@ nav:
   - index.md
   - getting-started.md
   - concepts.md
-  - Guides:
-      - guides/customers.md
-      - guides/portal.md
-      - guides/portal-sessions.md
+  - Publishing:
       - guides/publishing.md
       - guides/python-client.md
       - guides/typescript-client.md
       - guides/outbox.md
-      - guides/files.md
-      - guides/endpoints.md
       - guides/event-catalog.md
-      - guides/tenant-settings.md
-      - guides/receiver-authentication.md
-      - guides/receiving.md
-      - guides/retries.md
+      - guides/files.md
+  - Delivering:
+      - guides/endpoints.md
       - guides/filters.md
-      - guides/replay.md
+      - guides/ordering.md
+      - guides/receiver-authentication.md
+  - Receiving:
+      - guides/receiving.md
       - guides/pull.md
       - guides/listen.md
-      - guides/ordering.md
-      - guides/erasure.md
+  - Handling failures:
+      - guides/retries.md
+      - guides/troubleshooting-deliveries.md
+      - guides/replay.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
+  - Serving customers:
+      - guides/customers.md
+      - guides/portal.md
+      - guides/portal-sessions.md
+      - guides/tenant-settings.md
+      - guides/migrating-from-svix.md
+  - Administration:
       - guides/authentication.md
       - guides/console.md
-      - guides/troubleshooting-deliveries.md
-      - guides/migrating-from-svix.md
+      - guides/erasure.md
   - Operations:
       - operations/deployment.md
       - operations/managed-postgresql.md
@@ -68,8 +73,8 @@ nav:
       - reference/logs.md
       - reference/errors.md
       - reference/limits.md
-  - performance.md
-  - tested.md
+      - performance.md
+      - tested.md
   - architecture.md
   - Decisions:
       - decisions/index.md
@@ -77,6 +82,7 @@ nav:
       - decisions/broker.md
       - decisions/chat-transports.md
       - decisions/console.md
+      - decisions/customers.md
       - decisions/dependencies.md
       - decisions/embedded-postgresql.md
       - decisions/flow-control.md
