@@ -3,6 +3,7 @@
 import asyncio
 import json
 
+from relay.store.backup.restores import record_restore
 from tests.api.harness import DEADLINE, JSON
 from tests.support.asgi import call
 from tests.support.pull import connected
@@ -34,3 +35,11 @@ async def test_other_tenants_and_erased_events_are_omitted(harness, organization
         receipts.append((await harness.post_event())["receipt_id"])
     assert (await harness.send("DELETE", f"/v1/receipts/{receipts[1]}/payload")).status < 300
     assert (await listen(harness, after=0))[0] == receipts[2:]
+
+
+async def test_listener_continues_after_a_restore(harness):
+    _, after = await listen(harness)
+    await record_restore(harness.database, None)
+    assert (await listen(harness, after=after))[1] == (await listen(harness))[1]
+    wanted = (await harness.post_event())["receipt_id"]
+    assert (await listen(harness, after=after))[0] == [wanted]

@@ -82,7 +82,7 @@ async def listen(
         while True:
             timeline = ctx.deps.barrier.timeline
             head = await feed.head(ctx.tenant)
-            # A failover or a restore can move the head back.
+            # A failover can move the head back.
             after = head.number if after is None else min(after, head.number)
             receipts, after = await _select(ctx, options.event_types, after, head)
             if receipts or not await poll.wait(ctx.deps.feed_watcher, JournalPosition(head.partition, after)):
@@ -97,6 +97,9 @@ async def listen(
 
 async def _select(ctx: Context, patterns: Sequence[str], after: int, head: JournalPosition) -> tuple[list[UUID], int]:
     """Return the receipt IDs of the matching events that fit in one response, and the number to continue after."""
+    if head.number > after + MAX_BATCH:
+        # A restore skips too many positions to page through.
+        after = await ctx.deps.feed.skip_gap(after, head)
     last = JournalPosition(head.partition, min(head.number, after + MAX_BATCH))
     receipts: list[UUID] = []
     size = 0

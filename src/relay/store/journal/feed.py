@@ -62,6 +62,13 @@ class JournalFeed:
         heads = {JournalPosition(*row) for row in await self._fetch("feed_heads")}
         return [each for each in positions if each not in heads]
 
+    async def skip_gap(self, after: int, head: JournalPosition) -> int:
+        """Return the last number before the next stored event, or the head's number if no event follows `after`."""
+        for partition, number in await self._fetch("feed_next", head.partition, after):
+            if partition == head.partition:
+                return min(int(number) - 1, head.number)
+        return head.number
+
     async def entries(self, tenant: str, after: int, last: JournalPosition) -> list[FeedEntry]:
         """List the tenant's events after the number `after`, up to and including `last`."""
         return [

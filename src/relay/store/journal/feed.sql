@@ -11,10 +11,17 @@ from tenants t join journal_heads h on h.partition = t.partition where t.id = $1
 -- index:
 select h.partition, h.next_number - 1 as head from journal_heads h;
 
+-- name: feed_next
+-- parameters: partition, after number
+-- index: journal_partition_number_day_key
+-- Return the first stored position after the given one. It can be in a later partition.
+select j.partition, j.number from journal j where (j.partition, j.number) > ($1::smallint, $2::bigint)
+order by j.partition, j.number limit 1;
+
 -- name: feed_entries
 -- parameters: tenant, partition, after number, last number
 -- index: journal_partition_number_day_key
--- The row comparison starts the scan, and the limit ends it. Positions can be missing only because they were pruned.
+-- The row comparison starts the scan, and the limit ends it. Pruning and restores leave gaps in the positions.
 select j.number, j.receipt_id, j.type, j.source, j.bytes
 from (
     select j0.partition, j0.number, j0.tenant, j0.receipt_id, j0.type, j0.source, octet_length(j0.payload) as bytes
