@@ -1,9 +1,13 @@
 """Test ordered delivery through the API. The tests take the dispatcher's steps themselves."""
 
+import json
 import os
 
 import pytest
 
+from relay.store.backup.restores import record_restore
+from relay.store.db import statements
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.queue.ordering import OrderingStore
 from relay.store.replays.steps import ReplaySteps
@@ -12,6 +16,12 @@ from tests.support.asgi import call
 from tests.support.failing import exhaust, succeed, sweep
 
 BATCH = "/v1/events/batch"
+PARK_MORE = """
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
+    select r.id, r.id, d.endpoint_id, d.tenant, d.journal_day, parked_at(), d.order_key, d.order_no + r.n
+    from (select * from deliveries order by order_no desc limit 1) d,
+         (select n, gen_random_uuid() as id from generate_series(1, $1::integer) n) r
+"""
 
 
 async def post(harness, *names, key="k"):
@@ -166,3 +176,49 @@ async def test_pull_consumer_gets_the_next_event_right_after_an_ack_or_erasure(h
     await harness.send("POST", f"{path}/ack", {"leases": [(await receive())["lease"]]})
     await harness.send("DELETE", f"/v1/receipts/{(await receive())['receipt_id']}/payload")
     assert (await receive())["event_id"] == "c"
+
+
+async def test_order_continues_after_a_restore(harness):
+    await harness.create(ordering="key")
+    await post(harness, "a", "b")
+    await claim(harness)
+    await record_restore(harness.database, None)
+    await post(harness, "c")
+    assert await drain(harness) == []
+    await harness.sql(statements.text("reap_expired"), 10, "retryable", "lease_expired", "expired", False)
+    assert await drain(harness) == ["a", "b", "c"]
+
+
+async def test_deleted_customer_leaves_no_ordering_state(harness, organization):
+    organization.act_in("ada")
+    await block(harness)
+    await post(harness, "c", key="other")
+    organization.act_in("bob")
+    await harness.create(ordering="key")
+    await post(harness, "d", "e")
+    organization.act_in()
+    await harness.send("DELETE", "/v1/tenants/ada")
+    deletions = CustomerDeletions(harness.database, batch=2, settle_seconds=0)
+    while await deletions.advance():
+        pass
+    assert await harness.sql("select from order_marks where endpoint_id not in (select id from endpoints)") == []
+    assert await drain(harness) == ["d", "e"]
+
+
+@pytest.mark.slow
+async def test_cost_of_parking_and_releasing_ignores_parked_deliveries(harness):
+    await harness.create(ordering="key")
+    (accepted,) = await post(harness, "a")
+    park = f"order_deliveries(array['{accepted['deliveries'][0]['id']}'::uuid])"
+    blocks = []
+    async with harness.database.connection() as connection:
+        # The first round makes the plans, while the table is small.
+        for rows in (0, 0, 5_000):
+            await connection.execute(PARK_MORE, rows)
+            blocks.append(0)
+            for function in (park, "release_ordered(100)"):
+                plan = await connection.fetchval(f"explain (analyze, buffers, format json) select {function}")
+                top = json.loads(plan)[0]["Plan"]
+                blocks[-1] += top["Shared Hit Blocks"] + top["Shared Read Blocks"]
+    assert blocks[2] < blocks[1] + 60
+    assert list(await claim(harness)) == ["a"]

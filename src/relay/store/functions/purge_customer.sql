@@ -21,6 +21,8 @@ begin
     doomed := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
     if doomed <> '{}' then
         delete from endpoint_state s where s.endpoint_id = any (doomed);
+        delete from order_changes c where c.endpoint_id = any (doomed);
+        delete from order_marks m where m.endpoint_id = any (doomed);
         with deleted as (delete from endpoints e where e.id = any (doomed) returning e.*)
         select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
         into unused;

@@ -953,9 +953,14 @@ end $$;
 --
 -- An ordered pending delivery is parked, and one that is no longer ordered becomes due. A delivery in flight keeps its
 -- turn. A dead letter can stop blocking its key, but cannot start to.
-create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$ begin
-    with wanted as materialized (
-        select d.id, j.number,
+create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$
+declare
+    wanted record;
+    marked_endpoints uuid[];
+    marked_keys bigint[];
+begin
+    for wanted in
+        select d.id, d.endpoint_id, d.order_key as old_key, j.number,
                case when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
                     then order_key_for(e.ordering, j.forwarded) end as order_key
@@ -971,18 +976,21 @@ create or replace function order_deliveries(p_deliveries uuid[]) returns void la
             where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
         ) j on true
         where d.status::text in ('pending', 'in_flight', 'dead')
-    ), placed as (
+    loop
+        continue when wanted.order_key is null and wanted.old_key is null;
+        -- Update by key. A join that was planned while the table was small would read every delivery.
         update deliveries d
-        set order_key = w.order_key, order_no = case when w.order_key is not null then w.number end,
+        set order_key = wanted.order_key, order_no = case when wanted.order_key is not null then wanted.number end,
             due_at = case when d.status <> 'pending' then d.due_at
-                          when w.order_key is not null then parked_at()
+                          when wanted.order_key is not null then parked_at()
                           when d.due_at = parked_at() then now() else d.due_at end
-        from wanted w
-        where d.id = w.id and (w.order_key is not null or d.order_key is not null)
-        returning d.endpoint_id, d.order_key
-    )
+        where d.id = wanted.id;
+        marked_endpoints := array_append(marked_endpoints, wanted.endpoint_id);
+        marked_keys := array_append(marked_keys, wanted.order_key);
+    end loop;
     insert into order_marks (endpoint_id, order_key)
-    select distinct p.endpoint_id, p.order_key from placed p where p.order_key is not null;
+    select distinct m.endpoint_id, m.order_key from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)
+    where m.order_key is not null;
 end $$;
 
 -- Return a delivery's `order_key`, given its endpoint's `ordering` and its event's forwarded headers.
@@ -1056,6 +1064,8 @@ begin
     doomed := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
     if doomed <> '{}' then
         delete from endpoint_state s where s.endpoint_id = any (doomed);
+        delete from order_changes c where c.endpoint_id = any (doomed);
+        delete from order_marks m where m.endpoint_id = any (doomed);
         with deleted as (delete from endpoints e where e.id = any (doomed) returning e.*)
         select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
         into unused;
