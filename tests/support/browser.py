@@ -152,13 +152,10 @@ class PageMonitor:
             self._record_error(f"request to another origin: {request.method} {request.url}")
 
     def _on_failure(self, request: Request) -> None:
-        # Leaving a page aborts its event stream and its favicon request. A download aborts its navigation.
-        is_navigation_abort = request.failure == "net::ERR_ABORTED" and request.resource_type in {
-            "eventsource",
-            "document",
-            "other",
-        }
-        if not is_navigation_abort:
+        # Leaving a page aborts its event stream, its polling and its favicon request. A download aborts its navigation.
+        is_poll = request.resource_type == "xhr" and request.method == "GET"
+        may_abort = is_poll or request.resource_type in {"eventsource", "document", "other"}
+        if not (may_abort and request.failure == "net::ERR_ABORTED"):
             self._record_error(f"request failed: {request.method} {request.url}: {request.failure}")
 
     async def _on_dialog(self, dialog: Dialog) -> None:

@@ -58,6 +58,21 @@ def urls(pattern: str, showcase: Showcase) -> Iterator[str]:
         yield from (f"{path}?{query}" if query else path for query in queries)
 
 
+async def ordering_and_pull_pages(showcase: Showcase) -> dict[str, str]:
+    """Create a blocked ordering key and a pull endpoint in an empty tenant. Return the pages that show them."""
+    ordered = showcase.endpoint("orders", showcase.unused_url.replace("/ok/nowhere", "/status/422"), ordering="key")
+    pulled = showcase.call("POST", "/v1/endpoints", {"name": "laptop", "transport": "pull"})["id"]
+    dead, waiting = (showcase.send(kind, relay_ordering_key="order-4711") for kind in ("order.paid", "order.shipped"))
+    await showcase.until(dead, lambda each: each["orders"]["status"] == "dead", "the dead letter")
+    await showcase.until(waiting, lambda each: each["orders"].get("waiting_for_event"), "a blocked delivery")
+    return {
+        "endpoint-blocked": f"/console/endpoints/{ordered}",
+        "endpoint-pull": f"/console/endpoints/{pulled}",
+        "endpoint-pull-edit": f"/console/endpoints/{pulled}/edit",
+        "receipt-blocked": f"/console/receipts/{waiting}",
+    }
+
+
 def _dry_run(showcase: Showcase) -> str:
     endpoint = showcase.endpoints[showcase.sample_endpoints[0]]
     body = {"since": "2026-01-01T00:00:00Z", "mode": "all", "dry_run": True}

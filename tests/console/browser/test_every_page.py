@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pytest
-from playwright.async_api import ViewportSize
+from playwright.async_api import Page, ViewportSize
 
 from relay.console.rendering import NAVIGATION
 from relay.console.security_headers import POLICY
 from tests.console.browser.conftest import Visitor, http_client, session_token
-from tests.console.browser.pages import key_for, patterns, urls
+from tests.console.browser.pages import key_for, ordering_and_pull_pages, patterns, urls
 from tests.support.browser import assert_accessible, assert_fits_viewport
 from tests.support.showcase import Showcase
 
@@ -31,6 +31,23 @@ async def pages(pattern: str, showcase: Showcase, cookie: str) -> list[str]:
     return found
 
 
+async def assert_accessible_everywhere(page: Page, url: str, axe_script: str) -> None:
+    """Run axe-core in light, dark and forced colors, and on a phone, where the page must not scroll horizontally."""
+    await page.set_viewport_size(LAPTOP)
+    await page.emulate_media(color_scheme="light", forced_colors="none")
+    await page.goto(url)
+    assert await page.locator("h1").count() == 1, url
+    await assert_accessible(page, axe_script)
+    await page.emulate_media(color_scheme="dark")
+    await assert_accessible(page, axe_script)
+    await page.emulate_media(color_scheme="light", forced_colors="active")
+    await assert_accessible(page, axe_script)
+    await page.emulate_media(forced_colors="none")
+    await page.set_viewport_size(PHONE)
+    await assert_fits_viewport(page)
+    await assert_accessible(page, axe_script)
+
+
 async def test_every_page_renders_with_its_security_headers(relay: Showcase) -> None:
     tokens = {key: await session_token(relay, key) for key in (relay.admin, relay.operator)}
     signed_in = [each for each in patterns() if each != "/console/sign-in"]
@@ -48,23 +65,17 @@ async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visito
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
 async def test_page_is_accessible(visitor: Visitor, axe_script: str, pattern: str) -> None:
-    """Run axe-core in light, dark and forced colors, and on a phone, where the page must not scroll horizontally."""
     monitor, page = await visitor.signed_in(key=key_for(pattern, visitor.relay))
     (cookie,) = await monitor.context.cookies()
     for url in await pages(pattern, visitor.relay, cookie["value"]):
-        await page.set_viewport_size(LAPTOP)
-        await page.emulate_media(color_scheme="light", forced_colors="none")
-        await page.goto(url)
-        assert await page.locator("h1").count() == 1, url
-        await assert_accessible(page, axe_script)
-        await page.emulate_media(color_scheme="dark")
-        await assert_accessible(page, axe_script)
-        await page.emulate_media(color_scheme="light", forced_colors="active")
-        await assert_accessible(page, axe_script)
-        await page.emulate_media(forced_colors="none")
-        await page.set_viewport_size(PHONE)
-        await assert_fits_viewport(page)
-        await assert_accessible(page, axe_script)
+        await assert_accessible_everywhere(page, url, axe_script)
+
+
+@pytest.mark.slow
+async def test_ordering_and_pull_pages_are_accessible(visitor: Visitor, tenant: Showcase, axe_script: str) -> None:
+    _, page = await visitor.signed_in(key=tenant.admin)
+    for url in (await ordering_and_pull_pages(tenant)).values():
+        await assert_accessible_everywhere(page, url, axe_script)
 
 
 @pytest.mark.slow

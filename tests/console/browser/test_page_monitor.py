@@ -8,6 +8,7 @@ from playwright.async_api import Browser
 from tests.support.browser import PHONE, assert_accessible, assert_fits_viewport, monitored
 from tests.support.scripted_server import Peer, ScriptedServer
 
+POLL = "((url) => { const request = new XMLHttpRequest(); request.open('GET', url); request.send(); })"
 PAGE_ERRORS = {
     "said": ("<script>console.error('said so')</script>", "said so"),
     "warned": ("<script>console.warn('beware')</script>", "beware"),
@@ -16,6 +17,7 @@ PAGE_ERRORS = {
     "elsewhere": ("<img alt='' src='http://elsewhere.invalid/x.png'>", "GET http://elsewhere"),
     "missing": ("<img alt='' src='/missing.png'>", "Failed to load resource.* 404"),
     "broken off": ("<img alt='' src='/broken.png'>", "GET .*broken.png"),
+    "broken poll": (f"<script>{POLL}('/broken.png')</script>", "GET .*broken.png"),
     "inline style": ("<p style='color: red'>x</p>", "Content Security Policy"),
 }
 """The markup that causes each error, and a pattern that matches its report."""
@@ -34,6 +36,8 @@ def serving(body: str) -> ScriptedServer:
             if path == "/broken.png":
                 peer.reset()
                 return
+            if path == "/stalled":
+                continue
             exists = path in {"/", "/favicon.ico"}
             page = (PAGE + body).encode()
             headers = [b"content-type: text/html", f"content-security-policy: {POLICY}".encode()]
@@ -50,6 +54,18 @@ async def test_page_error_fails_the_test(chromium: Browser, name: str) -> None:
     with serving(GOOD + body) as server, pytest.raises(AssertionError, match=pattern):
         async with monitored(chromium, server.url("")) as monitor:
             await (await monitor.context.new_page()).goto("/", wait_until="networkidle")
+
+
+@pytest.mark.slow
+async def test_poll_aborted_by_navigation_is_allowed(chromium: Browser) -> None:
+    with serving(GOOD) as server:
+        async with monitored(chromium, server.url("")) as monitor:
+            page = await monitor.context.new_page()
+            await page.goto("/")
+            async with page.expect_request("**/stalled"):
+                await page.evaluate(POLL, "/stalled")
+            async with page.expect_event("requestfailed"):
+                await page.evaluate("window.stop()")  # This is how a navigation cancels pending requests.
 
 
 @pytest.mark.slow
