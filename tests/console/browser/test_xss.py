@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator, Mapping
 from html import unescape
 from typing import Any
 from urllib.parse import quote
@@ -20,7 +20,7 @@ import pytest
 from playwright.async_api import Page
 
 from tests.console.browser.conftest import Visitor, http_client, session_token
-from tests.console.browser.pages import patterns, urls
+from tests.console.browser.pages import key_for, patterns, urls
 from tests.support.browser import PHONE, assert_fits_viewport
 from tests.support.scripted_server import Peer, ScriptedServer
 from tests.support.showcase import RETRY_THREE_TIMES, Showcase
@@ -129,13 +129,13 @@ async def assert_inert(page: Page) -> str:
     return read
 
 
-async def full_pages(showcase: Showcase, cookie: str, query_text: str = "") -> dict[str, int]:
-    """Return the status of each full HTML page by URL. If `query_text` is given, put it in known and unknown
-    parameters.
+async def full_pages(showcase: Showcase, key: str, query_text: str = "") -> dict[str, int]:
+    """Return the status of each full HTML page that is tested with `key`, by URL. If `query_text` is given, put it in
+    known and unknown parameters.
     """
     found = {}
-    async with http_client(showcase, cookie) as client:
-        for url in (url for pattern in patterns() for url in urls(pattern, showcase)):
+    async with http_client(showcase, await session_token(showcase, key)) as client:
+        for url in (url for each in patterns() if key_for(each, showcase) == key for url in urls(each, showcase)):
             for request_url in [url] if not query_text else await _urls_with_text(client, url, quote(query_text)):
                 async with client.stream("GET", request_url) as response:
                     kind = response.headers.get("content-type", "")
@@ -143,6 +143,15 @@ async def full_pages(showcase: Showcase, cookie: str, query_text: str = "") -> d
                     if body.startswith(b"<!doctype html>"):
                         found[request_url] = response.status_code
     return found
+
+
+async def visit_every_page(visitor: Visitor, showcase: Showcase, *options: Mapping[str, Any]) -> AsyncIterator[Page]:
+    """Open each page in turn, with a key that may see it."""
+    for key in (showcase.admin, showcase.operator):
+        _, page = await visitor.signed_in(*options, key=key)
+        for url in await full_pages(showcase, key):
+            await page.goto(url)
+            yield page
 
 
 async def _listed_parameters(client: httpx.AsyncClient, url: str) -> list[str]:
@@ -175,21 +184,15 @@ async def test_hostile_text_is_inert_on_the_pages_that_show_it(visitor: Visitor,
 
 @pytest.mark.slow
 async def test_untrusted_text_is_escaped_on_every_page(visitor: Visitor, showcase: Showcase) -> None:
-    monitor, page = await visitor.signed_in(key=showcase.admin)
-    (cookie,) = await monitor.context.cookies()
     read = ""
-    for url in await full_pages(showcase, cookie["value"]):
-        await page.goto(url)
+    async for page in visit_every_page(visitor, showcase):
         read += await assert_inert(page)
     assert [kind for kind in EXPECTED_KINDS if f"<{MARK}>{kind}" not in read] == []
 
 
 @pytest.mark.slow
 async def test_untrusted_text_does_not_overflow_phone_screen(visitor: Visitor, showcase: Showcase) -> None:
-    monitor, page = await visitor.signed_in(PHONE, key=showcase.admin)
-    (cookie,) = await monitor.context.cookies()
-    for url in await full_pages(showcase, cookie["value"]):
-        await page.goto(url)
+    async for page in visit_every_page(visitor, showcase, PHONE):
         await assert_fits_viewport(page)
 
 
@@ -200,13 +203,13 @@ async def test_untrusted_text_does_not_overflow_phone_screen(visitor: Visitor, s
     ids=["markup", "javascript", "nul", "bidi", "long"],
 )
 async def test_query_text_is_escaped_on_every_page(visitor: Visitor, showcase: Showcase, text: str) -> None:
-    monitor, page = await visitor.signed_in(key=showcase.admin)
-    (cookie,) = await monitor.context.cookies()
-    for url, status in (await full_pages(showcase, cookie["value"], text)).items():
-        assert status in {200, 400, 404}, url
-        with monitor.expecting(*([f"status of {status}"] if status != 200 else [])):
-            await page.goto(url)
-            await assert_inert(page)
+    for key in (showcase.admin, showcase.operator):
+        monitor, page = await visitor.signed_in(key=key)
+        for url, status in (await full_pages(showcase, key, text)).items():
+            assert status in {200, 400, 404}, url
+            with monitor.expecting(*([f"status of {status}"] if status != 200 else [])):
+                await page.goto(url)
+                await assert_inert(page)
 
 
 async def test_downloads_are_plain_text_attachments(showcase: Showcase) -> None:
