@@ -192,7 +192,7 @@ def delivery_row(delivery: EndpointDelivery) -> DeliveryRow:
         href=receipt_url(delivery.receipt_id),
         state=StatusBadge("discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
         attempts=delivery.attempts,
-        summary=f"waiting for {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
+        summary=f"waiting: {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
         at=at,
         time_label=time_label if at else "",
     )
