@@ -29,6 +29,7 @@ KEY_ID = "key_" + "3" * 32
 SOURCE_ID = "src_" + "4" * 32
 TENANT_ID = "acct_odd"
 DELIVERY_ID = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
+REPLAY_ID = "rpl_" + "5" * 32
 AT = "2026-01-31T09:05:00.120Z"
 
 DELIVERY = {
@@ -118,7 +119,19 @@ SOURCE = {
     "certificate_subject": UNUSUAL_TEXT,
     "previous_secret_expires_at": None,
 }
-TENANT = {"id": TENANT_ID, "name": UNUSUAL_TEXT, "strict_schemas": False, "created_at": AT}
+TENANT = {
+    "id": TENANT_ID,
+    "name": UNUSUAL_TEXT,
+    "kind": "customer",
+    "uid": UNUSUAL_TEXT,
+    "strict_schemas": False,
+    "limits": {"max_endpoints": 20},
+    "metadata": {"plan": UNUSUAL_TEXT},
+    "endpoint_defaults": {},
+    "created_at": AT,
+}
+EVENT_TYPE = {"type": "invoice.paid", "description": UNUSUAL_TEXT, "example": {"note": UNUSUAL_TEXT}, "versions": ["v3"]}
+REPLAY = {"id": REPLAY_ID, "status": "done", "dry_run": False, "types": [UNUSUAL_TEXT], "progress": 1.0}
 SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
 
 RESPONSES = {
@@ -128,6 +141,12 @@ RESPONSES = {
     f"PATCH /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
     f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
     f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/disable": ENDPOINT,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/replays": REPLAY,
+    f"DELETE /v1/replays/{REPLAY_ID}": REPLAY,
+    "PUT /v1/event-types/invoice.paid": EVENT_TYPE,
+    "DELETE /v1/event-types/invoice.paid": None,
+    f"DELETE /v1/receipts/{RECEIPT_ID}/payload": None,
     "GET /v1/keys": {"data": [KEY], "next_cursor": None},
     "POST /v1/keys": {**KEY, "secret": "rk_x"},
     f"DELETE /v1/keys/{KEY_ID}": None,
@@ -183,11 +202,18 @@ WRITE_COMMANDS = [
     "send --batch {folder}/events.jsonl",
     "endpoints add https://example.com/hooks",
     f"endpoints change {ENDPOINT_ID} --rate 50",
+    f"endpoints disable {ENDPOINT_ID}",
     f"endpoints pause {ENDPOINT_ID}",
     f"endpoints remove {ENDPOINT_ID} --yes",
     f"endpoints resume {ENDPOINT_ID}",
     f"endpoints rotate-secret {ENDPOINT_ID}",
     f"endpoints test {ENDPOINT_ID}",
+    f"erase {RECEIPT_ID} --yes",
+    "event-types put invoice.paid",
+    "event-types remove invoice.paid --yes",
+    f"replays start {ENDPOINT_ID} --since 1d --no-wait",
+    f"replays cancel {REPLAY_ID}",
+    "ops-files {folder}/ops",
     "keys create shop --scope read",
     f"keys revoke {KEY_ID} --yes",
     "sources create billing --auth hmac",
@@ -211,10 +237,13 @@ LOCAL_WRITE_COMMANDS = ["migrate", "keys create --local", "keys reencrypt", "sec
 
 BACKUP_COMMANDS = ["backup {folder}/relay.dump", "mark-restored", "restore {folder}/relay.dump"]
 
+IMPORT_COMMAND = "import svix"
+
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
-    *("endpoints secret", "endpoints blocked-keys"),
+    *("endpoints secret", "endpoints blocked-keys", "endpoints test-filter", "tenants show"),
+    *("event-types list", "event-types show", "replays list", "replays show"),
 }
 SERVICES = {"listen", "up", "gateway", "dispatcher", "testkit"}
 
@@ -240,7 +269,7 @@ def test_every_command_is_classified() -> None:
     done = {
         name
         for name in every
-        for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS, *BACKUP_COMMANDS)
+        for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS, *BACKUP_COMMANDS, IMPORT_COMMAND)
         if f"{line} ".startswith(f"{name} ")
     }
     load_tests = {name for name in every if name.startswith("loadtest ")}
@@ -346,6 +375,15 @@ def test_backup_commands_succeed_when_output_fails(offline: Shell, database_dsn:
             done = offline.run(*line.format(folder=tmp_path).split(), stdout=full, environment=environment)
         assert done.returncode == 0, done.stderr
         assert DISK_FULL in done.stderr.decode().splitlines()[-1]
+
+
+def test_import_succeeds_when_output_fails(api: ScriptedApi, offline: Shell) -> None:
+    api.respond = lambda _: (200, {"data": [], "done": True})
+    offline.environment |= {"SVIX_AUTH_TOKEN": "testsk_x", "RELAY_API_KEY": "rk_x"}
+    with Path("/dev/full").open("wb") as full:
+        done = offline.run(*IMPORT_COMMAND.split(), "--url", api.url, stdout=full)
+    assert done.returncode == 0, done.stderr
+    assert DISK_FULL in done.stderr.decode().splitlines()[-1]
 
 
 @pytest.mark.parametrize("command", READ_COMMANDS)
