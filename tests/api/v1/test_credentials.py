@@ -90,7 +90,8 @@ async def test_scope_grants_exactly_its_operations(harness: Harness, scope: str)
         reply = await call(harness.app, operation["method"], path, headers=[bearer(key["secret"])])
         is_missing = reply.status == 403 and reply.code == "scope_missing"
         # Outside an organization, managing tenants takes an operator. The other routes reject the empty body first.
-        scope_needed = Scope.OPERATOR if name == "remove_tenant" else scope_needed
+        if name in ("remove_tenant", "create_portal_session", "revoke_portal_sessions"):
+            scope_needed = Scope.OPERATOR
         assert is_missing == (scope_needed not in effective_scopes([Scope(scope)])), name
         assert reply.status != 401, name
     assert await harness.count("endpoints") == len(bound)

@@ -130,7 +130,12 @@ TENANT = {
     "endpoint_defaults": {},
     "created_at": AT,
 }
-EVENT_TYPE = {"type": "invoice.paid", "description": UNUSUAL_TEXT, "example": {"note": UNUSUAL_TEXT}, "versions": ["v3"]}
+EVENT_TYPE = {
+    "type": "invoice.paid",
+    "description": UNUSUAL_TEXT,
+    "example": {"note": UNUSUAL_TEXT},
+    "versions": ["v3"],
+}
 REPLAY = {"id": REPLAY_ID, "status": "done", "dry_run": False, "types": [UNUSUAL_TEXT], "progress": 1.0}
 SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
 

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.events.routing import (
     MAX_RECENT_TENANTS,
     InvalidEventType,
@@ -18,6 +19,7 @@ from relay.domain.events.routing import (
     check_event_type,
     check_pattern,
     matching_patterns,
+    subscribes,
 )
 from relay.domain.filters.event import FilterInput
 from relay.domain.ids import EPOCH
@@ -220,3 +222,10 @@ def test_rule_with_channels_needs_an_overlap(channels, is_accepted):
     assert with_channels.is_conditional
     assert with_channels.accepts(event) is is_accepted
     assert rule(1, "*").accepts(event)
+
+
+def test_wildcard_selects_ordinary_events_but_not_operational_ones() -> None:
+    assert subscribes(["*"], "order.paid", "shop")
+    assert not subscribes(["invoice.*"], "order.paid", "shop")
+    assert not subscribes(["*"], "relay.endpoint.disabled", OPERATIONAL_SOURCE)
+    assert subscribes(["relay.*"], "relay.endpoint.disabled", OPERATIONAL_SOURCE)

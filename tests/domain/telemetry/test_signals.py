@@ -122,3 +122,8 @@ def test_quantile_is_smallest_value_covering_fraction(values: list[float], fract
     assert sum(each <= found for each in values) >= fraction * len(values)
     below = [each for each in values if each < found]
     assert len(below) < max(fraction * len(values), 1)
+
+
+def test_customer_severity_is_at_most_a_warning() -> None:
+    changed = {each: capped for each in SignalVerdict if (capped := signals.at_most_warning(each)) is not each}
+    assert changed == {SignalVerdict.PAGE: SignalVerdict.WARN}
