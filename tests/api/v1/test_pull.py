@@ -36,7 +36,7 @@ async def start_waiting(harness, consumer, *headers):
 async def consume_key(harness, consumer):
     admin = await harness.send("POST", "/v1/keys", {"name": "admin", "scopes": ["admin"]})
     harness.default_headers.append(("Authorization", f"Bearer {admin.json()['secret']}"))
-    key = await harness.send("POST", "/v1/keys", {"name": "worker", "scopes": ["consume"], "endpoint": consumer.id})
+    key = await harness.send("POST", "/v1/keys", {"scopes": ["consume"], "endpoint": consumer.id})
     assert (key.status, key.json()["endpoint"]) == (201, consumer.id)
     return ("Authorization", f"Bearer {key.json()['secret']}")
 

@@ -23,6 +23,9 @@ _LISTING = paging.Paginator("keys", paging.BY_ID)
 
 @command()
 async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
+    if new.name is None and new.endpoint is None:
+        raise invalid_field("name", "Field required")
+    name = new.name or f"consume-{ctx.deps.runtime.entropy(6).hex()}"
     tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
     if Scope.OPERATOR in new.scopes:
         require_scope(ctx.caller, Scope.OPERATOR)
@@ -34,7 +37,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
             lambda seen: ctx.credentials.create_key(
                 tenant,
                 ctx.new_id(),
-                new.name,
+                name,
                 new.scopes,
                 secret=secret,
                 source=new.source,

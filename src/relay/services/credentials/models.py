@@ -79,7 +79,13 @@ class KeyNew(BaseModel):
 
     model_config = request_config({"name": "on-call", "scopes": ["admin"]}, nullable=("expires_at",))
 
-    name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
+    name: Name | None = Field(
+        None,
+        description=(
+            "Unique within the tenant. It identifies the key in the audit log. Required, except for a `consume` key, "
+            "which gets a generated name by default."
+        ),
+    )
     scopes: Scopes = Field(
         description=(
             "The key's permissions. `admin` includes `read`, `ingest` and `consume`. `operator` grants `admin` access "
@@ -102,7 +108,7 @@ class KeyNew(BaseModel):
         description="When the key stops working. It defaults to the expiry of your own key, and cannot be later.",
     )
 
-    _not_null = field_validator("source", "endpoint", "tenant", mode="before")(reject_null)
+    _not_null = field_validator("name", "source", "endpoint", "tenant", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _check_together(self) -> KeyNew:
