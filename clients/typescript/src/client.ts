@@ -79,7 +79,7 @@ export class Relay {
   }
 
   /**
-   * Publish an event. A `Uint8Array` is sent unchanged, and any other payload is serialized as JSON.
+   * Publish an event. A `Uint8Array` or `ArrayBuffer` is sent unchanged. Any other payload is serialized as JSON.
    *
    * Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
    */
@@ -93,7 +93,7 @@ export class Relay {
       "Relay-Ordering-Key": options.orderingKey,
       "Relay-Subject": options.subject,
     } satisfies EventHeaders & { "Content-Type"?: string };
-    const body = payload instanceof Uint8Array ? new Uint8Array(payload) : encode(payload);
+    const body = isBytes(payload) ? new Uint8Array(payload).slice() : encode(payload);
     try {
       const call: Call = { ...options, method: "POST", target: "/v1/events", headers, body, repeatable: true };
       return (await this.#call(call)) as Accepted;
@@ -106,7 +106,7 @@ export class Relay {
   /** Publish up to 1,000 JSON events, and return a result for each. Check them all: a failed event does not throw. */
   async sendBatch(events: readonly BatchEvent[], options: CallOptions = {}): Promise<BatchResult[]> {
     const items = events.map(({ type, payload, tenant, subject, idempotencyKey, orderingKey }): BatchItem => {
-      if (payload instanceof Uint8Array) throw new TypeError("A batch takes JSON values. Use send() for bytes.");
+      if (isBytes(payload)) throw new TypeError("A batch takes JSON values. Use send() for bytes.");
       return { type, payload, tenant, subject, event_id: idempotencyKey ?? randomUUID(), ordering_key: orderingKey };
     });
     const call: Call = { ...options, method: "POST", target: "/v1/events/batch", body: encode(items), repeatable: true };
@@ -209,6 +209,10 @@ function toCall(method: Method, route: string, { path, query, body, tenant, sign
     tenant,
     signal,
   };
+}
+
+function isBytes(payload: unknown): payload is Uint8Array | ArrayBuffer {
+  return payload instanceof Uint8Array || payload instanceof ArrayBuffer;
 }
 
 function encode(payload: unknown): string {

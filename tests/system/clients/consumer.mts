@@ -15,6 +15,7 @@ await assert.rejects(
   relay.send("ts.sent", { n: 2 }, { idempotencyKey: "ts-1" }),
   (error) => error instanceof APIError && error.code === "idempotency_key_reused",
 );
+assert.deepEqual(await relay.send("ts.sent", await new Blob(['{"n":1}']).arrayBuffer(), { idempotencyKey: "ts-1" }), sent);
 await assert.rejects(relay.send("ts.sent", NaN), TypeError);
 const results = await relay.sendBatch(["ts.sent", "not a type", "ts.sent"].map((type) => ({ type, payload: null })));
 assert.deepEqual(results.map((each) => "error" in each), [false, true, false]);
