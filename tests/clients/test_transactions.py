@@ -3,11 +3,12 @@
 # ruff: noqa: PLC0415 - only the slow tests pay for importing SQLAlchemy and Django
 
 from contextlib import asynccontextmanager, contextmanager, suppress
+from urllib.parse import quote, urlencode
 
 import psycopg
 import pytest
 
-from relay_client import inbox, outbox
+from relay_client import Relay, inbox, outbox
 
 
 class Rollback(Exception):
@@ -127,3 +128,9 @@ def test_bad_arguments_leave_the_transaction_usable(db):
             outbox.enqueue("default", "a", {})
         key = outbox.enqueue(db, "a", "%s :a\0")
     assert_stored(db, [key])
+
+
+def test_the_forwarder_accepts_a_sqlalchemy_url(db, shared_dsn):
+    url = "postgresql+psycopg://?" + urlencode(psycopg.conninfo.conninfo_to_dict(shared_dsn), quote_via=quote)
+    with Relay("http://127.0.0.1") as relay:  # The outbox is empty, so nothing is sent.
+        assert outbox.forward(url, relay, once=True) == 0

@@ -10,6 +10,7 @@ import sys
 import threading
 
 from relay_client import Relay, RelayError, inbox, outbox
+from relay_client._database import libpq_url
 from relay_client._operations import log
 
 
@@ -66,7 +67,7 @@ def main() -> None:
         if args.command == "forward":
             _forward(args)
         else:
-            with psycopg.connect(args.database_url, connect_timeout=10) as connection:
+            with psycopg.connect(libpq_url(args.database_url), connect_timeout=10) as connection:
                 outbox.create_table(connection)
                 inbox.create_table(connection)
     except psycopg.errors.UndefinedTable:

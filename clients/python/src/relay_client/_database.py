@@ -72,6 +72,11 @@ def _execute_sqlalchemy(
     return result([connection.execute(clause, params) for clause in clauses][-1].rowcount)
 
 
+def libpq_url(url: str) -> str:
+    """Remove the driver from a SQLAlchemy URL such as `postgresql+psycopg://`, which libpq cannot parse."""
+    return re.sub(r"^postgres(ql)?\+\w+://", "postgresql://", url)
+
+
 def check_text(name: str, value: object) -> None:
     """Reject a value that PostgreSQL cannot store or index, before it aborts the caller's transaction."""
     if not isinstance(value, str):

@@ -13,7 +13,7 @@ from collections.abc import Coroutine
 from typing import Any, overload
 
 from relay_client._client import Relay
-from relay_client._database import AsyncConnection, check_text, execute
+from relay_client._database import AsyncConnection, check_text, execute, libpq_url
 from relay_client._models import encode_json, new_key
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
@@ -113,4 +113,4 @@ def forward(
         raise ValueError("The batch size must be from 1 to 1,000.")
     if not 0 < poll_seconds <= 3600:
         raise ValueError("The poll interval must be more than 0 and at most 3,600 seconds.")
-    return Forwarder(relay, batch_size, poll_seconds, stop or threading.Event(), once=once).run(database_url)
+    return Forwarder(relay, batch_size, poll_seconds, stop or threading.Event(), once=once).run(libpq_url(database_url))
