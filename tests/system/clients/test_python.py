@@ -97,9 +97,10 @@ async def test_the_pull_loop_retries_a_failed_message_in_order(running, relay, i
     )
     for number in range(3):
         relay.send("a", number, ordering_key="k")
-    seen, stop = [], asyncio.Event() if is_async else threading.Event()
+    seen, keys, stop = [], set(), asyncio.Event() if is_async else threading.Event()
 
     def handle(message):
+        keys.add(message.ordering_key)
         seen.append((message.json(), message.attempt))
         if seen[-1] == (1, 1):
             raise RuntimeError
@@ -117,4 +118,5 @@ async def test_the_pull_loop_retries_a_failed_message_in_order(running, relay, i
         relay.consume(endpoint["id"], handle, stop=stop)
 
     assert seen == [(0, 1), (1, 1), (1, 2), (2, 1)]
+    assert keys == {"k"}
     await running.wait_until_delivered(3, 60)

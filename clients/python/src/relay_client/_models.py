@@ -53,6 +53,7 @@ class Message:
     lease: str
     payload: bytes
     content_type: str
+    ordering_key: str | None = None
 
     def json(self) -> Any:
         """Parse the payload as JSON."""
