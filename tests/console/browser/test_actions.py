@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count
 from typing import Any
 from urllib.parse import quote
@@ -63,10 +63,10 @@ class User:
         await self._check_accessibility()
         return form
 
-    async def submit(self, form: Locator | None = None) -> None:
+    async def submit(self, form: Locator | None = None, button: str = "role=button") -> None:
         """Press the button of a form, by default the page's last, and wait for the next page."""
         async with self.page.expect_navigation():
-            await (form or self.page.locator("main form").last).get_by_role("button").click()
+            await (form or self.page.locator("main form").last).locator(button).click()
         await self._check_accessibility()
 
     async def expect_text(self, text: str) -> None:
@@ -159,6 +159,24 @@ async def register_schema(user: User) -> None:
     assert user.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
 
 
+async def save_event_type(user: User) -> None:
+    name = new_name("type.of")
+    await user.open("/console/settings/event-types")
+    await user.fill(type=name, description="An order was paid.", example='{"total": 5}')
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/event-types/{name}")["example"] == {"total": 5}
+
+
+async def remove_event_type(user: User) -> None:
+    name = new_name("type.of")
+    user.relay.call("PUT", f"/v1/event-types/{name}", {"description": "An order was paid."})
+    await user.open("/console/settings/event-types")
+    form = user.page.locator(f'form[action$="/{name}/remove"]')
+    await form.locator("xpath=preceding-sibling::summary").click()
+    await user.submit(form)
+    assert name not in [each["type"] for each in user.relay.call("GET", "/v1/event-types?limit=100")["data"]]
+
+
 async def create_tenant(user: User) -> None:
     await new_tenant(user)
 
@@ -183,6 +201,14 @@ async def update_tenant(user: User) -> None:
     name = await new_tenant(user)
     await user.submit(await user.expand(name, "change"))
     await expect(user.form_in_row(name, "change").locator("[name=strict]")).to_have_value("no")
+
+
+async def edit_tenant_settings(user: User) -> None:
+    name = await new_tenant(user)
+    await user.follow(f"/console/settings/tenants/{name}/settings")
+    await user.fill(name="Renamed")
+    await user.submit()
+    assert replace(user.relay, admin=user.relay.operator).call("GET", f"/v1/tenants/{name}")["name"] == "Renamed"
 
 
 async def remove_tenant(user: User) -> None:
@@ -229,6 +255,34 @@ async def discard_event(user: User) -> None:
     assert receipt(user.relay, "given-up")[1]["warehouse"]["discarded_at"]
 
 
+async def resend_event(user: User) -> None:
+    sent = user.relay.receipts["resent"] = user.relay.send("order.paid")
+    await user.relay.until(sent, lambda found: all(each["status"] == "delivered" for each in found.values()), "sent")
+    path, before = receipt(user.relay, "resent")
+    await user.open(path)
+    await user.follow(f"{path}/resend")
+    await user.submit()
+    after = receipt(user.relay, "resent")[1]
+    assert before
+    assert all(after[name]["generation"] == each["generation"] + 1 for name, each in before.items())
+
+
+async def erase_payload(user: User) -> None:
+    receipt_id = user.relay.send(new_name("invoice.erased"))
+    await user.open(f"/console/receipts/{receipt_id}/erase")
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/receipts/{receipt_id}")["erased_at"]
+
+
+async def erase_subject(user: User) -> None:
+    subject = new_name("user")
+    user.relay.send(new_name("invoice.erased"), relay_subject=subject)
+    await user.open("/console/erasures")
+    await user.fill(subject=subject)
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/erasures/{user.page.url.rpartition('/')[2]}")["total"] == 1
+
+
 async def discard_by_filter(user: User) -> None:
     kind = new_name("invoice.lost")
     lost = user.relay.send(kind)
@@ -268,6 +322,35 @@ async def edit_endpoint(user: User) -> None:
     await user.fill(burst="7")
     await user.submit()
     assert get_endpoint(user.relay, path)["burst"] == 7
+
+
+async def save_filter(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    pattern = {"data": {"currency": "EUR"}}
+    await user.open(f"{path}/filter")
+    await user.fill(filter=json.dumps(pattern))
+    await user.submit(button='[name="save"]')
+    assert get_endpoint(user.relay, path)["filter"] == pattern
+
+
+async def start_replay(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    await user.open(f"{path}/replays")
+    await user.fill(since="2026-01-01T00:00")
+    await user.submit(button='button:not([name="dry_run"]):not([type="button"])')
+    (replay,) = user.relay.call("GET", f"/v1/endpoints/{path.rpartition('/')[2]}/replays")["data"]
+    assert not replay["dry_run"]
+
+
+async def cancel_replay(user: User) -> None:
+    """The replay keeps running because its endpoint is disabled."""
+    path, _ = new_endpoint(user.relay)
+    endpoint = f"/v1/endpoints/{path.rpartition('/')[2]}"
+    user.relay.call("POST", f"{endpoint}/disable")
+    replay_id = user.relay.call("POST", f"{endpoint}/replays", {"since": "2026-01-01T00:00:00Z"})["id"]
+    await user.open(f"/console/replays/{replay_id}")
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/replays/{replay_id}")["status"] == "canceled"
 
 
 async def pause_endpoint(user: User) -> None:
@@ -326,16 +409,25 @@ ACTIONS: Mapping[str, Action] = {
     f"{SETTINGS}/sources/{{id}}/rotate": rotate_source_secret,
     f"{SETTINGS}/sources/{{id}}/remove": remove_source,
     f"{SETTINGS}/schemas": register_schema,
+    f"{SETTINGS}/event-types": save_event_type,
+    f"{SETTINGS}/event-types/{{name:path}}/remove": remove_event_type,
     f"{SETTINGS}/tenants": create_tenant,
     f"{SETTINGS}/tenants/look": switch_tenant,
     f"{SETTINGS}/tenants/{{id}}/change": update_tenant,
+    f"{SETTINGS}/tenants/{{id}}/settings": edit_tenant_settings,
     f"{SETTINGS}/tenants/{{id}}/remove": remove_tenant,
     "/console/receipts/{id}/redrive": redrive_event,
     "/console/receipts/{id}/ack": ack_event,
     "/console/receipts/{id}/discard": discard_event,
+    "/console/receipts/{id}/resend": resend_event,
+    "/console/receipts/{id}/erase": erase_payload,
+    "/console/erasures": erase_subject,
     "/console/dead-letters/discard": discard_by_filter,
     "/console/endpoints/new": create_endpoint,
     "/console/endpoints/{id}/edit": edit_endpoint,
+    "/console/endpoints/{id}/filter": save_filter,
+    "/console/endpoints/{id}/replays": start_replay,
+    "/console/replays/{id}/cancel": cancel_replay,
     "/console/endpoints/{id}/pause": pause_endpoint,
     "/console/endpoints/{id}/disable": disable_endpoint,
     "/console/endpoints/{id}/resume": resume_endpoint,
