@@ -195,5 +195,5 @@ async def test_invalid_requests_are_rejected(harness):
 async def test_a_pull_endpoint_has_no_url_and_always_a_maximum_age(harness):
     consumer = await Consumer.create(harness)
     changed = (await harness.send("PATCH", consumer.path, {"max_age_seconds": None})).json()
-    assert (changed["url"], changed["max_age_seconds"]) == (None, 7 * 86_400)
+    assert (changed["url"], changed["max_age_seconds"]) == ("", 7 * 86_400)
     assert (await harness.send("PATCH", consumer.path, {"url": URL})).status == 422

@@ -347,7 +347,7 @@ async def cancel_replay(user: User) -> None:
     path, _ = new_endpoint(user.relay)
     endpoint = f"/v1/endpoints/{path.rpartition('/')[2]}"
     user.relay.call("POST", f"{endpoint}/disable")
-    replay_id = user.relay.call("POST", f"{endpoint}/replays", {"since": "2026-01-01T00:00:00Z"})["id"]
+    replay_id = user.relay.call("POST", f"{endpoint}/replays", {"since": "2026-01-01T00:00:00Z", "mode": "all"})["id"]
     await user.open(f"/console/replays/{replay_id}")
     await user.submit()
     assert user.relay.call("GET", f"/v1/replays/{replay_id}")["status"] == "canceled"

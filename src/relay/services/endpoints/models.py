@@ -180,7 +180,7 @@ class EndpointNew(BaseModel):
     )
 
     url: Text = Field(
-        "",
+        default_factory=str,
         description=(
             "Where to send events. The URL must use HTTPS unless the installation allows HTTP. For a chat "
             "endpoint, use `telegram://` with a chat id or @channel, `discord://` with a webhook id, or `slack://` "
@@ -271,8 +271,8 @@ class EndpointShown(BaseModel, _OptionTypes):
     id: EndpointText
     tenant: str = Field(examples=["acct_acme"])
     name: str = Field(examples=["ledger"])
-    url: str | None = Field(  # type: ignore[assignment]  # a pull endpoint's empty URL is shown as null
-        description="Possible credentials appear as `***` unless your key has the `admin` scope. Null for `pull`.",
+    url: str = Field(
+        description="Possible credentials appear as `***` unless your key has the `admin` scope. Empty for `pull`.",
         examples=["https://ledger.example.com/hooks/relay"],
     )
     transport: Transport
@@ -347,7 +347,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         "name": config.name,
-        "url": (config.url if full_url else masked_url(config)) or None,
+        "url": config.url if full_url else masked_url(config),
         "transport": config.transport,
         "event_types": list(config.event_types),
         "filter": config.filter,

@@ -86,7 +86,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
-        "url": mask_url(endpoint["url"] or ""),
+        "url": mask_url(endpoint["url"]),
         # An input holds one line, so a description's line breaks appear as spaces.
         **{name: " ".join(format_value(endpoint[name]).split()) for name in _OPTION_NAMES},
         **advanced_fields.form_values(endpoint),
