@@ -59,6 +59,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
         "generation": 0,
         "acked_at": None,
         "waiting_for": None,
+        "waiting_for_event": None,
         "reason": None,
         "boundary": "B3",
         "last_error": None,
