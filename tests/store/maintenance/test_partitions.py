@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 import asyncpg
 import pytest
@@ -99,8 +100,10 @@ async def test_partition_is_created_during_appends(harness: Harness, health: Hea
 
     async with asyncio.timeout(60):
         appenders = [asyncio.create_task(append()) for _ in range(3)]
-        await health.ensure_partitions(2)
-        done.set()
+        while not done.is_set():
+            with suppress(StoreBusy):  # An append reached the default partition during the call, so call again.
+                await health.ensure_partitions(2)
+                done.set()
         appended = sum(await asyncio.gather(*appenders))
     assert await harness.count_rows("journal") == appended
     assert await harness.count_rows("journal_default") == 0
