@@ -117,7 +117,8 @@ def test_lists_endpoint_deliveries_and_shows_attempts(relay: Service, shell: She
     assert [each["status_code"] for each in one["attempts"]] == [400]
 
     shown = run_on_terminal(shell, "deliveries", "backlog")
-    assert re.search(rf"{listed[0]['id']} +{receipts[1]} +dead +1 +(?:- +)*permanent_failure", shown)
+    event = r"backlog\.second +evt_\S+"
+    assert re.search(rf"{listed[0]['id']} +{receipts[1]} +{event} +dead +1 +(?:- +)*permanent_failure", shown)
     shown = run_on_terminal(shell, "deliveries", listed[0]["id"])
     assert re.search(r" 1 +0 +permanent.* 400 ", shown)
 
@@ -185,8 +186,9 @@ def test_terminal_shows_one_line_per_receipt(shell: Shell) -> None:
 
 
 def test_watch_long_polls_and_retries_when_overloaded(offline: Shell) -> None:
+    receipt_id = "rcp_" + "1" * 32
     opened = {
-        "receipt_id": "rcp_1", "type": "a.b", "state": "open", "outcome": None, "reason": None, "timeline": [],
+        "receipt_id": receipt_id, "type": "a.b", "state": "open", "outcome": None, "reason": None, "timeline": [],
         "deliveries": [{"status": "pending", "waiting_for": None}],
     }  # fmt: skip
     responses = [
@@ -198,8 +200,8 @@ def test_watch_long_polls_and_retries_when_overloaded(offline: Shell) -> None:
     ]
     with scripted(lambda _: responses.pop(0)) as api:
         offline.environment["RELAY_URL"] = api.url
-        assert offline.run_json("receipt", "rcp_1", "--watch")["outcome"] == "delivered"
-    assert [call.path.partition("?")[0].removeprefix("/v1/receipts/rcp_1") for call in api.calls] == [
+        assert offline.run_json("receipt", receipt_id, "--watch")["outcome"] == "delivered"
+    assert [call.path.partition("?")[0].removeprefix(f"/v1/receipts/{receipt_id}") for call in api.calls] == [
         "", "/wait", "/wait", "", "/wait",
     ]  # fmt: skip
 

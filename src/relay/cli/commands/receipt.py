@@ -82,6 +82,8 @@ def command(
         raise click.UsageError("--watch requires a receipt ID or an event ID.")
     if receipt_id is not None and any(filters.values()):
         raise click.UsageError("Filters apply only when listing receipts. Omit the ID or the filters.")
+    if receipt_id is not None and receipt_id.startswith("rcp_") and "/" in receipt_id:
+        raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, or use --event-id.")
     with connect(read_settings()) as relay:
         if receipt_id is None:
             _list(relay, streams, limit, filters)
