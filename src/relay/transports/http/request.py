@@ -58,9 +58,10 @@ class HttpDestination:
         echoed = result.snippet + result.header_lines
         if b"v1" not in echoed and b"sha256=" not in echoed:
             return result
-        return result._replace(
-            snippet=mask_signatures(result.snippet), header_lines=mask_signatures(result.header_lines)
-        )
+        snippet, header_lines = mask_signatures(result.snippet), mask_signatures(result.header_lines)
+        if snippet + header_lines == echoed:
+            return result
+        return result._replace(snippet=snippet, header_lines=header_lines)
 
 
 def prepare(
