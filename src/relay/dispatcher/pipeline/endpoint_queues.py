@@ -153,7 +153,9 @@ class EndpointQueues:
     def allowance(self, now: float) -> Allowance:
         """Return how many more deliveries this process may claim for each endpoint."""
         self._forget_idle(now)
-        queues = [each for each in (*self._active.values(), *self._idle.values()) if each.endpoint not in self._paused]
+        # An idle endpoint with the initial limit is like an unknown one, so the claim does not need to hear about it.
+        idle = [each for each in self._idle.values() if each.window != INITIAL_WINDOW or each.suspect]
+        queues = [each for each in (*self._active.values(), *idle) if each.endpoint not in self._paused]
         suspect_in_flight = sum(each.in_flight for each in queues if each.suspect or _is_silent(each, now))
         suspect_slots = max(0, self._suspect_limit - suspect_in_flight)
         zeros = [0] * len(self._paused)

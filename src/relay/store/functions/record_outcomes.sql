@@ -40,6 +40,7 @@ declare
     receipts_before uuid[];
     lanes uuid[];
     troubled uuid[];
+    quiet uuid[];
     gone uuid[];
     gone_reasons text[];
     events jsonb := '[]';
@@ -154,12 +155,16 @@ begin
         join receipts r on r.id = b.receipt_id and r.xmin = b.written_by and r.outcome is not null;
     end if;
 
-    select array_agg(s.endpoint_id) into lanes
+    select array_agg(s.endpoint_id) filter (where not h.is_healthy),
+           array_agg(s.endpoint_id) filter (where h.is_healthy and h.was_quiet)
+    into lanes, quiet
     from endpoint_state s
-    where s.endpoint_id = any (lanes)
-      and (s.breaker <> 'closed' or s.failures > 0 or s.endpoint_id = any (troubled)
-           or s.failing_since is not null or s.failing_reported_at is not null
-           or s.answered_at is null or s.answered_at < now() - interval '1 minute');
+    cross join lateral (
+        select s.breaker = 'closed' and s.failures = 0 and s.endpoint_id <> all (coalesce(troubled, '{}'))
+                   and s.failing_since is null and s.failing_reported_at is null as is_healthy,
+               s.answered_at is null or s.answered_at < now() - interval '1 minute' as was_quiet
+    ) h
+    where s.endpoint_id = any (lanes);
     if lanes is not null then
         return query
             select null::uuid, null::uuid, false, null::receipt_outcome, m.lane, m.breaker, m.trips
@@ -168,6 +173,13 @@ begin
                              p_max_cooldown) m;
         events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
                                  o_endpoint, o_class, o_error_class);
+    end if;
+    -- A healthy endpoint only needs its response noted. If its state is locked, its next response does that instead.
+    if quiet is not null then
+        update endpoint_state s set answered_at = now()
+        where s.endpoint_id = any (array(
+            select q.endpoint_id from endpoint_state q
+            where q.endpoint_id = any (quiet) and q.failing_since is null for no key update skip locked));
     end if;
 
     if 'infinity' = any (o_hold) then
