@@ -2,6 +2,7 @@
 
 import json
 import os
+from uuid import UUID
 
 import pytest
 
@@ -16,6 +17,8 @@ from tests.support.asgi import call
 from tests.support.failing import exhaust, succeed, sweep
 
 BATCH = "/v1/events/batch"
+DETACH_A = "delete from journal where event_id = 'a'"
+FIRST_ID = UUID(int=0)
 PARK_MORE = """
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
     select r.id, r.id, d.endpoint_id, d.tenant, d.journal_day, parked_at(), d.order_key, d.order_no + r.n
@@ -98,6 +101,14 @@ async def test_bulk_redrive_keeps_the_order(harness):
 async def test_expired_dead_letter_releases_its_key(harness):
     await block(harness)
     await harness.sql("select expire_dead_letters(0, 10)")
+    assert await drain(harness) == ["b"]
+
+
+async def test_swept_dead_letter_releases_its_key(harness):
+    await block(harness)
+    assert await drain(harness) == []
+    await harness.sql(DETACH_A)
+    await harness.sql("select sweep_pruned_day(journal_day, $1, id, 10) from receipts where event_id = 'a'", FIRST_ID)
     assert await drain(harness) == ["b"]
 
 

@@ -1573,6 +1573,9 @@ begin
     parts := deliveries_of(over);
     delete from event_subjects s where s.receipt_id = any (over);
     delete from past_generations g where g.delivery_id = any (parts);
+    -- Deleting a dead letter that blocks its ordering key releases the key.
+    insert into order_marks (endpoint_id, order_key)
+    select d.endpoint_id, d.order_key from deliveries d where d.id = any (parts) and d.order_key is not null;
     delete from deliveries d where d.id = any (parts);
     get diagnostics parts_swept = row_count;
     delete from receipts r where r.id = any (over);
