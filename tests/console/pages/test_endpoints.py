@@ -125,7 +125,9 @@ async def test_the_detail_groups_failures_by_cause_with_an_example(harness: Cons
     other = await fail(harness, "timed_out", 504)
     page = await detail(browser, endpoint)
     cells = re.findall(
-        r'<td class="mono">([^<]*)</td>.*?<td class="number">(\d+)</td>.*?href="([^"]*)"', page.markup, re.DOTALL
+        r'<th scope="row" class="mono">([^<]*)</th>.*?class="number">(\d+)</td>.*?href="([^"]*)"',
+        page.markup,
+        re.DOTALL,
     )
     assert cells[:2] == [
         ("503, server_error", "2", f"/console/receipts/{last}"),
