@@ -194,7 +194,7 @@ async def new_tenant(user: User) -> str:
 async def switch_tenant(user: User) -> None:
     name = await new_tenant(user)
     await user.submit(user.form_in_row(name, "look"))
-    await expect(user.page.locator(".who")).to_contain_text(name)
+    await expect(user.page.locator(".tenant")).to_have_attribute("title", f"Current tenant: {name}")
 
 
 async def update_tenant(user: User) -> None:

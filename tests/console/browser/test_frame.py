@@ -140,11 +140,12 @@ async def test_form_with_valid_csrf_token_is_accepted(relay: Showcase) -> None:
 @pytest.mark.slow
 async def test_tab_order_starts_at_skip_link_and_follows_navigation(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
+    links = [href for href, _ in NAVIGATION if href != "/console/customers"]  # This tenant has no customers.
     reached = []
-    for _ in range(len(NAVIGATION) + 3):
+    for _ in range(len(links) + 3):
         await page.keyboard.press("Tab")
         reached.append(await page.evaluate(TARGET_OF_FOCUS))
-    assert reached == ["#content", "/console/", *(href for href, _ in NAVIGATION), "/console/sign-out"]
+    assert reached == ["#content", "/console/", *links, "/console/sign-out"]
 
 
 @pytest.mark.slow
