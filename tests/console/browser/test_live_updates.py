@@ -25,6 +25,10 @@ async def set_visibility(page: Page, *, visible: bool) -> None:
     await page.evaluate(_SET_HIDDEN, not visible)
 
 
+def receipt_link(page, receipt):
+    return page.locator(f'a[href="/console/receipts/{receipt}"]')
+
+
 async def open_live(page: Page, path: str) -> None:
     """Open a page and wait until its event stream is connected."""
     await page.goto(path)
@@ -46,13 +50,13 @@ async def test_tail_catches_up_without_duplicates_when_tab_is_visible_again(visi
     _, page = await visitor.signed_in()
     await open_live(page, "/console/tail")
     before = visitor.relay.send("order.paid")
-    await expect(page.get_by_role("link", name=before)).to_have_count(1)
+    await expect(receipt_link(page, before)).to_have_count(1)
     await set_visibility(page, visible=False)
     meanwhile = visitor.relay.send("order.paid")
     async with page.expect_request("**/console/tail/live*"):
         await set_visibility(page, visible=True)
-    await expect(page.get_by_role("link", name=meanwhile)).to_have_count(1)
-    await expect(page.get_by_role("link", name=before)).to_have_count(1)
+    await expect(receipt_link(page, meanwhile)).to_have_count(1)
+    await expect(receipt_link(page, before)).to_have_count(1)
 
 
 @pytest.mark.slow
