@@ -7,6 +7,7 @@ import os
 import shlex
 import stat
 import subprocess
+import tempfile
 from contextlib import ExitStack, closing
 from datetime import UTC, datetime
 from pathlib import Path
@@ -42,6 +43,7 @@ BACK_UP, RESTORE, MARK, MOVE, UPGRADE = (each.text for each in blocks(ROOT / "do
 
 def run_documented(installation, script):
     environment = installation.environment | {"PATH": f"{RELAY.parent}{os.pathsep}{os.defpath}"}
+    environment["TMPDIR"] = tempfile.gettempdir()  # The test's own directory can be too long for a socket path.
     result = subprocess.run(
         ["sh", "-ec", script],
         cwd=installation.directory,
