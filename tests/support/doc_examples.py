@@ -12,6 +12,7 @@ import re
 import subprocess
 import time
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
@@ -33,6 +34,8 @@ FILES = {
     "bot-token.txt": TOKEN,
     "webhook-token.txt": WEBHOOK_TOKEN,
     "token.txt": "Bearer any-token",
+    "filter.json": '{"data": {"amount": {"$gte": 100}}}',
+    "logo.png": "any image",
 }
 
 LONG_RUNNING_COMMAND = re.compile(
@@ -40,6 +43,9 @@ LONG_RUNNING_COMMAND = re.compile(
 )
 
 FOREIGN_URL = r"https?://(?!127\.0\.0\.1[:/])[^\s'\"]+"
+
+CUSTOMER_COMMAND = r"\bcus_42\b|relay portal settings|/portal-sessions|/secret\b"
+"""Matches the commands that need an organization's key."""
 
 READ_ONLY_COMMAND = re.compile(r"relay (?:doctor|config)|curl -sS \S+")
 
@@ -128,6 +134,7 @@ class ExampleEnvironment:
     def _replacements(self) -> Iterator[tuple[str, str]]:
         yield r"0\.0\.0\.0:8080", f"{LOOPBACK}:{free_port()}"
         yield rf"(?:(?<=endpoints add )|(?<=\"url\": \")){FOREIGN_URL}", f"{self.receiver}/ok"
+        yield rf"(?<=--frame-ancestor ){FOREIGN_URL}", self.receiver
         yield r"http://127\.0\.0\.1:8080", self.api
         yield r"http://127\.0\.0\.1:9091", self.metrics.removesuffix("/metrics")
         yield r"http://127\.0\.0\.1:9099", self.receiver
@@ -258,6 +265,43 @@ class ExampleResources:
             assert time.monotonic() < deadline, "the delivery was not dead-lettered in time"
             time.sleep(POLL_SECONDS)
 
+    def create_pull_endpoint(self) -> None:
+        """Create a pull endpoint, and use it in place of sample ids in the next example."""
+        worker = {"name": "worker", "transport": "pull", "event_types": ["job.*"]}
+        self._environment.ids["ep"] = self._ensure("endpoints", worker)
+
+    def create_replay(self) -> None:
+        """Start a replay on a new endpoint, because an endpoint runs one replay at a time."""
+        fields = {"url": f"{self._environment.receiver}/ok", "event_types": ["replayed"]}
+        endpoint = self._call("POST", "/endpoints", fields)["id"]
+        replay = self._call(
+            "POST", f"/endpoints/{endpoint}/replays", {"mode": "missing", "since": "2020-01-01T00:00:00Z"}
+        )
+        self._environment.ids["rpl"] = replay["id"]
+
+    def create_erasure(self) -> None:
+        self._environment.ids["era"] = self._call("POST", "/erasures", {"subject": "user_4711"})["id"]
+
+    def create_event_type(self) -> None:
+        self._call("PUT", "/event-types/invoice.paid", {"description": "An invoice was paid."})
+
+    def customer(self, *, exists: bool) -> None:
+        """Create an organization and its customer `cus_42`. Commands about a customer use the organization's key."""
+        aliases = self._environment.aliases
+        organization = self._call("POST", "/tenants", {"name": "Acme", "kind": "organization"})["id"]
+        with self._headers({"relay-tenant": organization}):
+            key = self._call("POST", "/keys", {"name": "backend", "scopes": ["admin"]})["secret"]
+        aliases[rf"(?m)^(?=.*(?:{CUSTOMER_COMMAND}))"] = f"RELAY_API_KEY={key} "
+        aliases[r"(?<=portal settings )acct_\w+"] = organization
+        if exists:
+            with self._headers({"authorization": f"Bearer {key}"}):
+                customer = self._call("POST", "/tenants", {"name": "Bolt", "uid": "cus_42"})["id"]
+            with self._headers({"authorization": f"Bearer {key}", "relay-tenant": customer}):
+                shop = self._ensure("endpoints", {"url": f"{self._environment.receiver}/ok", "name": "shop"})
+            aliases[r"acct_\w+(?=/portal-sessions)"] = customer
+            self._environment.ids["ep"] = shop
+            aliases[r"/secret\b"] = "/secret -H 'Relay-Tenant: cus_42'"
+
     def tenant(self, example: str, *, exists: bool) -> None:
         """Map each tenant id in the example to a new one, because tenant ids cannot be reused."""
         for sample in set(re.findall(r"\bacct_(?!default)\w+", example)):
@@ -279,6 +323,15 @@ class ExampleResources:
         (delivery,) = (each["id"] for each in accepted["deliveries"] if each["consumer"] == consumer)
         self._environment.ids |= {"rcp": accepted["receipt_id"], "delivery": delivery}
         return str(delivery)
+
+    @contextmanager
+    def _headers(self, headers: Mapping[str, str]) -> Iterator[None]:
+        original = self._client.headers.copy()
+        self._client.headers.update(headers)
+        try:
+            yield
+        finally:
+            self._client.headers = original
 
     def _ensure(self, kind: str, fields: Mapping[str, Any]) -> str:
         existing = self._call("GET", f"/{kind}?limit=100")["data"]

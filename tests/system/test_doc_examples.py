@@ -15,7 +15,14 @@ import pytest
 from tests.docs.tree import ROOT
 from tests.support.database import Server
 from tests.support.doc_blocks import QUERY, SHELL, CodeBlock, all_blocks, blocks, pages
-from tests.support.doc_examples import ExampleEnvironment, ExampleFailed, ExampleResources, run_page, start_environment
+from tests.support.doc_examples import (
+    CUSTOMER_COMMAND,
+    ExampleEnvironment,
+    ExampleFailed,
+    ExampleResources,
+    run_page,
+    start_environment,
+)
 from tests.support.installation import Installation
 from tests.system.conftest import managed
 
@@ -24,6 +31,10 @@ pytestmark = pytest.mark.requires_tool("bash", "curl", "openssl")
 NOT_RUN = {
     "relay loadtest": "too slow; tests/tools/loadtest runs a small version",
     "relay keys reencrypt": "needs a key rotation; tests/system/security/test_encryption_key_rotation.py covers it",
+    "relay listen": "never exits; tests/system/delivery/test_pull.py covers it",
+    "relay import svix": "needs a Svix server; tests/svix/test_import.py covers it",
+    "relay restore": "needs an empty database; tests/system/backup/test_backup_and_restore.py covers it",
+    "relay mark-restored": "needs a stopped Relay; tests/system/backup/test_backup_and_restore.py covers it",
 }
 """CLI examples that are only checked statically (tests/docs/test_commands_documented.py), with the reason."""
 
@@ -102,6 +113,16 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.delete_all(kind)
     if "redrive" in example:
         resources.create_dead_letter()
+    if re.search(CUSTOMER_COMMAND, example):
+        resources.customer(exists="tenants" not in created_kinds)
+    if re.search(r"/(?:receive|ack|nack|extend) ", example):
+        resources.create_pull_endpoint()
+    if "rpl_" in example:
+        resources.create_replay()
+    if "era_" in example:
+        resources.create_erasure()
+    if "relay event-types" in example:
+        resources.create_event_type()
 
 
 @pytest.mark.slow
