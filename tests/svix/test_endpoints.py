@@ -168,5 +168,5 @@ def test_sdk_lists_a_pull_endpoint(svix, api):
     native = api.base_url.copy_with(path="/v1/endpoints")
     api.post(native, json={"transport": "pull"}, headers={"relay-tenant": "ada"}).raise_for_status()
     (listed,) = svix.endpoint.list("ada").data
-    assert listed.url == ""
+    assert listed.url == "urn:relay:pull"
     assert svix.endpoint.get("ada", listed.id) == listed

@@ -24,7 +24,7 @@ from relay.svix.errors import error
 from relay.svix.history import HistoryQuery, Listing, id_time, message_out
 from relay.svix.models import Identifier
 from relay.svix.paging import ListQuery
-from relay.svix.resources.endpoints import ENDPOINT, endpoint_out, find_required, path_endpoint
+from relay.svix.resources.endpoints import ENDPOINT, PULL_URL, endpoint_out, find_required, path_endpoint
 from relay.svix.resources.messages import find_message
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.problems import ErrorCode, ProblemError
@@ -187,7 +187,7 @@ def _attempt_out(attempt: Attempt, endpoint: Endpoint | None, *, with_content: b
     # An attempt stores a masked URL. If the endpoint still has that URL, show as much of it as the caller may see.
     url = mask_tokens(attempt.display_url or "")
     if endpoint is not None and url in ("", masked_url(endpoint.config)):
-        url = endpoint.config.url
+        url = endpoint.config.url or PULL_URL
     return {
         "id": ids.encode(ids.ATTEMPT, attempt.id),
         "msgId": ids.encode(ids.MESSAGE, attempt.receipt_id),

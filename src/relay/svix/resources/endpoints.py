@@ -37,6 +37,9 @@ router = Router()
 
 _RESERVED_PREFIXES = ("svix-", "x-svix-", "x-amz-", "x-amzn-", "x-azure-", "x-fd-", "x-gfe", "x-goog-", "x-google")
 
+PULL_URL = "urn:relay:pull"
+"""Shown for a pull endpoint, which has no URL, because Svix's schema requires one."""
+
 
 def _check_header_name(name: str) -> str:
     if name.lower().startswith(_RESERVED_PREFIXES):
@@ -141,7 +144,7 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
     return {
         "id": config.svix_id or ids.encode(ids.ENDPOINT, endpoint.id),
         "uid": config.uid,
-        "url": config.url,
+        "url": config.url or PULL_URL,
         "description": config.description or "",
         "disabled": endpoint.state is not EndpointState.ACTIVE,
         "eventTypes": event_types,
