@@ -29,7 +29,8 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Appended, IdempotencyKey, Journal, NewEvent, Versions
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Claim, Queue, RecordResult
+from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Claim, Queue
+from relay.store.queue.outcomes import RecordResult
 
 TENANT = "acct_default"
 SOURCE = "anonymous"

@@ -12,7 +12,8 @@ from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
 from relay.store.db.errors import StoreUnavailable, WriteRejected
-from relay.store.queue.deliveries import Queue, RecordResult
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.outcomes import RecordResult
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver

@@ -15,7 +15,7 @@ from relay.domain.delivery.outcome import EndpointFeedback
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.dead_letters.redrive import RedriveTransaction
 from relay.store.queue.acks import Ack, AckRequest, AckStore, ReconcileResult
-from relay.store.queue.deliveries import RecordResult
+from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import TENANT, Harness, attempt, new_id
 from tests.store.reuse import reuse_database
 from tests.store.verification import discard, perform, run_verification

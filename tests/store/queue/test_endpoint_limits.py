@@ -18,7 +18,8 @@ from relay.domain.endpoints.config import EndpointState
 from relay.store.db.database import Database
 from relay.store.endpoints.config import Destinations
 from relay.store.maintenance.health import HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, BreakerTransition, Queue, QueueLimits
+from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Queue, QueueLimits
+from relay.store.queue.outcomes import BreakerTransition
 from tests.store.harness import (
     GONE,
     TENANT,

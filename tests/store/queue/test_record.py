@@ -18,7 +18,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
-from relay.store.queue.deliveries import RecordResult
+from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import GONE, TENANT, Harness, attempt, new_id, throttled_for
 from tests.store.reuse import own_database, reuse_database
 

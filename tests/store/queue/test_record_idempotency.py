@@ -12,7 +12,8 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus, Delivery
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.queue.deliveries import Queue, RecordResult
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import Harness, attempt, throttled_for
 from tests.store.reuse import own_database, reuse_database
 from tests.support.faulty_proxy import FaultyProxy

@@ -53,7 +53,8 @@ from relay.domain.telemetry.events import (
     attempts_recorded,
 )
 from relay.store.db.errors import WriteRejected
-from relay.store.queue.deliveries import BreakerTransition, Queue, RecordResult
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.outcomes import BreakerTransition, RecordResult
 
 BATCH = 500
 

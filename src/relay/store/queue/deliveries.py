@@ -6,7 +6,6 @@ and how to classify responses.
 
 from __future__ import annotations
 
-import math
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -16,15 +15,15 @@ import asyncpg
 import msgspec
 
 from relay.domain.delivery.attempt import AttemptRecord
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from relay.domain.delivery.circuit_breaker import BreakerPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import DeferralReason, classify
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.events.envelope import JournalPosition
-from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
+from relay.store.queue.outcomes import RecordResult, record_outcomes
 from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
 
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
@@ -120,35 +119,6 @@ class QueueLimits:
 DEFAULT_LIMITS = QueueLimits()
 
 
-@dataclass(frozen=True, slots=True)
-class BreakerTransition:
-    """A circuit breaker's new state, with its number of consecutive trips and its cooldown."""
-
-    endpoint_id: UUID
-    state: BreakerState
-    trips: int
-    cooldown_seconds: float
-
-
-@dataclass(frozen=True, slots=True)
-class RecordResult:
-    """The result of recording a batch of attempts.
-
-    Attributes:
-        lost: The (delivery id, lease token) pairs whose lease was no longer held.
-        closed: The outcome of each receipt that the batch closed.
-        acked_concurrently: The (delivery id, lease token) pairs that an explicit ack had already completed.
-        blocked: Endpoints that were disabled, blocked by a circuit breaker, or paused after a 429. A 429 pauses all
-            endpoints that use the same credential.
-    """
-
-    lost: frozenset[tuple[UUID, UUID]]
-    closed: Mapping[UUID, ReceiptOutcome]
-    breakers: tuple[BreakerTransition, ...] = ()
-    acked_concurrently: frozenset[tuple[UUID, UUID]] = frozenset()
-    blocked: frozenset[UUID] = frozenset()
-
-
 class Queue:
     """The delivery queue.
 
@@ -215,32 +185,8 @@ class Queue:
         Recording the same attempt again changes nothing and returns the same result. An attempt is stored even if its
         lease was lost.
         """
-        policy = self._limits.breaker
         async with self._records.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("record_outcomes"),
-                *_columns(attempts),
-                None if policy is None else policy.threshold,
-                None if policy is None else policy.cooldown_seconds,
-                None if policy is None else policy.max_cooldown_seconds,
-                [a.response_headers for a in attempts],
-            )
-        moves = [row for row in rows if row[0] is None]
-        moved = {(row[0], row[1]) for row in rows if row[2]}
-        settled = frozenset((row[0], row[1]) for row in rows if row[2] is None)
-        outcomes = {row[0]: ReceiptOutcome(row[3]) for row in rows if row[2] and row[3] is not None}
-        return RecordResult(
-            lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - settled,
-            closed={a.receipt_id: outcomes[a.delivery_id] for a in attempts if a.delivery_id in outcomes},
-            acked_concurrently=settled,
-            breakers=tuple(self._transition(row) for row in moves if row["breaker"]),
-            blocked=frozenset(row["lane"] for row in moves if row["breaker"] in (None, BreakerState.OPEN)),
-        )
-
-    def _transition(self, row: asyncpg.Record) -> BreakerTransition:
-        policy, state = self._limits.breaker, BreakerState(row["breaker"])
-        seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
-        return BreakerTransition(row["lane"], state, row["trips"], seconds)
+            return await record_outcomes(connection, attempts, self._limits.breaker)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
         async with self._records.connection() as connection:
@@ -441,51 +387,3 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         internal_failures,
         cut_short_tries,
     )
-
-
-def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
-    return (
-        [a.delivery_id for a in attempts],
-        [a.lease_token for a in attempts],
-        [a.receipt_id for a in attempts],
-        [a.claimed_at for a in attempts],
-        [a.attempt for a in attempts],
-        [a.generation for a in attempts],
-        [a.outcome_class for a in attempts],
-        [a.move for a in attempts],
-        [a.delay_seconds for a in attempts],
-        [a.dead_reason for a in attempts],
-        [a.reason for a in attempts],
-        [a.status_code for a in attempts],
-        [a.error_class for a in attempts],
-        [a.snippet for a in attempts],
-        [a.phases.wait_ms for a in attempts],
-        [a.phases.connect_ms for a in attempts],
-        [a.phases.send_ms for a in attempts],
-        [a.phases.first_byte_ms for a in attempts],
-        [a.phases.total_ms for a in attempts],
-        [a.display_url for a in attempts],
-        [a.endpoint_id for a in attempts],
-        [None if a.endpoint_feedback is None else a.endpoint_feedback.responded for a in attempts],
-        [_hold(a) for a in attempts],
-        [_hold_reason(a) for a in attempts],
-    )
-
-
-def _hold(attempt: AttemptRecord) -> float | None:
-    """Return the seconds to pause the endpoint after this attempt: None for no pause, or infinity to disable it."""
-    notice = attempt.endpoint_feedback
-    if notice is None or not (notice.disable or notice.hold_seconds):
-        return None
-    return math.inf if notice.disable else notice.hold_seconds
-
-
-def _hold_reason(attempt: AttemptRecord) -> str | None:
-    if attempt.endpoint_feedback is None:
-        return None
-    if attempt.endpoint_feedback.disable:
-        response = "410 Gone" if attempt.status_code == 410 else attempt.reason
-        return f"the endpoint returned {response or 'a permanent error'}"
-    if attempt.endpoint_feedback.is_global_hold:
-        return "global"  # `teach_lanes` holds the whole transport, and stores the reason as `retry_after`.
-    return DeferralReason.RETRY_AFTER if attempt.endpoint_feedback.hold_seconds else None

@@ -1,4 +1,4 @@
--- The delivery queue: claims, leases and outcomes.
+-- The delivery queue: claims and leases.
 
 -- name: claim_due
 -- parameters: after_endpoint uuid, batch integer, token uuid, lease_seconds double precision, endpoints uuid[],
@@ -289,16 +289,6 @@ left join lateral (
     select *, j0.xmin as written_by from journal j0
     where j0.day = c.journal_day and j0.receipt_id = c.receipt_id and j0.erased_at is null offset 0
 ) j on true;
-
--- name: record_outcomes
--- parameters: delivery[], token[], receipt[], claimed_at[], attempt[], generation[], class[], move[], delay[],
---             dead_reason[], reason[], status_code[], error_class[], snippet[], wait_ms[], connect_ms[], send_ms[],
---             first_byte_ms[], total_ms[], display_url[], endpoint[], responded[], hold[], hold_reason[], threshold,
---             cooldown, max_cooldown, response_headers[]
--- index: deliveries_pkey, receipts_pkey, delivery_attempts_pkey, endpoint_state_pkey
--- fenced: lease_token is compared in record_outcomes
-select * from record_outcomes($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
-                              $21, $22, $23, $24, $25, $26, $27, $28);
 
 -- name: changed_since
 -- parameters: endpoints uuid[], revisions bigint[]

@@ -15,8 +15,8 @@ from relay.domain.delivery.pull import Lease, LeasedDelivery
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.queue.deliveries import RecordResult
 from relay.store.queue.ordering import OrderingStore
+from relay.store.queue.outcomes import RecordResult
 
 
 class PulledDelivery(NamedTuple):
