@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+import time
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -97,8 +98,17 @@ def _read_procfs(pid: int) -> ProcessInfo | None:
         return None
     if fields[0] in (b"Z", b"X"):
         return None
-    ticks = sum(map(int, fields[11:15]))  # utime, stime, cutime and cstime
-    return ProcessInfo(pid, int(fields[1]), tuple(map(os.fsdecode, args)), ticks / os.sysconf("SC_CLK_TCK"))
+    user, system, *exited_children = (int(ticks) / os.sysconf("SC_CLK_TCK") for ticks in fields[11:15])
+    seconds = (_read_cpu_clock(pid) or user + system) + sum(exited_children)
+    return ProcessInfo(pid, int(fields[1]), tuple(map(os.fsdecode, args)), seconds)
+
+
+def _read_cpu_clock(pid: int) -> float | None:
+    """Return a process's own CPU time, which /proc rounds to 10 ms. Return None if the clock cannot be read."""
+    try:
+        return time.clock_gettime(~pid << 3 | 2)  # This is the id that clock_getcpuclockid(3) returns on Linux.
+    except OSError:
+        return None
 
 
 def _run_ps(*selection: str) -> str:

@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import contextlib
 import signal
+import sys
 import tempfile
 import time
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager
 from pathlib import Path
 from uuid import UUID
 
@@ -42,7 +44,7 @@ class BenchEnvironment:
     """A temporary Relay deployment to run load tests against. Create one with `bench_environment`.
 
     `settings` holds additional environment variables for the gateway and dispatcher processes. `in_flight` is the
-    `max_in_flight` of the endpoints that receive the load.
+    `max_in_flight` of the endpoints that receive the load. `python` is the interpreter that runs Relay.
     """
 
     def __init__(self, servers: EmbeddedReplicas, dsn: str, directory: Path, report: ProgressCallback) -> None:
@@ -52,6 +54,7 @@ class BenchEnvironment:
         self.report = report
         self.settings: dict[str, str] = {}
         self.in_flight = MAX_IN_FLIGHT
+        self.python = sys.executable
         self._key = new_key()
         self.vault = Vault([self._key])
 
@@ -85,21 +88,19 @@ class BenchEnvironment:
         finally:
             await database.close()
 
-    @contextlib.contextmanager
-    def dispatcher(self, workers: int, *, quorum: int = 1) -> Iterator[ChildProcess]:
+    def dispatcher(self, workers: int, *, quorum: int = 1) -> AbstractContextManager[ChildProcess]:
         """Run dispatcher processes for the duration of the block."""
-        log_path = self.directory / "dispatcher.log"
-        environ = self._environ(RELAY_METRICS_BIND="127.0.0.1:0", RELAY_JOURNAL_QUORUM=str(quorum))
-        with child_process("relay", "dispatcher", "--workers", str(workers), environ=environ, log=log_path) as running:
-            yield running
+        settings = {"RELAY_METRICS_BIND": "127.0.0.1:0", "RELAY_JOURNAL_QUORUM": str(quorum)}
+        return self.command("dispatcher", "--workers", str(workers), **settings)
 
-    @contextlib.contextmanager
-    def gateway(self, bind: str, workers: int, *, quorum: int = 1) -> Iterator[ChildProcess]:
+    def gateway(self, bind: str, workers: int, *, quorum: int = 1) -> AbstractContextManager[ChildProcess]:
         """Run gateway processes for the duration of the block."""
-        log_path = self.directory / "gateway.log"
-        environ = self._environ(RELAY_BIND=bind, RELAY_JOURNAL_QUORUM=str(quorum))
-        with child_process("relay", "gateway", "--workers", str(workers), environ=environ, log=log_path) as running:
-            yield running
+        return self.command("gateway", "--workers", str(workers), RELAY_BIND=bind, RELAY_JOURNAL_QUORUM=str(quorum))
+
+    def command(self, name: str, *arguments: str, **settings: str) -> AbstractContextManager[ChildProcess]:
+        """Run a Relay command for the duration of the block. It logs to `NAME.log` in `directory`."""
+        log, environ = self.directory / f"{name}.log", self._environ(**settings)
+        return child_process("relay", name, *arguments, environ=environ, log=log, python=self.python)
 
     async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> list[UUID]:
         """Replace all endpoints with one endpoint per URL, and return their IDs.

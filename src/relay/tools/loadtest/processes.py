@@ -54,13 +54,17 @@ def print_json(document: Mapping[str, Any]) -> None:
 
 @contextlib.contextmanager
 def child_process(
-    module: str, *arguments: str, environ: Mapping[str, str] | None = None, log: Path | None = None
+    module: str,
+    *arguments: str,
+    environ: Mapping[str, str] | None = None,
+    log: Path | None = None,
+    python: str = sys.executable,
 ) -> Iterator[ChildProcess]:
     """Run `python -m module arguments` for the duration of the block. If `log` is given, stderr goes there."""
     with contextlib.ExitStack() as stack:
         errors = stack.enter_context(log.open("ab")) if log else None
         process = subprocess.Popen(
-            [sys.executable, "-m", module, *arguments],
+            [python, "-m", module, *arguments],
             stdout=subprocess.PIPE,
             stderr=errors,
             text=True,

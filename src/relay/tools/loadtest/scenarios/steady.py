@@ -322,15 +322,15 @@ async def _wait_until_settled(
     return backlog
 
 
-async def wait_until_ready(bind: str, gateway: ChildProcess) -> None:
+async def wait_until_ready(bind: str, gateway: ChildProcess, *, path: str = "/readyz") -> None:
     """Wait until the gateway is ready and sees a dispatcher, so that startup is not measured."""
     deadline = time.monotonic() + START_TIMEOUT_SECONDS
     while time.monotonic() < deadline:
         if gateway.process.poll() is not None:
             raise RuntimeError("the gateway exited before it was ready")
-        if await asyncio.to_thread(_is_ready, f"http://{bind}/readyz"):
+        if await asyncio.to_thread(_is_ready, f"http://{bind}{path}"):
             return
-        await asyncio.sleep(0.1)
+        await asyncio.sleep(0.02)
     raise RuntimeError(f"the gateway was not ready within {START_TIMEOUT_SECONDS:.0f} s")
 
 
