@@ -143,6 +143,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
         "The schema validation process exited on the retry too, so the payload was rejected.",
     ),
     "connection_not_made": ("debug", "A client disconnected or failed the TLS handshake before its request."),
+    "connections_cut_off": ("error", "The drain timeout passed with `count` connections still open."),
     "connections_not_accepted": ("error", "The system has no file descriptors or memory for new connections."),
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
     "sender_met_bug": ("error", "A send raised an unexpected exception. The traceback ends with the delivery ID."),

@@ -8,13 +8,15 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from typing import Any
 
-import uvicorn
 from starlette.types import ASGIApp, Message
+
+from relay.web.server.connection import ConnectionTimeouts
+from relay.web.server.server import serve
 
 Headers = Iterable[tuple[str, str]]
 
@@ -94,26 +96,19 @@ def _reply(sent: Sequence[Message]) -> Reply:
     return Reply(start["status"], headers, b"".join(message.get("body", b"") for message in rest), sent)
 
 
-class _Server(uvicorn.Server):
-    """A server that leaves signal handling to the test runner."""
-
-    @contextmanager
-    def capture_signals(self) -> Iterator[None]:
-        yield
-
-
 @asynccontextmanager
 async def served(app: ASGIApp) -> AsyncIterator[tuple[str, int]]:
-    """Serve the application on a free loopback port with Relay's uvicorn options, and yield the address."""
-    config = uvicorn.Config(
-        app, http="httptools", ws="none", lifespan="off", access_log=False, server_header=False, log_config=None
-    )
-    server = _Server(config)
+    """Serve the application on a free loopback port with Relay's server, and yield the address."""
+    stop = asyncio.Event()
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        serving = asyncio.create_task(server.serve(sockets=[listener]))
+        serving = asyncio.create_task(
+            serve(
+                app, listener, stop=stop, ready=lambda: None, drain_seconds=30, timeouts=ConnectionTimeouts(grace=0.0)
+            )
+        )
         try:
             yield listener.getsockname()
         finally:
-            server.should_exit = True
+            stop.set()
             async with asyncio.timeout(60):
                 await serving

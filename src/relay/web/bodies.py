@@ -26,6 +26,9 @@ DISCARD_BYTES = 32 * 1024 * 1024
 MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 """The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
 
+ARRIVED_BODY = "relay.body"
+"""The key in the ASGI scope that holds the request's body, if all of it arrived before the application was called."""
+
 
 class Disconnected(Exception):
     """The client disconnected before sending the whole request."""
@@ -64,12 +67,16 @@ class RequestBody:
     """An incoming request body. `ended` is true once there is nothing more to read.
 
     `tenant` is the tenant whose share of the memory budget the body uses. It is empty before authentication.
+    `arrived` is the whole body, if the server already has it.
     """
 
-    __slots__ = ("_receive", "content_length", "ended", "tenant")
+    __slots__ = ("_receive", "arrived", "content_length", "ended", "tenant")
 
-    def __init__(self, receive: Receive, *, content_length: bytes | None, chunked: bool) -> None:
+    def __init__(
+        self, receive: Receive, *, content_length: bytes | None, chunked: bool, arrived: bytes | None = None
+    ) -> None:
         self._receive = receive
+        self.arrived = arrived
         self.tenant = ""
         self.content_length = int(content_length) if content_length is not None and content_length.isdigit() else 0
         # If Content-Length is invalid, assume that there is a body and let the server report its end.
@@ -152,6 +159,9 @@ class BodyReader:
 
     async def read(self, request_body: RequestBody) -> bytes:
         """Read the body. Raises `Disconnected`, or `ProblemError` if a size, time or memory limit is exceeded."""
+        if (body := request_body.arrived) is not None and len(body) <= self.limit:
+            request_body.ended = True
+            return body
         task = asyncio.current_task()
         if task is None:
             raise RuntimeError("a body must be read inside a task")

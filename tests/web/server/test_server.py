@@ -8,6 +8,8 @@ import socket
 import ssl
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from datetime import UTC
+from email.utils import parsedate_to_datetime
 from pathlib import Path
 
 import httpx
@@ -20,8 +22,9 @@ from relay.process.sockets import UNREAD_TIMEOUT_SECONDS, bound_address, listen
 from relay.settings import BindAddress, read
 from relay.web.bodies import RequestBody, send_response
 from relay.web.responses import HttpResponse
-from relay.web.server import server as serving
-from relay.web.server.server import DEFAULT_TIMEOUTS, HEAD_BYTES, ConnectionTimeouts, serve
+from relay.web.server.connection import ConnectionTimeouts, HttpConnection
+from relay.web.server.parser import HEAD_BYTES
+from relay.web.server.server import DEFAULT_TIMEOUTS, serve
 from relay.web.server.tls import TlsConfig, tls_from_settings
 from tests.support.certificates import issue
 from tests.support.raw_http import ConnectionClosed, RawConnection, request
@@ -218,6 +221,65 @@ async def test_garbage_after_request_does_not_affect_response() -> None:
         await wire.wait_closed()
 
 
+async def test_client_that_expects_continue_is_asked_for_its_body() -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        assert (await wire.exchange(POST + b"expect: 100-continue\r\ncontent-length: 2\r\n\r\n")).status == 100
+        assert (await wire.exchange(b"ok")).body == b"ok"
+
+
+async def raw_response(app: ASGIApp, method: str = "GET") -> tuple[list[bytes], bytes]:
+    """Return the lines of the response's head, and everything that follows until the connection closes."""
+    async with served(app) as server, asyncio.timeout(TIMEOUT_SECONDS):
+        reader, writer = await asyncio.open_connection(*host_and_port(server))
+        writer.write(request(method, "/", headers={"connection": "close"}))
+        head, _, rest = (await reader.read()).partition(b"\r\n\r\n")
+        writer.close()
+        await writer.wait_closed()
+    return head.split(b"\r\n"), rest
+
+
+def responding(status: int, headers: list[tuple[bytes, bytes]], *chunks: bytes) -> ASGIApp:
+    async def app(_: Scope, __: Receive, send: Send) -> None:
+        await send({"type": "http.response.start", "status": status, "headers": headers})
+        for number, chunk in enumerate(chunks, 1):
+            await send({"type": "http.response.body", "body": chunk, "more_body": number < len(chunks)})
+
+    return app
+
+
+@pytest.mark.parametrize(
+    ("method", "app", "framing", "body"),
+    [
+        ("GET", responding(200, [(b"Content-Length", b"3")], b"a", b"bc"), [b"content-length: 3"], b"abc"),
+        (
+            "GET",
+            responding(200, [], b"a", b"", b"bc"),
+            [b"transfer-encoding: chunked"],
+            b"1\r\na\r\n2\r\nbc\r\n0\r\n\r\n",
+        ),
+        ("GET", responding(204, [], b""), [], b""),
+        ("HEAD", hello, [b"content-length: 5"], b""),
+        ("HEAD", responding(200, [], b"a"), [], b""),
+    ],
+)
+async def test_response_framing(method: str, app: ASGIApp, framing: list[bytes], body: bytes) -> None:
+    (_, date, *headers), rest = await raw_response(app, method)
+    assert parsedate_to_datetime(date.removeprefix(b"date: ").decode()).tzinfo is UTC
+    assert (sorted(headers), rest) == ([b"connection: close", *framing], body)
+
+
+@pytest.mark.parametrize("header", [(b"x-a", b"1\r\nx-b: 2"), (b"x-a", b"1\n"), (b"x-a: 1\r\nx-b", b"2"), (b"", b"1")])
+async def test_invalid_response_header_returns_500(header: tuple[bytes, bytes]) -> None:
+    head, body = await raw_response(responding(200, [header], b""))
+    assert (head[0].split()[1], json.loads(body)["code"]) == (b"500", "internal")
+
+
+@pytest.mark.parametrize("chunks", [(), (b"a",), (b"abc",)], ids=["missing", "short", "long"])
+async def test_body_of_wrong_length_is_not_sent(chunks: tuple[bytes, ...], caplog: pytest.LogCaptureFixture) -> None:
+    assert await raw_response(responding(200, [(b"content-length", b"2")], *chunks)) == ([b""], b"")
+    assert "request_met_bug" in caplog.text
+
+
 async def test_half_closed_client_gets_its_response() -> None:
     may_respond = asyncio.Event()
 
@@ -326,16 +388,16 @@ async def test_shutdown_serves_last_keep_alive_request_with_close() -> None:
 async def test_request_racing_keep_alive_close_is_not_reset(why: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """HAProxy retries an unread request after a clean close, but not after a reset."""
     timeouts = ConnectionTimeouts(grace=0.0, keep_alive=0 if why == "idle" else 75)
-    loop, part = asyncio.get_running_loop(), serving.BoundedHttpProtocol._close_gracefully
+    loop, part = asyncio.get_running_loop(), HttpConnection._close_gracefully
     with socket.socket() as client:
 
-        def send_during_close(connection: serving.BoundedHttpProtocol) -> None:
+        def send_during_close(connection: HttpConnection) -> None:
             client.setblocking(True)
             client.sendall(GET)
             client.setblocking(False)
             part(connection)
 
-        monkeypatch.setattr(serving.BoundedHttpProtocol, "_close_gracefully", send_during_close)
+        monkeypatch.setattr(HttpConnection, "_close_gracefully", send_during_close)
         async with served(hello, timeouts=timeouts) as server, asyncio.timeout(TIMEOUT_SECONDS):
             client.setblocking(False)
             await loop.sock_connect(client, host_and_port(server))

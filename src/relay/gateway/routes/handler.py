@@ -25,7 +25,7 @@ from relay.gateway.parsing.headers import (
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.validation import PayloadValidator
-from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
+from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
@@ -71,7 +71,10 @@ class IngestHandler(ABC):
         is_post = scope["method"] == "POST"
         trace = RequestTracer(headers, self._runtime.entropy(ENTROPY_BYTES)) if self._traces and is_post else None
         request_body = RequestBody(
-            receive, content_length=headers.get(CONTENT_LENGTH), chunked=TRANSFER_ENCODING in headers
+            receive,
+            content_length=headers.get(CONTENT_LENGTH),
+            chunked=TRANSFER_ENCODING in headers,
+            arrived=scope.get(ARRIVED_BODY),
         )
         try:
             if is_post:

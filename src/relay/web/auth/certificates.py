@@ -30,7 +30,7 @@ MAX_HEADER_BYTES = 16 * 1024
 """Maximum size of the `Client-Cert` header. A typical certificate is one or two kilobytes."""
 
 PEER = "relay.peer"
-"""The key of the `Peer` in an ASGI scope's `state`. It is absent for a direct client without a certificate."""
+"""The key of the `Peer` in an ASGI scope. The value is None for a direct client without a certificate."""
 
 _BYTE_SEQUENCE = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
 """Matches a byte sequence in a structured HTTP header: Base64 between colons (RFC 8941, section 3.3.5)."""
@@ -80,7 +80,7 @@ class Peer:
 
 def get_peer(scope: Mapping[str, Any]) -> Peer | None:
     """Return the request's peer, or None for a direct client without a certificate."""
-    peer: Peer | None = scope.get("state", {}).get(PEER)
+    peer: Peer | None = scope.get(PEER)
     return peer
 
 

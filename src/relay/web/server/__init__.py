@@ -1,1 +1,1 @@
-"""The HTTP server: uvicorn on an inherited socket, with TLS and a graceful shutdown."""
+"""The HTTP/1.1 server: ASGI on an inherited socket, with TLS, limits and a graceful shutdown."""

@@ -1,0 +1,253 @@
+"""Serve the HTTP/1.1 requests of one connection, one after another.
+
+Request lines, headers and other non-body data have size and time limits, and protocol errors are reported as RFC 9457
+problem documents. Plaintext connections are closed gracefully, so that a client that is sending a request does not get
+a TCP reset.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from dataclasses import dataclass
+from typing import cast
+
+from starlette.types import ASGIApp, Scope
+
+from relay.web.auth.certificates import PEER
+from relay.web.problems import ErrorCode, Problem
+from relay.web.server.exchange import Exchange, encode_closing
+from relay.web.server.parser import RequestParser
+from relay.web.server.peers import PeerIdentifier
+
+LINGER_SECONDS = 0.4
+"""How long to discard input before closing a connection. Closing with unread data would send a TCP reset."""
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionTimeouts:
+    """How long the server waits for a client, in seconds."""
+
+    keep_alive: float = 75.0
+    """Timeout for idle connections. Load balancers usually wait 60 seconds, and should be the ones to close them."""
+    head: float = 20.0
+    """Time limit for each of these: the TLS handshake, a new connection's first byte, and a request's line and headers.
+    """
+    half_closed: float = 10.0
+    """Time left to respond after a client shuts down its sending side, which usually means that it has disconnected."""
+    grace: float = 0.5
+    """How long an idle connection may still send a request after shutdown begins. The response closes the connection.
+    """
+
+
+class HttpConnection(asyncio.Protocol):
+    """A client's connection. It is in `active`, with its task, until it is closed and its last request has returned."""
+
+    transport: asyncio.Transport
+    _scope: Scope
+
+    def __init__(
+        self,
+        app: ASGIApp,
+        peers: PeerIdentifier,
+        timeouts: ConnectionTimeouts,
+        active: dict[HttpConnection, asyncio.Task[None]],
+    ) -> None:
+        self.writable = asyncio.Event()
+        self.writable.set()
+        self._app = app
+        self._peers = peers
+        self._timeouts = timeouts
+        self._active = active
+        self._loop = asyncio.get_running_loop()
+        self._parser = RequestParser(self._start_request)
+        # The request being served, followed by any pipelined ones.
+        self._exchanges: deque[Exchange] = deque()
+        self._wakeup: asyncio.Future[None] | None = None
+        self._head_timer: asyncio.TimerHandle | None = None
+        self._idle_timer: asyncio.TimerHandle | None = None
+        self._idle_since = 0.0
+        self._is_paused = self._ignores_input = self._is_shutting_down = self._is_lost = False
+
+    # Transport callbacks.
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """Identify the peer once per connection, and start the header timeout."""
+        self.transport = cast("asyncio.Transport", transport)
+        client, server = (_address(transport.get_extra_info(name)) for name in ("peername", "sockname"))
+        self._scope = {
+            "type": "http",
+            "asgi": {"version": "3.0", "spec_version": "2.3"},
+            "server": server,
+            "client": client,
+            "scheme": "http" if transport.get_extra_info("sslcontext") is None else "https",
+            "root_path": "",
+            PEER: self._peers.identify(self.transport, None if client is None else client[0]),
+        }
+        self._start_head_timer()
+        self._active[self] = self._loop.create_task(self._serve(), name="connection")
+
+    def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
+        self._is_lost = True
+        for exchange in self._exchanges:
+            exchange.disconnect()
+        self.writable.set()
+        self._wake()
+
+    def data_received(self, data: bytes) -> None:
+        if self._ignores_input:
+            return
+        error = self._parser.feed(data)
+        if error is not None:
+            self._reject(error)
+        elif self._head_timer is None and self._parser.in_head:
+            self._start_head_timer()
+
+    def eof_received(self) -> bool:
+        """Keep a half-closed connection open until its response is sent. This is not possible over TLS."""
+        exchange = self._unanswered()
+        if exchange is None or self._scope["scheme"] == "https":
+            return False
+        if exchange.more_body:
+            self._reject("The connection was closed before the request body was complete.")
+            return False
+        exchange.keep_alive = False
+        self._loop.call_later(self._timeouts.half_closed, self.transport.close)
+        return True
+
+    def pause_writing(self) -> None:
+        self.writable.clear()
+
+    def resume_writing(self) -> None:
+        self.writable.set()
+
+    # Serving requests.
+
+    def _start_request(self, request: Scope, keep_alive: bool, expects_continue: bool) -> Exchange:
+        """Queue a request whose head has arrived. `request` has the request's own part of the ASGI scope."""
+        self._cancel_head_timer()
+        exchange = Exchange(self, self._scope | request, keep_alive and not self._is_shutting_down, expects_continue)
+        if self._exchanges:
+            self.pause_reading()
+        self._exchanges.append(exchange)
+        self._wake()
+        return exchange
+
+    def pause_reading(self) -> None:
+        if not self._is_paused:
+            self._is_paused = True
+            self.transport.pause_reading()
+
+    def resume_reading(self) -> None:
+        """Resume reading, unless a pipelined request is waiting."""
+        if self._is_paused and len(self._exchanges) <= 1 and not self.transport.is_closing():
+            self._is_paused = False
+            self.transport.resume_reading()
+
+    async def _serve(self) -> None:
+        try:
+            while not self._is_lost:
+                if not self._exchanges or self.transport.is_closing():
+                    self._wakeup = self._loop.create_future()
+                    await self._wakeup
+                    continue
+                await self._exchanges[0].run(self._app)
+                self._exchanges.popleft()
+                self.resume_reading()
+                self._idle_since = self._loop.time()
+                if self._idle_timer is None:
+                    self._check_idle()
+        finally:
+            del self._active[self]
+            self._ignores_input = True
+            self._parser.close()
+            self._exchanges.clear()
+            self._cancel_head_timer()
+            if self._idle_timer is not None:
+                self._idle_timer.cancel()
+            self.transport.close()
+
+    def _wake(self) -> None:
+        if self._wakeup is not None and not self._wakeup.done():
+            self._wakeup.set_result(None)
+
+    def _unanswered(self) -> Exchange | None:
+        """Return the latest request, unless its response is complete."""
+        return self._exchanges[-1] if self._exchanges and not self._exchanges[-1].response_complete else None
+
+    # Timeouts and closing.
+
+    def shutdown(self) -> None:
+        """Begin a graceful shutdown of this connection.
+
+        The connection closes after the current response. An idle connection stays open for a short grace period, so
+        that it can serve one more request.
+        """
+        self._is_shutting_down = True
+        exchange = self._unanswered()
+        if exchange is None or exchange.response_started:
+            self._loop.call_later(self._timeouts.grace, self._close_gracefully)
+        else:
+            exchange.keep_alive = False
+
+    def _check_idle(self) -> None:
+        """Close the connection if it has been idle for too long. This is cheaper than a new timer for each request."""
+        self._idle_timer = None
+        if self._exchanges or self._head_timer is not None:
+            return  # The end of that request starts the timer again.
+        remaining = self._idle_since + self._timeouts.keep_alive - self._loop.time()
+        if remaining > 0:
+            self._idle_timer = self._loop.call_later(remaining, self._check_idle)
+        else:
+            self._close_gracefully()
+
+    def _close_gracefully(self) -> None:
+        """Close a keep-alive connection with a TCP FIN instead of a reset.
+
+        The FIN tells a client with a request in transit that the request was not read. TLS connections use the TLS
+        close notification instead.
+        """
+        if self.transport.is_closing():
+            return
+        if (exchange := self._unanswered()) is not None:
+            exchange.keep_alive = False
+        elif self._scope["scheme"] == "https":
+            self.transport.close()
+        else:
+            self._ignores_input = True
+            self._cancel_head_timer()
+            self.transport.write_eof()
+            self._loop.call_later(LINGER_SECONDS, self.transport.close)
+
+    def _start_head_timer(self) -> None:
+        self._head_timer = self._loop.call_later(self._timeouts.head, self.transport.close)
+
+    def _cancel_head_timer(self) -> None:
+        if self._head_timer is not None:
+            self._head_timer.cancel()
+            self._head_timer = None
+
+    def _reject(self, detail: str) -> None:
+        """Respond to invalid data with a 400 problem document, and close the connection.
+
+        The 400 is sent only if no other response is in progress. If complete requests came before the invalid data,
+        they get their normal responses and the connection then closes.
+        """
+        self._cancel_head_timer()
+        if self.transport.is_closing():
+            return
+        exchange = self._unanswered()
+        if exchange is not None:
+            exchange.keep_alive = False
+            if not exchange.more_body:
+                self._ignores_input = True
+                return
+            exchange.disconnect()
+        if exchange is None or not (exchange.response_started or len(self._exchanges) > 1):
+            self.transport.write(encode_closing(Problem(ErrorCode.MALFORMED, detail)))
+        self.transport.close()
+
+
+def _address(info: tuple[str, int] | None) -> tuple[str, int] | None:
+    """Return the host and port of a socket address. An IPv6 address has two more items."""
+    return None if info is None else (info[0], info[1])

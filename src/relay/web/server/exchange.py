@@ -1,0 +1,188 @@
+"""One HTTP request and its response, as an ASGI application sees them."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import re
+import time
+from email.utils import formatdate
+from functools import lru_cache
+from http import HTTPStatus
+from typing import NamedTuple, Protocol
+
+from starlette.types import ASGIApp, Message, Scope
+
+from relay.web.bodies import ARRIVED_BODY
+from relay.web.middleware import INTERNAL_ERROR
+from relay.web.problems import Problem
+from relay.web.responses import Headers
+
+UNREAD_BODY_BYTES = 64 * 1024
+"""Reading pauses while the application has more than this much of a body left to receive."""
+
+_NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
+_VALUE = re.compile(rb"[\t -~\x80-\xff]*")
+_PHRASES = {status.value: status.phrase.encode() for status in HTTPStatus}
+_WITHOUT_BODY = (HTTPStatus.NO_CONTENT, HTTPStatus.NOT_MODIFIED)
+
+logger = logging.getLogger(__name__)
+
+
+class Channel(Protocol):
+    """The connection that carries an exchange. `writable` is clear while the transport's write buffer is full."""
+
+    transport: asyncio.Transport
+    writable: asyncio.Event
+
+    def pause_reading(self) -> None: ...
+
+    def resume_reading(self) -> None: ...
+
+
+class _Head(NamedTuple):
+    """An encoded status line and headers. `length` is the length of the body, or None if the body is chunked."""
+
+    data: bytes
+    length: int | None
+    keep_alive: bool
+
+
+class Exchange:
+    """A request and its response. `more_body` is true until the whole request has arrived."""
+
+    def __init__(self, channel: Channel, scope: Scope, keep_alive: bool, expects_continue: bool) -> None:
+        self.scope = scope
+        self.keep_alive = keep_alive
+        self.more_body = True
+        self.response_started = False
+        self.response_complete = False
+        self._channel = channel
+        self._disconnected = False
+        self._body: bytes | bytearray = bytearray()
+        self._expects_continue = expects_continue
+        self._is_body_received = False
+        self._changed: asyncio.Event | None = None  # Created on demand, because most requests never wait.
+        self._unsent_head = b""
+        self._remaining: int | None = None
+
+    def add_body(self, chunk: bytes) -> None:
+        if self.response_complete:
+            return
+        self._body += chunk
+        if len(self._body) > UNREAD_BODY_BYTES:
+            self._channel.pause_reading()
+        self._notify()
+
+    def end_body(self) -> None:
+        self.more_body = False
+        self._notify()
+
+    def disconnect(self) -> None:
+        self._disconnected = True
+        self._notify()
+
+    async def run(self, app: ASGIApp) -> None:
+        """Call the application. If it fails or is canceled, return 500 if possible, and close the connection."""
+        if not self.more_body:
+            self._body = self.scope[ARRIVED_BODY] = bytes(self._body)
+        try:
+            await app(self.scope, self.receive, self.send)
+            assert self.response_complete or self._disconnected, "the application must complete its response"
+        except Exception:
+            logger.exception("request_met_bug")
+        finally:
+            if not self.response_complete and not self._disconnected:
+                if not self.response_started:
+                    self._channel.transport.write(encode_closing(INTERNAL_ERROR))
+                self._channel.transport.close()
+
+    async def receive(self) -> Message:
+        if self._expects_continue and not self._channel.transport.is_closing():
+            self._expects_continue = False
+            self._channel.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
+        while not self._disconnected and not self.response_complete:
+            if self._body or not (self.more_body or self._is_body_received):
+                body, self._body = bytes(self._body), bytearray()
+                self._is_body_received = not self.more_body
+                self._channel.resume_reading()
+                return {"type": "http.request", "body": body, "more_body": self.more_body}
+            self._changed = self._changed or asyncio.Event()
+            self._changed.clear()
+            await self._changed.wait()
+        return {"type": "http.disconnect"}
+
+    async def send(self, message: Message) -> None:
+        if not self._channel.writable.is_set():
+            await self._channel.writable.wait()
+        if self._disconnected:
+            return
+        if message["type"] == "http.response.start" and not self.response_started:
+            self._start_response(message["status"], tuple(message.get("headers", ())))
+        elif message["type"] == "http.response.body" and self.response_started and not self.response_complete:
+            self._write_body(message.get("body", b""), message.get("more_body", False))
+        else:
+            raise RuntimeError(f"the ASGI message {message['type']} is out of order")
+
+    def _notify(self) -> None:
+        """Wake the application if it is waiting in `receive`."""
+        if self._changed is not None:
+            self._changed.set()
+
+    def _start_response(self, status: int, headers: Headers) -> None:
+        head, self._remaining, self.keep_alive = _encode_head(
+            status, headers, self.keep_alive, self.scope["method"] == "HEAD", int(time.time())
+        )
+        self.response_started, self._expects_continue = True, False
+        if self._remaining is None:
+            self._channel.transport.write(head)  # A stream's first chunk may not follow soon.
+        else:
+            self._unsent_head = head  # One write for the head and the body saves a system call and a packet.
+
+    def _write_body(self, body: bytes, more_body: bool) -> None:
+        if self.scope["method"] == "HEAD":
+            body = b""
+        if self._remaining is None:
+            data = (b"%x\r\n%b\r\n" % (len(body), body) if body else b"") + (b"" if more_body else b"0\r\n\r\n")
+        else:
+            self._remaining -= len(body)
+            if self._remaining < 0 or (self._remaining and not more_body):
+                raise RuntimeError("the response body does not match its Content-Length")
+            data, self._unsent_head = self._unsent_head + body, b""
+        self._channel.transport.write(data)
+        if not more_body:
+            self.response_complete = True
+            self._notify()
+            if not self.keep_alive:
+                self._channel.transport.close()
+
+
+def encode_closing(problem: Problem) -> bytes:
+    """Return a complete response that reports `problem` and announces that the connection will close."""
+    response = problem.to_response()
+    headers = ((b"content-type", response.media_type), (b"content-length", b"%d" % len(response.body)))
+    head = _encode_head(response.status, headers, keep_alive=False, is_head=False, now=int(time.time()))
+    return head.data + response.body
+
+
+@lru_cache(maxsize=128)
+def _encode_head(status: int, headers: Headers, keep_alive: bool, is_head: bool, now: int) -> _Head:
+    """Validate and encode a response's head. It is cached because most responses within a second share a few heads."""
+    lines = [b"HTTP/1.1 %d %b" % (status, _PHRASES.get(status, b"")), b"date: " + formatdate(now, usegmt=True).encode()]
+    length, says_close = None, False
+    for name, value in headers:
+        if not _NAME.fullmatch(name) or not _VALUE.fullmatch(value):
+            raise RuntimeError(f"the response header {name!r} contains an invalid character")
+        lowercase = name.lower()
+        if lowercase == b"content-length":
+            length = int(value)
+        elif lowercase == b"connection" and value.lower() == b"close":
+            says_close = True
+        lines.append(b"%b: %b" % (lowercase, value))
+    if not keep_alive and not says_close:
+        lines.append(b"connection: close")
+    if is_head or status in _WITHOUT_BODY:
+        length = 0
+    elif length is None:
+        lines.append(b"transfer-encoding: chunked")
+    return _Head(b"\r\n".join([*lines, b"", b""]), length, keep_alive and not says_close)

@@ -1,0 +1,142 @@
+"""Turn a connection's bytes into requests. httptools (llhttp) parses them and calls the `on_` methods."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from urllib.parse import unquote
+
+import httptools
+from starlette.types import Scope
+
+from relay.web.server.exchange import Exchange
+
+HEAD_BYTES = 64 * 1024
+"""Size limit for the request line and headers together. It also applies to trailers and chunk extensions."""
+
+_FRAMING = (b"content-length", b"transfer-encoding")
+
+StartRequest = Callable[[Scope, bool, bool], Exchange]
+"""A function that takes a request's part of the ASGI scope, whether to keep the connection alive, and whether the
+client waits for `100 Continue`. It returns the exchange that receives the body.
+"""
+
+
+class RequestParser:
+    """The parser of one connection. `in_head` is true until the headers of the latest request are complete."""
+
+    _exchange: Exchange
+
+    def __init__(self, start_request: StartRequest) -> None:
+        self.in_head = True
+        self._start_request = start_request
+        self._parser = self._new_parser()
+        self._target = b""
+        self._headers: list[tuple[bytes, bytes]] = []
+        self._expects_continue = False
+        self._overhead_bytes = 0
+        self._has_advanced = self._is_resuming = False
+
+    def feed(self, data: bytes) -> str | None:
+        """Parse more data. Return an error message if it is not valid HTTP or exceeds the size limit.
+
+        An `Upgrade` header stops the parser, and Java's HTTP client sends one in every request. Relay ignores the
+        header (RFC 9110, section 7.8) and resumes parsing.
+        """
+        self._has_advanced = False
+        self._overhead_bytes += len(data)
+        while data:
+            try:
+                self._parser.feed_data(data)
+            except httptools.HttpParserUpgrade as upgrade:
+                self._resume_after_upgrade()
+                data = data[upgrade.args[0] :]
+            except httptools.HttpParserError:
+                return "The request is not valid HTTP."
+            else:
+                break
+        # Headers, trailers and chunk extensions share one size limit. The count restarts after each body chunk and each
+        # completed request.
+        if self._has_advanced:
+            self._overhead_bytes = 0
+        elif self._overhead_bytes > HEAD_BYTES:
+            subject = "The request line and headers" if self.in_head else "Trailers and chunk extensions"
+            return f"{subject} can total at most {HEAD_BYTES} bytes."
+        return None
+
+    def close(self) -> None:
+        """Break the reference cycles, so that the connection's memory is freed without a garbage collection."""
+        del self._parser, self._start_request
+
+    def on_message_begin(self) -> None:
+        if not self._is_resuming:
+            self.in_head = True
+            self._target, self._headers, self._expects_continue = b"", [], False
+
+    def on_url(self, part: bytes) -> None:
+        self._target += part
+
+    def on_header(self, name: bytes, value: bytes) -> None:
+        """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
+        if not self.in_head:
+            return
+        name = name.lower()
+        value = value.rstrip(b" \t")
+        if name == b"expect" and value.lower() == b"100-continue":
+            self._expects_continue = True
+        elif name == b"transfer-encoding" and value.lower() != b"chunked":
+            # Relay would have to decode any other transfer coding.
+            raise ValueError("only the chunked transfer coding is supported")
+        self._headers.append((name, value))
+
+    def on_headers_complete(self) -> None:
+        if self._is_resuming:
+            return
+        self.in_head = False
+        parser, url = self._parser, httptools.parse_url(self._target)
+        version, path = parser.get_http_version(), url.path.decode("ascii")
+        request = {
+            "http_version": version,
+            "method": parser.get_method().decode("ascii"),
+            "path": unquote(path) if "%" in path else path,
+            "raw_path": url.path,
+            "query_string": url.query or b"",
+            "headers": self._headers,
+        }
+        keep_alive = version != "1.0" and parser.should_keep_alive()
+        self._exchange = self._start_request(request, keep_alive, self._expects_continue)
+
+    def on_body(self, body: bytes) -> None:
+        self._has_advanced = True
+        self._exchange.add_body(body)
+
+    def on_message_complete(self) -> None:
+        """Mark the request as complete, unless it is an `Upgrade` request with an unread body.
+
+        For those requests, the parser calls this method too early, right after the headers.
+        """
+        if self._parser.should_upgrade() and self._framing():
+            return
+        self._has_advanced = True
+        self._exchange.end_body()
+        del self._exchange
+
+    def _new_parser(self) -> httptools.HttpRequestParser:
+        parser = httptools.HttpRequestParser(self)
+        # Ignore any data after a request with `Connection: close`, so that the request still gets its response.
+        parser.set_dangerous_leniencies(lenient_data_after_close=True)
+        return parser
+
+    def _resume_after_upgrade(self) -> None:
+        """Start a new parser for the body of a request that offered an upgrade."""
+        framing = self._framing()
+        if not framing:
+            return
+        self._parser = self._new_parser()
+        self._is_resuming = True
+        self._parser.feed_data(b"POST / HTTP/1.1\r\n%b\r\n" % framing)
+        self._is_resuming = False
+
+    def _framing(self) -> bytes:
+        """Return the request's `Content-Length` and `Transfer-Encoding` lines, or empty bytes if it has no body."""
+        lines = (b"%b: %b\r\n" % header for header in self._headers if header[0] in _FRAMING and header[1] != b"0")
+        return b"".join(lines)
