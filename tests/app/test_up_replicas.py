@@ -10,6 +10,7 @@ import pytest
 
 from relay.app.up import run_local_stack
 from relay.process.errors import CannotRun
+from relay.process.prefork import ForkedWorkers
 from relay.settings import read
 from relay.tools.embedded import running_dsn
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
@@ -61,7 +62,14 @@ async def rejection(directory: Path, replicas: int, **settings: str) -> str:
     chosen = read({"RELAY_DATA_DIR": str(directory / "data"), **binds, **settings})
     with pytest.raises(CannotRun) as error:
         async with run_local_stack(
-            chosen, {}, receiver=False, replicas=replicas, log=print, warn=print, force_stop=asyncio.Event()
+            chosen,
+            {},
+            forked=ForkedWorkers(),
+            receiver=False,
+            replicas=replicas,
+            log=print,
+            warn=print,
+            force_stop=asyncio.Event(),
         ):
             pass
     assert not (directory / "data").exists()

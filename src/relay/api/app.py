@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from functools import cache
 from typing import Any
@@ -48,9 +49,8 @@ def create_api(
     app.add_exception_handler(HTTPException, _routing_error)
     app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
     app.add_middleware(ErrorMiddleware)
-    # Build the document now. It takes 0.1 s, which would block the event loop during the first request.
-    document = openapi_document(version)
-    app.openapi = lambda: document  # type: ignore[method-assign] # This is FastAPI's documented way to override the OpenAPI document.
+    # Building the document takes 0.3 s and 10 MiB, so the first request for it does that in a thread.
+    app.state.document = cache(lambda: asyncio.ensure_future(asyncio.to_thread(openapi_document, version)))
     return app
 
 
@@ -65,8 +65,7 @@ def _with_routes(version: str) -> FastAPI:
         title="Relay",
         version=version,
         description=_DESCRIPTION,
-        docs_url=None,
-        redoc_url=None,
+        openapi_url=None,
         redirect_slashes=False,
         # FastAPI's own telemetry would bypass Relay's redaction.
         telemetry={"tracing": False, "metrics": False, "logs": False, "auto_configure": False},

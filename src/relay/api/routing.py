@@ -8,8 +8,9 @@ from functools import partial
 from typing import Annotated, Any, TypeVar
 from uuid import UUID
 
-from fastapi import APIRouter, Depends, Path, Query, Request, Response
+from fastapi import APIRouter, Depends, Path, Query, Request, Response, params
 from fastapi.datastructures import Default
+from fastapi.dependencies.utils import get_flat_params
 from fastapi.responses import JSONResponse
 from fastapi.routing import APIRoute
 from pydantic.config import JsonDict
@@ -105,8 +106,12 @@ class Router:
 
 
 async def _reject_unknown_parameters(request: Request) -> None:
-    operation = request.app.openapi()["paths"][request.scope["route"].path_format][request.method.lower()]
-    known = [each["name"] for each in operation.get("parameters", ()) if each["in"] == "query"]
+    parameters = get_flat_params(request.scope["route"].dependant)
+    known = [
+        each.validation_alias or each.alias
+        for each in parameters
+        if not isinstance(each.field_info, (params.Path, params.Header))
+    ]
     given = (name for name, _ in request.query_params.multi_items())
     check_query_names(
         given, known, no_parameters_hint="This operation takes no query parameters. Use the request body."

@@ -293,5 +293,7 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
         yield _Pools(claims, records, housekeeping, retention, announcing)
 
 
+program = partial(main, Role.DISPATCHER, run_dispatcher)
+
 if __name__ == "__main__":
-    sys.exit(main(Role.DISPATCHER, run_dispatcher))
+    sys.exit(program())

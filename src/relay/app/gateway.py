@@ -1,5 +1,7 @@
 """The gateway worker, which serves ingest, the API, the console and the portal on one socket.
 
+Ingest and health checks are served first, while the rest is still loading.
+
 On shutdown, the readiness check starts failing first. After the configured delay, the socket closes, requests in
 progress finish, and accepted events are written to the journal. No accepted request is dropped before the drain
 timeout.
@@ -14,11 +16,10 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from functools import partial
+from importlib import import_module
 
 from starlette.types import ASGIApp
 
-from relay import __version__, svix
-from relay.api import create_api
 from relay.app.connections import GATEWAY_DIRECT_CONNECTIONS, check_connections, gateway_connections
 from relay.app.installation import (
     Installation,
@@ -32,6 +33,7 @@ from relay.app.installation import (
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
+from relay.app.wiring.deferred_apis import DeferredApis
 from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
@@ -39,12 +41,10 @@ from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
-from relay.console import ConsoleDeps, create_console
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.observability.metrics import Metrics
-from relay.portal import create_portal
 from relay.process.context import WorkerContext
 from relay.process.roles import LAST_APPENDS_SECONDS, Role
 from relay.process.sockets import bound_address
@@ -56,7 +56,6 @@ from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
-from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
@@ -76,7 +75,6 @@ from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
-from relay.store.journal.tail import JournalTail
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore
@@ -87,13 +85,11 @@ from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
-from relay.store.replication.quorum import fetch_replication_status
 from relay.store.svix.responses import ResponseStore
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
-from relay.web.auth.replay_guard import ReplayGuard
-from relay.web.middleware import mount, route_by_path, route_by_prefix
+from relay.web.middleware import route_by_path
 from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import serve
 from relay.web.server.tls import tls_from_settings
@@ -110,9 +106,6 @@ for replication. The API has a separate pool, so API load cannot delay ingest or
 
 API_SECONDS = 8.0
 """The timeout for an API request's database queries."""
-
-API_BODY_BYTES = 1024 * 1024
-"""The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,11 +159,11 @@ async def run_gateway(work: WorkerContext) -> None:
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
                 parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                app = _with_svix_api(work.settings, deps, _api_and_pages(work.settings, deps, pools, metrics))
-                await _serve(work, gateway, app, emit)
+                apis = DeferredApis(partial(_load_apis, work.settings, deps, pools, metrics), deps)
+                await _serve(work, gateway, apis, emit)
 
 
-async def _serve(work: WorkerContext, gateway: Gateway, fallback: ASGIApp, emit: Listener) -> None:
+async def _serve(work: WorkerContext, gateway: Gateway, apis: DeferredApis, emit: Listener) -> None:
     """Serve requests until asked to stop, then drain the gateway."""
     tls = tls_from_settings(work.settings)
     with database_errors():
@@ -179,14 +172,15 @@ async def _serve(work: WorkerContext, gateway: Gateway, fallback: ASGIApp, emit:
     try:
         emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
         await serve(
-            route_by_path(gateway.routes, fallback),
+            route_by_path(gateway.routes, apis),
             work.listener,
             stop=work.stop,
-            ready=work.ready,
+            ready=partial(apis.load, on_loaded=work.ready, on_failure=work.stop.set),
             drain_seconds=work.drain_seconds,
             tls=tls,
             peers=PeerIdentifier(work.settings.trusted_proxies),
         )
+        await apis.loaded()
     finally:
         draining.cancel()
         emit(ProcessStopped(Process.GATEWAY, await gateway.drain(LAST_APPENDS_SECONDS)))
@@ -313,34 +307,12 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
     )
 
 
-def _api_and_pages(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
-    guard = ReplayGuard(SignedRequests(pools.wakeups))
-    api = create_api(
-        deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
+def _load_apis(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
+    """Import and build everything but ingest. This takes about as long as the rest of the startup."""
+    app: ASGIApp = import_module("relay.app.wiring.apis").create_apis(
+        settings, deps, metrics, api_pool=pools.api, checks_pool=pools.checks, replay_pool=pools.wakeups
     )
-    app = route_by_prefix("/portal", create_portal(deps), api)
-    if not settings.console:
-        return app
-    return mount("/console", create_console(_console_deps(settings, deps, pools)), app)
-
-
-def _with_svix_api(settings: Settings, deps: ServiceDeps, fallback: ASGIApp) -> ASGIApp:
-    api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
-    return route_by_prefix(svix.PREFIX, api, route_by_prefix(svix.INGEST_PREFIX, api, fallback))
-
-
-def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> ConsoleDeps:
-    return ConsoleDeps(
-        services=deps,
-        sessions=Sessions(pools.api),
-        requests=SignedRequests(pools.api),
-        sight=partial(fetch_replication_status, pools.checks),
-        quorum=settings.journal_quorum,
-        tail=JournalTail(pools.api, deps.barrier),
-        runtime=deps.runtime,
-        is_draining=deps.is_draining,
-        version=__version__,
-    )
+    return app
 
 
 @asynccontextmanager
@@ -357,5 +329,7 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
         yield _Pools(appends, wakeups, checks, barrier, api)
 
 
+program = partial(main, Role.GATEWAY, run_gateway)
+
 if __name__ == "__main__":
-    sys.exit(main(Role.GATEWAY, run_gateway))
+    sys.exit(program())

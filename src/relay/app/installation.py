@@ -14,6 +14,7 @@ from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from relay.app.wiring.embedded import embedded_dsn
 from relay.domain.auth.secret import Secret
 from relay.domain.files.text import InvalidFile
 from relay.portability.files import flush_to_disk
@@ -40,7 +41,6 @@ from relay.store.db.migrate import check_migrated
 from relay.store.encryption.keys import EncryptionKeyMismatch, register_keys
 from relay.store.encryption.vault import InvalidKey, Vault, new_key
 from relay.store.maintenance.health import HealthStore
-from relay.tools.embedded import EmbeddedError, running_dsn
 from relay.tools.embedded.files import fsync_directory, write_atomically
 
 KEY_FILE = "secret-keys"
@@ -149,15 +149,7 @@ def find_installation(settings: Settings) -> Installation:
             None if pooler is None else _with_defaults("RELAY_API_POOLER_URL", pooler),
         )
     directory = settings.data_dir.expanduser().absolute()
-    try:
-        dsn = running_dsn(directory)
-    except EmbeddedError as error:
-        raise CannotRun(one_line(error)) from error
-    if dsn is None:
-        raise CannotRun(
-            f"DATABASE_URL is not set and no embedded server is running in {directory}. Set DATABASE_URL, run "
-            "`relay up`, or set RELAY_DATA_DIR to the directory of a running server."
-        )
+    dsn = embedded_dsn(directory)
     keys = settings.secret_keys or read_keys(directory)
     if keys is None:
         raise CannotRun(f"{directory / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")

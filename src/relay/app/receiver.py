@@ -36,5 +36,7 @@ def _keyring(settings: Settings) -> Keyring:
     return Keyring(*configured, registered=read_receiver_secrets(file), persist=partial(write_receiver_secrets, file))
 
 
+program = partial(main, Role.RECEIVER, run_receiver)
+
 if __name__ == "__main__":
-    sys.exit(main(Role.RECEIVER, run_receiver))
+    sys.exit(program())

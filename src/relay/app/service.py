@@ -13,16 +13,17 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import gettempdir
 
-from relay.app.installation import find_installation
 from relay.app.wiring.broker import broker_address
+from relay.app.wiring.embedded import embedded_dsn
 from relay.domain.telemetry.events import Process
 from relay.observability.metrics import MetricsSlot, prepare_metrics_dir, record_worker_lost
 from relay.process.errors import CannotRun
 from relay.process.metrics_dir import metrics_directory
+from relay.process.prefork import ForkedWorkers
 from relay.process.roles import Role, shutdown_timeouts
 from relay.process.sockets import bound_address, listen, local_url
 from relay.process.worker_pool import OnWarning, OnWorkerExit, WorkerPool, WorkerSpec
-from relay.settings import Settings
+from relay.settings import Settings, check_database
 from relay.web.server.tls import tls_from_settings
 
 
@@ -54,6 +55,10 @@ def bind_sockets(roles: Iterable[Role], settings: Settings) -> dict[Role, socket
     return bound
 
 
+def worker_count(role: Role, settings: Settings) -> int:
+    return 1 if role is Role.RECEIVER else settings.workers
+
+
 @asynccontextmanager
 async def worker_pool(
     role: Role,
@@ -61,6 +66,7 @@ async def worker_pool(
     environment: Mapping[str, str],
     *,
     listener: socket.socket,
+    forked: ForkedWorkers,
     warn: OnWarning,
     force_stop: asyncio.Event,
 ) -> AsyncIterator[WorkerPool]:
@@ -68,11 +74,12 @@ async def worker_pool(
     with _shared_metrics_dir(role) as metrics_dir:
         spec = WorkerSpec(
             role=role,
-            workers=1 if role is Role.RECEIVER else settings.workers,
+            workers=worker_count(role, settings),
             listener=listener,
             environment=environment,
             timeouts=shutdown_timeouts(role, settings),
             metrics_dir=metrics_dir,
+            forked=forked,
         )
         if metrics_dir is not None:
             spec = replace(spec, on_exit=_metrics_cleanup(Process(role), metrics_dir, settings.metric_consumers))
@@ -85,6 +92,7 @@ async def run_service(
     settings: Settings,
     environment: Mapping[str, str],
     *,
+    forked: ForkedWorkers,
     on_started: Callable[[str], None],
     warn: OnWarning,
     force_stop: asyncio.Event,
@@ -94,10 +102,15 @@ async def run_service(
     May raise `CannotRun` or `SettingsError`.
     """
     broker_address(settings)
-    find_installation(settings)
+    if settings.database_url is None:
+        embedded_dsn(settings.data_dir.expanduser().absolute())
+    else:
+        check_database(settings)
     listener = bind_socket(role, settings)
     url = local_url(bound_address(listener), url_scheme(role, settings))
-    async with worker_pool(role, settings, environment, listener=listener, warn=warn, force_stop=force_stop) as pool:
+    async with worker_pool(
+        role, settings, environment, listener=listener, forked=forked, warn=warn, force_stop=force_stop
+    ) as pool:
         on_started(url)
         await pool.watch()
 

@@ -21,6 +21,7 @@ from relay.app.receiver_secrets import SECRETS_FILE
 from relay.app.service import bind_sockets, url_scheme, worker_pool
 from relay.app.wiring.broker import broker_address
 from relay.process.errors import CannotRun
+from relay.process.prefork import ForkedWorkers
 from relay.process.roles import Role
 from relay.process.sockets import bound_address, local_url
 from relay.process.worker_pool import WorkerPool
@@ -57,11 +58,17 @@ async def _shielded(task: asyncio.Task[None]) -> None:
     await asyncio.shield(task)
 
 
+def local_roles(*, receiver: bool) -> list[Role]:
+    """Return the roles that `run_local_stack` runs, in the order in which they start."""
+    return [*([Role.RECEIVER] if receiver else []), Role.DISPATCHER, Role.GATEWAY]
+
+
 @asynccontextmanager
 async def run_local_stack(
     settings: Settings,
     environment: Mapping[str, str],
     *,
+    forked: ForkedWorkers,
     receiver: bool,
     replicas: int,
     log: LogMessage,
@@ -75,9 +82,7 @@ async def run_local_stack(
     """
     broker_address(settings)
     _check_replicas(settings, replicas)
-    roles = [Role.DISPATCHER, Role.GATEWAY]
-    if receiver:
-        roles.insert(0, Role.RECEIVER)
+    roles = local_roles(receiver=receiver)
     async with AsyncExitStack() as stack:
         listeners = bind_sockets(roles, settings)
         for listener in listeners.values():
@@ -102,6 +107,7 @@ async def run_local_stack(
                 settings,
                 {**environment, **overrides},
                 listener=listeners[role],
+                forked=forked,
                 warn=warn,
                 force_stop=force_stop,
             )

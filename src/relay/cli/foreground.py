@@ -8,23 +8,30 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Iterable, Mapping
+from functools import partial
 
-from relay.app.service import run_service
+from relay.app.service import run_service, worker_count
 from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.observability.logs.formatting import configure, install_exception_hooks
 from relay.process.pid1 import fork_if_pid1
+from relay.process.prefork import ForkedWorkers, forked_workers
 from relay.process.roles import Role
 from relay.process.signals import until_interrupted
 from relay.settings import LogLevel, Settings
 
 
-def run(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> None:
-    """Run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
+def run(
+    roles: Iterable[Role],
+    settings: Settings,
+    body: Callable[[ForkedWorkers, asyncio.Event], Coroutine[None, None, None]],
+) -> None:
+    """Fork the workers of `roles`, then run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
     fork_if_pid1()
-    with startup_errors():
-        asyncio.run(until_interrupted(body))
+    workers = [role for role in roles for _ in range(worker_count(role, settings))]
+    with startup_errors(), forked_workers(workers) as forked:
+        asyncio.run(until_interrupted(partial(body, forked)))
 
 
 def configure_logging(settings: Settings) -> None:
@@ -55,8 +62,10 @@ def serve(role: Role, streams: Streams, workers: int | None) -> None:
             f"Running {role} at {url} with {settings.workers} worker(s). Press Ctrl-C to stop.",
         )
 
-    run(
-        lambda force_stop: run_service(
-            role, settings, worker_environment(command_line), on_started=started, warn=log_notice, force_stop=force_stop
+    async def body(forked: ForkedWorkers, force_stop: asyncio.Event) -> None:
+        environment = worker_environment(command_line)
+        await run_service(
+            role, settings, environment, forked=forked, on_started=started, warn=log_notice, force_stop=force_stop
         )
-    )
+
+    run([role], settings, body)

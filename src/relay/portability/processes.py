@@ -1,18 +1,23 @@
-"""Read the process table from /proc, or else from `ps`."""
+"""Read the process table from /proc, or else from `ps`, and change this process's entry in it."""
 
 from __future__ import annotations
 
+import ctypes
 import os
 import re
 import shutil
 import subprocess
+import sys
 import time
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 _PROC = Path("/proc")
 _TOOL_PATH = "/bin:/usr/bin:/sbin:/usr/sbin"
 _TOOL_TIMEOUT_SECONDS = 30.0
+_PR_SET_CHILD_SUBREAPER = 36
 _BEFORE_OPTION = re.compile(r" (?=--?[A-Za-z])")
 
 
@@ -86,6 +91,23 @@ def memory_kib(pid: int) -> int:
     except OSError:
         return 0
     return next((int(line.split()[1]) for line in text.splitlines() if line.startswith("Pss:")), 0)
+
+
+def adopt_orphans(*, enabled: bool) -> bool:
+    """Set whether this process becomes the parent of its orphaned descendants. Return False if that is unsupported."""
+    if sys.platform != "linux":
+        return False
+    return bool(ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, *map(ctypes.c_ulong, (enabled, 0, 0, 0))) == 0)
+
+
+def set_command_line(args: Sequence[str]) -> None:
+    """Change the command line that `ps` shows for this process, if possible. It is cut to the original's length."""
+    with suppress(OSError, ValueError):
+        fields = (_PROC / "self" / "stat").read_bytes().rpartition(b")")[2].split()
+        start, end = map(int, fields[45:47])  # arg_start and arg_end
+        with (_PROC / "self" / "mem").open("r+b", buffering=0) as memory:
+            memory.seek(start)
+            memory.write(os.fsencode("\0".join(args))[: end - start - 1].ljust(end - start, b"\0"))
 
 
 def _read_procfs(pid: int) -> ProcessInfo | None:

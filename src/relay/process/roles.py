@@ -15,6 +15,14 @@ class Role(StrEnum):
     DISPATCHER = "dispatcher"
     RECEIVER = "receiver"
 
+    @property
+    def module(self) -> str:
+        """The module whose `program` runs a worker of this role."""
+        return f"relay.app.{self}"
+
+
+EXIT_CRASHED = 70
+"""A worker's exit status after an unexpected exception (EX_SOFTWARE)."""
 
 START_TIMEOUT_SECONDS = 60.0
 """How long a worker may take to become ready before it is considered stuck."""

@@ -1,6 +1,6 @@
 """The event loop, signal handling and shutdown that all worker processes share.
 
-Each role's module, such as `relay.app.gateway`, is a program that calls `main`. Only a worker pool starts it. On
+Each role's module, such as `relay.app.gateway`, has a `program` that calls `main`. Only a worker pool starts it. On
 SIGTERM, or when the parent exits, the worker finishes its work in progress within a timeout. A worker that cannot start
 reports the reason to its parent.
 """
@@ -28,14 +28,11 @@ from relay.process.context import WorkerContext, WorkerMain
 from relay.process.control_socket import ControlSocket, Ready, StartupFailure
 from relay.process.errors import CannotRun, import_error_message
 from relay.process.metrics_dir import lock_directory
-from relay.process.roles import Role, ShutdownTimeouts, shutdown_timeouts
+from relay.process.roles import EXIT_CRASHED, Role, ShutdownTimeouts, shutdown_timeouts
 from relay.settings import Settings, SettingsError, read
 
 MAX_OPEN_FILES = 65_536
 """The open file limit to request. The usual limit of 1,024 is too low for a dispatcher's concurrent connections."""
-
-EXIT_CRASHED = 70
-"""The exit status after an unexpected exception (EX_SOFTWARE)."""
 
 # With Python's default of 700, a collection runs every few dozen requests, frees little, and costs the gateway a tenth
 # of its CPU time.
@@ -77,9 +74,7 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
 
 
 def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        prog=f"python -m relay.app.{role}", description="Internal command that Relay starts."
-    )
+    parser = argparse.ArgumentParser(prog=f"python -m {role.module}", description="Internal command that Relay starts.")
     parser.add_argument("--slot", type=int, required=True)
     parser.add_argument("--listen", type=int, required=True)
     parser.add_argument("--control", type=int, required=True)

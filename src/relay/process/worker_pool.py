@@ -15,13 +15,14 @@ import socket
 import sys
 import time
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
 from relay.process.control_socket import Ready, StartupFailure, decode
 from relay.process.errors import CannotRun
+from relay.process.prefork import ForkedWorker, ForkedWorkers
 from relay.process.roles import START_TIMEOUT_SECONDS, Role, ShutdownTimeouts
 
 MIN_RESTART_SECONDS = 0.2
@@ -35,6 +36,8 @@ FAILED_START_DELAY_SECONDS = 1.0
 """Shutdown delay for a pool that failed to start. No traffic was routed to the pool, so the delay is short."""
 
 KILL_TIMEOUT_SECONDS = 10.0
+
+_Process = asyncio.subprocess.Process | ForkedWorker
 
 OnWarning = Callable[[str], None]
 
@@ -51,7 +54,7 @@ class WorkerSpec:
     """The configuration of a pool of `workers` processes that share a role and a socket.
 
     `environment` is the workers' complete environment. `metrics_dir` is None for a role without metrics. `on_exit`
-    cleans up after a worker that exited.
+    cleans up after a worker that exited. The pool uses up the `forked` workers before it starts new programs.
     """
 
     role: Role
@@ -61,12 +64,16 @@ class WorkerSpec:
     timeouts: ShutdownTimeouts
     metrics_dir: Path | None = None
     on_exit: OnWorkerExit = _no_cleanup
+    forked: ForkedWorkers = field(default_factory=ForkedWorkers)
+
+    def arguments(self, slot: int) -> list[str]:
+        """Return a worker's arguments, except for its file descriptors."""
+        return [f"--slot={slot}", *([] if self.metrics_dir is None else [f"--metrics-dir={self.metrics_dir}"])]
 
     def command(self, slot: int, control_fd: int) -> list[str]:
         """Return a worker's command line. `-P` keeps the working directory off the module search path."""
-        args = [sys.executable, "-P", "-m", f"relay.app.{self.role}"]
-        args += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--control={control_fd}"]
-        return args if self.metrics_dir is None else [*args, f"--metrics-dir={self.metrics_dir}"]
+        descriptors = [f"--listen={self.listener.fileno()}", f"--control={control_fd}"]
+        return [sys.executable, "-P", "-m", self.role.module, *self.arguments(slot), *descriptors]
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +104,7 @@ class WorkerPool:
         self._force_stop = force_stop
         self._stopping = asyncio.Event()
         self._has_started = False
-        self._alive: dict[int, asyncio.subprocess.Process] = {}
+        self._alive: dict[int, _Process] = {}
         self._supervisors: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Self:
@@ -222,12 +229,9 @@ class WorkerPool:
             delay = min(2 * delay, MAX_RESTART_SECONDS)
 
     async def _run_worker(self, slot: int, ready: asyncio.Future[None]) -> _WorkerExit:
-        parent_end, worker_end = socket.socketpair()
         try:
-            with worker_end:
-                process = await self._spawn(slot, worker_end)
+            process, parent_end = await self._start_worker(slot)
         except OSError as error:
-            parent_end.close()
             return _WorkerExit(1, f"Cannot create a worker process: {error.strerror}.")
         self._alive[slot] = process
         if self._stopping.is_set():
@@ -237,6 +241,20 @@ class WorkerPool:
             return _WorkerExit(await process.wait(), start_error)
         finally:
             del self._alive[slot]
+
+    async def _start_worker(self, slot: int) -> tuple[_Process, socket.socket]:
+        """Return the new worker and the parent's end of its control socket. May raise `OSError`."""
+        spec = self._spec
+        if (worker := await spec.forked.take(spec.role)) is not None:
+            await worker.start(spec.arguments(slot), spec.environment, spec.listener)
+            return worker, worker.control
+        parent_end, worker_end = socket.socketpair()
+        try:
+            with worker_end:
+                return await self._spawn(slot, worker_end), parent_end
+        except OSError:
+            parent_end.close()
+            raise
 
     async def _spawn(self, slot: int, worker_end: socket.socket) -> asyncio.subprocess.Process:
         return await asyncio.create_subprocess_exec(
@@ -273,7 +291,7 @@ class WorkerPool:
         return self._spec.role.value if self._spec.workers == 1 else f"{self._spec.role} {slot}"
 
 
-def _signal(process: asyncio.subprocess.Process, signum: signal.Signals) -> None:
+def _signal(process: _Process, signum: signal.Signals) -> None:
     """Send a signal to a process unless it has already exited.
 
     This avoids `Process.send_signal`, which polls the process first. Polling can reap the process before the event loop

@@ -22,11 +22,12 @@ import asyncpg
 import pytest
 
 import relay
-from relay.tools.embedded import EmbeddedReplicas, running_dsn
+from relay.tools.embedded import running_dsn
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.replication.configuration import REPLICAS
+from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.embedded.server import EmbeddedServer
 
 SERVER_PROGRAM = """

@@ -12,13 +12,14 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedReplicas, running_dsn
+from relay.tools.embedded import running_dsn
 from relay.tools.embedded.errors import StartFailed, UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.control_file import control_data
 from relay.tools.embedded.postgres.postmaster import Postmaster, read_process, wait_until
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
+from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.embedded.replication.roles import ALONE_FILE, ServerRoles, check_promotable, check_standalone
 from relay.tools.embedded.timing import Timing
 from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, message_with, rows
@@ -349,7 +350,7 @@ def test_lost_passwords_are_reset_on_all_servers(folder: Path) -> None:
 REPLICAS_PROGRAM = """
 import sys
 from pathlib import Path
-from relay.tools.embedded import EmbeddedReplicas
+from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)
 servers.start(lambda line: print(line, flush=True))
 print("<up>", flush=True)

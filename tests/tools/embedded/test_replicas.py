@@ -14,11 +14,12 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedReplicas, running_dsn
+from relay.tools.embedded import running_dsn
 from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster, pid_path, read_process, wait_until
 from relay.tools.embedded.programs import find_programs, program_environment
+from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from tests.support.installation import children
 from tests.tools.embedded.conftest import READY_SECONDS, copy, message_with, rows, temp_data_dir
 

@@ -1,4 +1,4 @@
-"""Render the `/docs` page from the OpenAPI document.
+"""Serve the OpenAPI document, and render the `/docs` page from it.
 
 The page loads only Relay's own files, so it works offline and under a strict content security policy. All text from the
 document is escaped. `static/reference.js` adds the forms that send requests.
@@ -6,6 +6,7 @@ document is escaped. `static/reference.js` adds the forms that send requests.
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
 import shlex
@@ -15,6 +16,7 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from fastapi import APIRouter, Request, Response
+from fastapi.responses import JSONResponse
 
 from relay.ui.assets import Assets
 from relay.web.problems import ERRORS
@@ -54,9 +56,14 @@ _JSON = "application/json"
 _END_TABLE = "</table></div>"
 
 
+@router.api_route("/openapi.json", methods=["GET", "HEAD"])
+async def openapi(request: Request) -> Response:
+    return JSONResponse(await asyncio.shield(request.app.state.document()))
+
+
 @router.get("/docs")
 async def docs(request: Request) -> Response:
-    document: dict[str, Any] = request.app.openapi()
+    document: dict[str, Any] = await asyncio.shield(request.app.state.document())
     headers = {"content-security-policy": _POLICY, "x-content-type-options": "nosniff"}
     return Response("".join(_page(document)), media_type="text/html", headers=headers)
 

@@ -6,6 +6,5 @@ password logins over a Unix socket. The permissions of existing directories are 
 
 from relay.tools.embedded.address import running_dsn
 from relay.tools.embedded.errors import EmbeddedError
-from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 
-__all__ = ["EmbeddedError", "EmbeddedReplicas", "running_dsn"]
+__all__ = ["EmbeddedError", "running_dsn"]

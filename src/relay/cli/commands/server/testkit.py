@@ -14,6 +14,7 @@ from relay.cli.foreground import configure_logging, log_notice, run, worker_envi
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
+from relay.process.prefork import ForkedWorkers
 from relay.process.roles import Role
 from relay.process.sockets import bound_address, local_url
 
@@ -33,14 +34,20 @@ def command(streams: Streams) -> None:
     settings = read_settings()
     configure_logging(settings)
 
-    async def body(force_stop: asyncio.Event) -> None:
+    async def body(forked: ForkedWorkers, force_stop: asyncio.Event) -> None:
         listener = bind_socket(Role.RECEIVER, settings)
         url = local_url(bound_address(listener))
         pool = worker_pool(
-            Role.RECEIVER, settings, worker_environment({}), listener=listener, warn=log_notice, force_stop=force_stop
+            Role.RECEIVER,
+            settings,
+            worker_environment({}),
+            listener=listener,
+            forked=forked,
+            warn=log_notice,
+            force_stop=force_stop,
         )
         async with pool as running:
             streams.status({"running": "testkit", "url": url}, f"Test receiver running at {url}. Press Ctrl-C to stop.")
             await running.watch()
 
-    run(body)
+    run([Role.RECEIVER], settings, body)

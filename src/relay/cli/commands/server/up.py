@@ -8,13 +8,14 @@ from pathlib import Path
 
 import click
 
-from relay.app.up import LocalStack, run_local_stack
+from relay.app.up import LocalStack, local_roles, run_local_stack
 from relay.cli.demo import Demo, report_missing_key
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import example, json_option, workers_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.welcome import print_welcome
+from relay.process.prefork import ForkedWorkers
 from relay.settings import Settings
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
@@ -66,10 +67,11 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
     def report(text: str) -> None:
         streams.status({"progress": text}, text)
 
-    async def body(force_stop: asyncio.Event) -> None:
+    async def body(forked: ForkedWorkers, force_stop: asyncio.Event) -> None:
         stack = run_local_stack(
             settings,
             worker_environment(command_line),
+            forked=forked,
             receiver=dev,
             replicas=int(replicas),
             log=report,
@@ -82,7 +84,7 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
                 streams.line("\nPress Ctrl-C to stop.")
             await running.watch()
 
-    run(body)
+    run(local_roles(receiver=dev), settings, body)
     report("stopped")
 
 

@@ -1,0 +1,60 @@
+"""Assemble the gateway's routes other than ingest: the API, the Svix-compatible API, the console and the portal."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from starlette.types import ASGIApp
+
+from relay import __version__, svix
+from relay.api import create_api
+from relay.console import ConsoleDeps, create_console
+from relay.observability.metrics import Metrics
+from relay.portal import create_portal
+from relay.services import ServiceDeps
+from relay.settings import Settings
+from relay.store.auth.sessions import Sessions
+from relay.store.auth.signed_requests import SignedRequests
+from relay.store.db.database import Database
+from relay.store.journal.tail import JournalTail
+from relay.store.replication.quorum import fetch_replication_status
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.middleware import mount, route_by_prefix
+
+API_BODY_BYTES = 1024 * 1024
+"""The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""
+
+
+def create_apis(
+    settings: Settings,
+    deps: ServiceDeps,
+    metrics: Metrics,
+    *,
+    api_pool: Database,
+    checks_pool: Database,
+    replay_pool: Database,
+) -> ASGIApp:
+    """Create the application. `replay_pool` records signed requests, so that they cannot be replayed."""
+    guard = ReplayGuard(SignedRequests(replay_pool))
+    api = create_api(
+        deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
+    )
+    app = route_by_prefix("/portal", create_portal(deps), api)
+    if settings.console:
+        app = mount("/console", create_console(_console_deps(settings, deps, api_pool, checks_pool)), app)
+    svix_api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
+    return route_by_prefix(svix.PREFIX, svix_api, route_by_prefix(svix.INGEST_PREFIX, svix_api, app))
+
+
+def _console_deps(settings: Settings, deps: ServiceDeps, api_pool: Database, checks_pool: Database) -> ConsoleDeps:
+    return ConsoleDeps(
+        services=deps,
+        sessions=Sessions(api_pool),
+        requests=SignedRequests(api_pool),
+        sight=partial(fetch_replication_status, checks_pool),
+        quorum=settings.journal_quorum,
+        tail=JournalTail(api_pool, deps.barrier),
+        runtime=deps.runtime,
+        is_draining=deps.is_draining,
+        version=__version__,
+    )
