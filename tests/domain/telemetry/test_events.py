@@ -55,12 +55,27 @@ def test_log_event_name_is_derived_from_class() -> None:
     assert log_event_name(LoopStarted(Loop.REAPER)) == "loop_started"
 
 
-def test_attempt_batch_counts_every_class_including_zeros() -> None:
+def test_attempt_batch_keeps_its_attempts_in_order() -> None:
     recorded = attempts_recorded(iter([ACKED, DEAD, ACKED]), 0.004)
 
     assert recorded.attempts == (ACKED, DEAD, ACKED)
-    assert recorded.counts == {"success": 2, "retryable": 1, "permanent": 0, "deferred": 0}
     assert recorded.seconds == 0.004
+
+
+def test_broadcast_skips_a_listener_that_ignores_the_event() -> None:
+    class Selective(list):
+        __call__ = list.append
+
+        def handles(self, kind):
+            return kind is LoopStarted
+
+    received = Selective()
+    broadcast = Broadcast((received,))
+
+    broadcast(attempts_recorded([ACKED], 0.0))
+    broadcast(LoopStarted(Loop.REAPER))
+
+    assert received == [LoopStarted(Loop.REAPER)]
 
 
 def test_broadcast_calls_listeners_in_order() -> None:

@@ -61,8 +61,10 @@ class StatsBuffer:
             DeadLettered: self._dead_lettered,
         }
 
+    def handles(self, kind: type[TelemetryEvent]) -> bool:
+        return kind in self._handlers
+
     def __call__(self, event: TelemetryEvent) -> None:
-        # Look up by exact type, because this runs on the hot path and most events are irrelevant.
         handler = self._handlers.get(type(event))
         if handler is not None:
             handler(event)

@@ -25,6 +25,7 @@ from relay.domain.delivery.outcome import (
     OutcomeClass,
     OutcomeReason,
     decide,
+    decide_success,
 )
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
@@ -112,15 +113,15 @@ class Executor:
                 continue
             self.in_flight.finish(delivery)
             try:
-                self._handle_result(delivery, result, _database_time(delivery, now))
+                self._handle_result(delivery, result, now)
             except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
-                self._discard_result(delivery, error, _database_time(delivery, now))
+                self._discard_result(delivery, error, now)
         self._emit(InFlightChanged(self.in_flight.sending))
         self.send_ready()
         if self.in_flight.capacity >= self._wakeup_capacity:
             self._wakeup.notify()
 
-    def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: datetime) -> None:
+    def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: float) -> None:
         """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""
         self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
         detail = describe_exception(error, "handling the response")
@@ -129,13 +130,13 @@ class Executor:
         except Exception as second:  # noqa: BLE001 - one delivery's bug must not block the others
             self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, second))
 
-    def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
+    def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         self._record(delivery, delivery.endpoint.prepared.read(result), now)
 
-    def _record(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
+    def _record(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         claimed, endpoint = delivery.claimed, delivery.endpoint
         assert delivery.started_at is not None, "received a result for a delivery that was never started"
-        decision = decide(
+        decision = decide_success(result, endpoint.ack, endpoint.status_rules) or decide(
             result,
             ack=endpoint.ack,
             retry=endpoint.retry,
@@ -144,22 +145,22 @@ class Executor:
             internal_failures=claimed.internal_failures,
             cut_short_tries=claimed.cut_short_tries,
             draw=self._runtime.draw(),
-            now=now,
+            now=_database_time(delivery, now),
             rules=endpoint.status_rules,
         )
         if isinstance(decision.verdict, HandBack):
             self.failures.add(claimed, endpoint, result.detail)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
-        self._update_limits(delivery, decision.endpoint_feedback, is_complete=result.error_class is None)
+        self._update_limits(delivery, decision.endpoint_feedback, now, is_complete=result.error_class is None)
 
     def _update_limits(
-        self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, *, is_complete: bool
+        self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, now: float, *, is_complete: bool
     ) -> None:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if feedback is None or delivery.queue is None:
             return
-        queues, now = self.in_flight.queues, self._runtime.monotonic()
+        queues = self.in_flight.queues
         if feedback.hold_seconds:
             queues.on_throttle(delivery.queue, now)
         elif feedback.responded:

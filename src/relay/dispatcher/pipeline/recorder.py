@@ -13,8 +13,8 @@ import contextlib
 import math
 from collections import Counter
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
-from typing import NamedTuple, assert_never
+from dataclasses import dataclass, replace
+from typing import assert_never
 from uuid import UUID
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
@@ -29,12 +29,13 @@ from relay.domain.delivery.outcome import (
     HandBack,
     HandBackReason,
     MoveToDeadLetters,
+    OutcomeClass,
     OutcomeReason,
     Received,
     Retry,
     retry_after_config_change,
 )
-from relay.domain.delivery.request import SendResult
+from relay.domain.delivery.request import PhaseTimings, SendResult
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     BreakerMoved,
@@ -70,7 +71,8 @@ SMALL_BATCH = 100
 MAX_DETAIL_LENGTH = 500
 
 
-class PendingOutcome(NamedTuple):
+@dataclass(slots=True)
+class PendingOutcome:
     """The outcome of an attempt that has not been written to the database yet.
 
     `accepted_at` is when Relay accepted the event, and `finished_at` is when the attempt ended. Both are monotonic
@@ -236,7 +238,7 @@ class Recorder:
         except WriteRejected:
             bare = outcome.record._replace(snippet="", reason=None, status_code=None, response_headers=None)
             try:
-                await self._write([outcome._replace(record=bare)], [outcome])
+                await self._write([replace(outcome, record=bare)], [outcome])
             except WriteRejected as error:
                 # The reaper will requeue the delivery. Raising reports the error as a loop crash.
                 self._drop([outcome])
@@ -264,8 +266,12 @@ class Recorder:
         recorded = await self._queue.record([outcome.record for outcome in batch])
         self._drop(originals)
         self._on_recorded()
-        self._release_blocked(batch, recorded)
-        self._emit_results(batch, recorded, self._runtime.monotonic() - started)
+        failed = [outcome for outcome in batch if outcome.record.outcome_class is not OutcomeClass.SUCCESS]
+        if failed or recorded.blocked:
+            self._release_blocked(failed, recorded)
+        self._emit_attempts(batch, recorded, self._runtime.monotonic() - started)
+        if failed or recorded.breakers:
+            self._emit_failures_and_changes(batch, recorded)
 
     def _drop(self, originals: list[PendingOutcome]) -> None:
         del self._outcomes[: len(originals)]
@@ -280,20 +286,24 @@ class Recorder:
         if blocked and (canceled := self._in_flight.cancel_waiting(blocked)):
             self.release([delivery.lease for delivery in canceled], HandBackReason.GATE, 0.0)
 
-    def _emit_results(self, batch: list[PendingOutcome], recorded: RecordResult, seconds: float) -> None:
+    def _emit_attempts(self, batch: list[PendingOutcome], recorded: RecordResult, seconds: float) -> None:
         emit = self._emit
         now = self._runtime.monotonic()
         emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
         if recorded.lost:
             emit(LeasesLost(len(recorded.lost), tuple([delivery for delivery, _ in recorded.lost])))
+        closed = [*recorded.closed.values()]
+        for outcome in set(closed):
+            emit(ReceiptsClosed(outcome, closed.count(outcome)))
+
+    def _emit_failures_and_changes(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
+        emit = self._emit
         if unchanged := recorded.lost | recorded.acked_concurrently:
             batch = [o for o in batch if (o.record.delivery_id, o.record.lease_token) not in unchanged]
         delays = [o.record.delay_seconds for o in batch if o.record.move is DeliveryTransition.RETRY]
         if delays:
             emit(RetriesScheduled(len(delays)))
             self._wakeup.notify_after(min(delays))
-        for outcome, count in Counter(recorded.closed.values()).items():
-            emit(ReceiptsClosed(outcome, count))
         dead_letters = Counter(
             (o.consumer, o.record.dead_reason, o.endpoint.is_customer)
             for o in batch
@@ -347,7 +357,7 @@ def _as_retry(outcome: PendingOutcome) -> PendingOutcome:
         reason=f"{outcome.record.reason}; the endpoint was updated during the attempt",
         endpoint_feedback=decision.endpoint_feedback,
     )
-    return outcome._replace(record=record, decision=decision)
+    return replace(outcome, record=record, decision=decision)
 
 
 def _blocks_endpoint(outcome: PendingOutcome) -> bool:
@@ -374,13 +384,13 @@ def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
         outcome.claim_seconds,
         outcome.gate_seconds,
         outcome.send_seconds,
-        persist_seconds=now - outcome.finished_at,
-        total_seconds=total_seconds,
-        delivery_seconds=total_seconds if record.move is DeliveryTransition.ACK else None,
-        forwarded=outcome.forwarded,
-        trace_entropy=outcome.trace_entropy,
-        display_url=record.display_url,
-        endpoint_id=record.endpoint_id,
+        now - outcome.finished_at,
+        total_seconds,
+        total_seconds if record.move is DeliveryTransition.ACK else None,
+        outcome.forwarded,
+        outcome.trace_entropy,
+        record.display_url,
+        record.endpoint_id,
     )
 
 
@@ -406,7 +416,7 @@ def _build_outcome(
         result.status_code,
         result.error_class,
         snippet_text(result.snippet) if result.snippet else "",
-        result.phases._replace(wait_ms=wait_ms),
+        PhaseTimings(wait_ms, *result.phases[1:]),
         endpoint.prepared.display_url,
         decision.endpoint_feedback,
         response_headers.to_text(result.header_lines) if result.header_lines else None,
@@ -418,13 +428,13 @@ def _build_outcome(
         endpoint,
         claimed.event_id,
         claimed.type,
-        claim_seconds=delivery.claimed_at - delivery.requested_at,
-        gate_seconds=wait_ms / 1000,
-        send_seconds=result.phases.total_ms / 1000,
-        accepted_at=delivery.claimed_at - age_at_claim,
-        finished_at=finished_at,
-        forwarded=claimed.forwarded,
-        trace_entropy=delivery.trace_entropy,
+        delivery.claimed_at - delivery.requested_at,
+        wait_ms / 1000,
+        result.phases.total_ms / 1000,
+        delivery.claimed_at - age_at_claim,
+        finished_at,
+        claimed.forwarded,
+        delivery.trace_entropy,
     )
 
 

@@ -271,6 +271,13 @@ def retry_after_config_change(decision: Decision) -> Decision:
     return Decision(OutcomeClass.RETRYABLE, decision.reason, Retry(0.0, decision.reason), _RESPONDED)
 
 
+def decide_success(result: SendResult, ack: AckMode, rules: StatusRules) -> Decision | None:
+    """Return the decision for a successful attempt, or None if the attempt failed."""
+    if classify_result(result) is _ACCEPTED or result.status_code in rules.success_statuses:
+        return _ACKED if ack is AckMode.RESPONSE else _RECEIVED
+    return None
+
+
 def decide(  # noqa: PLR0913 - grouping the arguments would create an object for every attempt
     result: SendResult,
     *,
@@ -293,9 +300,9 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
     - `cut_short_tries`: how many of those tries may have reached the endpoint.
     """
+    if success := decide_success(result, ack, rules):
+        return success
     classification = classify_result(result)
-    if classification is _ACCEPTED or result.status_code in rules.success_statuses:
-        return _ACKED if ack is AckMode.RESPONSE else _RECEIVED
     if classification is _LOCAL:
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:

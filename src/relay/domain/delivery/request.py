@@ -64,7 +64,8 @@ class RequestOptions:
     snippet_bytes: int = 0
 
 
-@dataclass(frozen=True, slots=True)
+# This is not frozen, because freezing makes construction several times slower.
+@dataclass(slots=True)
 class OutboundRequest:
     """A request that is ready to send. `url` may contain a credential, so show `display_url` instead."""
 

@@ -6,6 +6,7 @@ The text has one `name: value` line per header. Its size is bounded, and values 
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from relay.domain.delivery.attempt import snippet_text
 from relay.domain.delivery.headers import CREDENTIAL_NAME
@@ -22,15 +23,10 @@ _SCHEME = re.compile(r"(?:basic|bearer) ", re.IGNORECASE)
 def to_text(lines: bytes) -> str | None:
     """Return the text to store for raw header lines, or None if there is none. Headers past the limit are omitted."""
     kept, size = [], 0
-    for line in snippet_text(lines).split("\n"):
-        name, colon, value = line.partition(":")
-        if not colon:
+    for line in lines.split(b"\n"):
+        header = _line_to_text(line)
+        if header is None:
             continue
-        name = name.lower()
-        value = _mask(name, value.strip())
-        if len(value) > MAX_VALUE_CHARACTERS:
-            value = f"{value[: MAX_VALUE_CHARACTERS - 1]}…"
-        header = f"{name}: {value}"
         size += len(header) + 1
         if size > MAX_CHARACTERS:
             break
@@ -45,6 +41,18 @@ def from_text(text: str | None) -> dict[str, str]:
         name, _, value = line.partition(": ")
         headers[name] = f"{headers[name]}, {value}" if name in headers else value
     return headers
+
+
+@lru_cache(256)  # Most lines, such as `Server`, are the same in every response of a receiver.
+def _line_to_text(line: bytes) -> str | None:
+    name, colon, value = snippet_text(line).partition(":")
+    if not colon:
+        return None
+    name = name.lower()
+    value = _mask(name, value.strip())
+    if len(value) > MAX_VALUE_CHARACTERS:
+        value = f"{value[: MAX_VALUE_CHARACTERS - 1]}…"
+    return f"{name}: {value}"
 
 
 def _mask(name: str, value: str) -> str:

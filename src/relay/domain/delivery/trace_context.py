@@ -62,6 +62,9 @@ def child_context(parent: TraceParent | None, entropy: bytes, *, roots_sampled: 
 
 
 def next_traceparent(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> str:
+    """Return the `traceparent` header for `child_context`."""
+    if parent is None:
+        return f"00-{entropy[:16].hex()}-{entropy[16:24].hex()}-{'03' if roots_sampled else '02'}"
     return str(child_context(parent, entropy, roots_sampled=roots_sampled))
 
 

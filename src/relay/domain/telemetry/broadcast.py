@@ -2,17 +2,28 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Sequence
+from typing import Protocol, runtime_checkable
 
-from relay.domain.telemetry.events import Listener, TelemetryEvent
+from relay.domain.telemetry.events import EVENT_TYPES, Listener, TelemetryEvent
 
 
-@dataclass(frozen=True, slots=True)
+@runtime_checkable
+class SelectiveListener(Protocol):
+    """A listener that ignores some classes of events."""
+
+    def handles(self, kind: type[TelemetryEvent]) -> bool: ...
+
+
 class Broadcast:
-    """A listener that forwards every event to each of its listeners, in order."""
+    """A listener that forwards each event to its listeners, in order, and skips those that would ignore the event."""
 
-    listeners: tuple[Listener, ...]
+    def __init__(self, listeners: Sequence[Listener]) -> None:
+        self._listeners = {
+            kind: [each for each in listeners if not isinstance(each, SelectiveListener) or each.handles(kind)]
+            for kind in EVENT_TYPES
+        }
 
     def __call__(self, event: TelemetryEvent) -> None:
-        for listener in self.listeners:
+        for listener in self._listeners[type(event)]:
             listener(event)

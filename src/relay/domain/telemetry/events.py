@@ -20,7 +20,7 @@ from uuid import UUID
 from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
+from relay.domain.delivery.outcome import DeferralReason, HandBackReason
 from relay.domain.delivery.trace_context import RequestTrace
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
@@ -182,13 +182,9 @@ class DeliveriesClaimed:
 
 @dataclass(frozen=True, slots=True)
 class AttemptsRecorded:
-    """A batch of attempts was recorded in one transaction, which took `seconds`.
-
-    `counts` has an entry for every outcome class, even if its count is zero.
-    """
+    """A batch of attempts was recorded in one transaction, which took `seconds`."""
 
     attempts: tuple[AttemptTelemetry, ...]
-    counts: dict[OutcomeClass, int]
     seconds: float
 
 
@@ -526,9 +522,7 @@ Listener = Callable[[TelemetryEvent], None]
 
 
 def attempts_recorded(attempts: Iterable[AttemptTelemetry], seconds: float) -> AttemptsRecorded:
-    recorded = tuple(attempts)
-    classes = [attempt.outcome_class for attempt in recorded]
-    return AttemptsRecorded(recorded, {each: classes.count(each) for each in OutcomeClass}, seconds)
+    return AttemptsRecorded(tuple(attempts), seconds)
 
 
 LOG_EVENT_NAMES = {kind: re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower() for kind in EVENT_TYPES}

@@ -193,7 +193,7 @@ class JsonFormatter(logging.Formatter):
         self._process = process
 
     def format(self, record: logging.LogRecord) -> str:
-        line = self._line(_timestamp(record.created), record.levelno, *_event_and_fields(record))
+        line = self._line(_timestamp(record.created), os.getpid(), record.levelno, *_event_and_fields(record))
         if not _is_ours(record):
             line["logger"] = record.name
         line |= _fields(record)
@@ -202,16 +202,16 @@ class JsonFormatter(logging.Formatter):
         return redact(_json([line])).removesuffix("\n")
 
     def batch(self, at: float, entries: Sequence[LogEntry]) -> str:
-        timestamp = _timestamp(at)
-        return redact(_json([self._line(timestamp, level, name, fields) for level, name, fields in entries]))
+        timestamp, pid = _timestamp(at), os.getpid()
+        return redact(_json([self._line(timestamp, pid, level, name, fields) for level, name, fields in entries]))
 
-    def _line(self, timestamp: str, level: int, name: str, fields: Mapping[str, object]) -> dict[str, object]:
+    def _line(self, timestamp: str, pid: int, level: int, name: str, fields: Mapping[str, object]) -> dict[str, object]:
         return {
             "at": timestamp,
             "level": _LEVEL_NAMES.get(level) or logging.getLevelName(level).lower(),
             "event": name,
             "process": self._process,
-            "pid": os.getpid(),
+            "pid": pid,
             **fields,
         }
 

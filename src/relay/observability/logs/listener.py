@@ -152,6 +152,10 @@ class _LogListener:
         self._unlogged_spans = 0
         self._spans_logged_at: float | None = None
 
+    def handles(self, kind: type[t.TelemetryEvent]) -> bool:
+        """Return False for an event class that is logged only at `debug`, if that level is disabled."""
+        return LEVELS[kind] != DEBUG or kind is t.LoopSucceeded or self._logger.isEnabledFor(DEBUG)
+
     def __call__(self, event: t.TelemetryEvent) -> None:
         if type(event) is t.AttemptsRecorded:
             self._log_attempts(event)
@@ -213,7 +217,7 @@ class _LogListener:
         """Log every attempt, or only the dead-lettered ones if `info` is disabled."""
         if self._logger.isEnabledFor(INFO):
             self._write_entries([_attempt_entry(attempt) for attempt in event.attempts])
-        elif event.counts[OutcomeClass.SUCCESS] < len(event.attempts):
+        else:
             entries = [
                 _attempt_entry(attempt) for attempt in event.attempts if type(attempt.verdict) is MoveToDeadLetters
             ]

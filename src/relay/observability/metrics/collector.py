@@ -47,6 +47,9 @@ class MetricsListener:
         if handler is not None:
             handler(event)
 
+    def handles(self, kind: type[t.TelemetryEvent]) -> bool:
+        return kind in self._handlers
+
     def stop(self) -> None:
         """Ignore all further events, so that emitting during shutdown is safe."""
         self._handlers = {}
@@ -149,17 +152,16 @@ class MetricsListener:
         self._set(definitions.JOURNAL_DURABILITY, event.of, ("of",))
 
     def _on_attempts(self, event: t.AttemptsRecorded) -> None:
-        attempts = event.attempts
-        for outcome, count in event.counts.items():
-            if count:
-                self._add(definitions.ATTEMPTS, count, (outcome,))
-        self._observe(definitions.SEND, [attempt.send_seconds for attempt in attempts])
-        acked = [attempt.delivery_seconds for attempt in attempts if attempt.delivery_seconds is not None]
-        self._observe(definitions.DELIVERY, acked)
-        if not self._consumer_labels.is_full:
-            self.register_consumers(
-                {attempt.consumer for attempt in attempts}.difference(self._consumer_labels.indexes)
-            )
+        sends, acks = [], []
+        for attempt in event.attempts:
+            self._values[self._layout.cell(definitions.ATTEMPTS, (attempt.outcome_class,))] += 1
+            sends.append(attempt.send_seconds)
+            if attempt.delivery_seconds is not None:
+                acks.append(attempt.delivery_seconds)
+            if attempt.consumer not in self._consumer_labels.indexes:
+                self._consumer_labels.index(attempt.consumer)
+        self._observe(definitions.SEND, sends)
+        self._observe(definitions.DELIVERY, acks)
 
     def _on_deferrals(self, event: t.DeferralsRecorded) -> None:
         self._add(definitions.ATTEMPTS, event.count, (OutcomeClass.DEFERRED,))
