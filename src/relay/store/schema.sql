@@ -46,6 +46,48 @@ CREATE TYPE public.endpoint_status AS ENUM (
     'disabled'
 );
 
+CREATE TYPE public.new_delivery AS (
+	ordinal integer,
+	id uuid,
+	receipt uuid,
+	endpoint uuid,
+	tenant text,
+	day date
+);
+
+CREATE TYPE public.new_event AS (
+	ordinal integer,
+	receipt uuid,
+	day date,
+	partition smallint,
+	tenant text,
+	source text,
+	event_id text,
+	type text,
+	schema text,
+	received_at timestamp with time zone,
+	content_type text,
+	payload_sha256 bytea,
+	forwarded jsonb,
+	hops smallint,
+	checked_us integer,
+	assigned_us integer,
+	channels text[],
+	fan_out integer
+);
+
+CREATE TYPE public.new_key AS (
+	ordinal integer,
+	tenant text,
+	source text,
+	key text,
+	fingerprint bytea,
+	receipt uuid,
+	day date,
+	answer_head bytea,
+	answer_tail bytea
+);
+
 CREATE TYPE public.outcome_class AS ENUM (
     'success',
     'retryable',
@@ -1137,8 +1179,6 @@ ALTER INDEX public.journal_pkey ATTACH PARTITION public.journal_default_pkey;
 CREATE TRIGGER a_dead_letter_is_noted AFTER UPDATE OF status ON public.deliveries FOR EACH ROW WHEN (((new.status = 'dead'::public.delivery_status) AND (old.status <> 'dead'::public.delivery_status))) EXECUTE FUNCTION public.note_dead_letter();
 
 CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state FOR EACH ROW EXECUTE FUNCTION public.refuse_second_state();
-
-CREATE TRIGGER an_unrouted_event_is_noted AFTER INSERT ON public.receipts FOR EACH ROW WHEN ((new.unrouted_at IS NOT NULL)) EXECUTE FUNCTION public.note_unrouted();
 
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.note_unrouted_anew();
 

@@ -42,7 +42,7 @@ STAGES = ("filled_after_planning", "not_analyzed", "replanned", "analyzed")
 UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "keep_verification"} | {
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
     "add_commits", "add_acks", "add_up_dead_letters", "keep_oldest_open", "keep_commit_day",
-    "insert_routed_deliveries", "count_portal_request",
+    "insert_routed_deliveries", "count_portal_request", "append_one_event",
 }  # fmt: skip
 CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
     "expire_dead_letters", "prune_journal_day", "sweep_pruned_day", "group_dead_letters", "group_unrouted",

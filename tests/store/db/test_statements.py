@@ -14,9 +14,10 @@ from tests.store.harness import Harness
 
 STORE = SOURCE / "store"
 STATEMENTS = list(statements.load().values())
-FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_events", "ack_deliveries")} | {
+FUNCTIONS = {name: name for name in ("record_outcomes", "void_events", "ack_deliveries")} | {
     name: name for name in ("expire_deliveries", "expire_dead_letters", "sweep_pruned_day")
 }
+FUNCTIONS["append_events"] = "append_events_v2"
 
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
 UNFENCED_WRITES = {
@@ -24,6 +25,7 @@ UNFENCED_WRITES = {
     "claim_due": "is the claim",
     "lease_deliveries": "is a pull consumer's claim",
     "append_events": "creates the deliveries",
+    "append_one_event": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",
     "expire_deliveries": "changes only pending deliveries",
     "dead_letter_removed": "changes only pending deliveries",

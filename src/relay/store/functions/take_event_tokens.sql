@@ -1,9 +1,9 @@
--- Take one token per new event from the bucket of each tenant that has a rate limit. The arrays hold one element per
--- event. Return the 1-based index of each event that got no token, and the milliseconds until its tenant has one.
+-- Take one token per new event from the bucket of each tenant that has a rate limit. Return the ordinal of each event
+-- that got no token, and the milliseconds until its tenant has one.
 --
 -- A bucket holds the events of one second, and at least one. An event whose idempotency key is in use needs no token,
 -- because it is not stored again. Buckets are locked in order, and stay locked until commit.
-create or replace function take_event_tokens(e_tenant text[], e_source text[], k_key text[])
+create or replace function take_event_tokens(p_events new_event[], p_keys new_key[])
 returns table (ordinal integer, wait_ms bigint)
 language plpgsql as $$
 declare
@@ -14,12 +14,15 @@ begin
     -- The lower bound on the rate prevents floating-point underflow.
     for limited in
         select t.id, greatest(t.events_per_second, 1e-9) as rate, greatest(t.events_per_second, 1) as burst,
-               array_agg(e.o::integer order by e.o) as events
-        from unnest(e_tenant, e_source, k_key) with ordinality as e (tenant, source, key, o)
-        join tenants t on t.id = e.tenant and t.id = any (e_tenant) and t.events_per_second is not null
-        where not exists (select from idempotency_keys i
-                          where i.tenant = e.tenant and i.source = e.source and i.key = e.key and i.expires_at > now()
-                          offset 0)
+               array_agg(e.ordinal order by e.ordinal) as events
+        from unnest(p_events) e
+        join tenants t on t.id = e.tenant and t.id = any (array(select x.tenant from unnest(p_events) x))
+                      and t.events_per_second is not null
+        where e.ordinal <> all (array(
+            select k.ordinal from unnest(p_keys) k
+            where exists (select from idempotency_keys i
+                          where i.tenant = k.tenant and i.source = k.source and i.key = k.key and i.expires_at > now()
+                          offset 0)))
         group by t.id order by t.id
     loop
         insert into event_buckets values (limited.id, limited.burst, now()) on conflict do nothing;

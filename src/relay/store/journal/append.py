@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import date
 from enum import StrEnum
-from itertools import chain
+from typing import NamedTuple
 from uuid import UUID
 
 import msgspec
@@ -73,8 +74,7 @@ class AppendResult(StrEnum):
     RATE_LIMITED = "rate_limited"
 
 
-@dataclass(frozen=True, slots=True)
-class Appended:
+class Appended(NamedTuple):
     """The result of appending one event to the journal.
 
     Attributes:
@@ -146,19 +146,22 @@ class Journal:
         if any(event.key is not None and event.key.signed for event in group):
             # Keep the batch's idempotency keys for at least as long as a signed request can be replayed.
             seconds = max(seconds, REPLAY_RETENTION_SECONDS)
-        arguments = _arguments(versions, seconds, group)
-        checked = ([each.id for each in customers], [each.uid for each in customers]) if customers else (None, None)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("append_events"), *arguments, quorum, *checked, *_optional_arguments(group)
-            )
+            if len(group) == 1 and len(customers) <= 1 and _is_ordinary(event := group[0]):
+                arguments = _one_event_arguments(versions, event, customers, seconds)
+                if rows := await connection.fetch(statements.text("append_one_event"), *arguments, quorum):
+                    number, lsn_before, timeline = rows[0]
+                    position = JournalPosition(event.partition, number)
+                    return [Appended(AppendResult.APPENDED, position, None, None, lsn_before or 0, timeline or 0)]
+            arguments = _batch_arguments(versions, group, customers, seconds)
+            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum)
         if rows and rows[0]["ordinal"] == 0:
             if rows[0]["result"] == "stale":
                 raise StaleSnapshot
             raise CustomersChanged({customers[row["number"] - 1] for row in rows})
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
         results = [_CONFLICT] * len(group)
-        for ordinal, result, number, head, tail, earlier, lsn_before, timeline, is_closed in rows:
+        for ordinal, result, number, head, tail, earlier, is_closed, lsn_before, timeline in rows:
             if result == AppendResult.CONFLICT:
                 continue
             if result == AppendResult.RATE_LIMITED:
@@ -168,7 +171,7 @@ class Journal:
             position = JournalPosition(group[ordinal - 1].partition, number)
             response = None if head is None or tail is None else head + str(position).encode() + tail
             results[ordinal - 1] = Appended(
-                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0, is_closed
+                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0, bool(is_closed)
             )
         return results
 
@@ -216,48 +219,80 @@ class Journal:
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 
-def _optional_arguments(group: Sequence[NewEvent]) -> list[Sequence[object] | None]:
-    """Return the arrays that most appends do not need. Each is None unless an event has a value in it."""
-    envelopes = [event.envelope for event in group]
-    arrays: list[Sequence[object]] = [
-        [e.subject_digest for e in envelopes],
-        [",".join(e.channels) if e.channels else None for e in envelopes],
-        [e.has_unique_id for e in envelopes],
-    ]
-    return [array if any(array) else None for array in arrays]
+def _is_ordinary(event: NewEvent) -> bool:
+    """Return whether `append_one_event` can store the event."""
+    return bool(event.fan_out) and event.envelope.subject_digest is None and not event.envelope.has_unique_id
 
 
-def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]) -> tuple[object, ...]:
+def _event_fields(event: NewEvent, day: date) -> tuple[object, ...]:
+    """Return the fields of the SQL type `new_event`, except for the ordinal."""
+    e = event.envelope
+    return (
+        e.receipt_id,
+        day,
+        event.partition,
+        e.tenant,
+        e.source,
+        e.event_id,
+        e.type,
+        e.schema,
+        e.received_at,
+        e.content_type,
+        e.payload_sha256,
+        msgspec.json.encode(e.forwarded).decode() if e.forwarded else None,
+        e.hops,
+        e.checked_us,
+        e.assigned_us,
+        e.channels or None,
+        None if event.is_filtered_out else len(event.fan_out),
+    )
+
+
+def _one_event_arguments(
+    versions: Versions, event: NewEvent, customers: Sequence[Customer], key_seconds: float
+) -> tuple[object, ...]:
+    key = event.key
+    return (
+        *_event_fields(event, ids.day_of(event.envelope.receipt_id)),
+        event.envelope.payload,
+        *zip(*event.fan_out, strict=True),
+        versions.rules,
+        versions.credentials,
+        versions.schemas,
+        *((customers[0].id, customers[0].uid) if customers else (None, None)),
+        *((key.key, key.fingerprint, key.response_head, key.response_tail) if key else (None, None, None, None)),
+        key_seconds,
+    )
+
+
+def _batch_arguments(
+    versions: Versions, group: Sequence[NewEvent], customers: Sequence[Customer], key_seconds: float
+) -> tuple[object, ...]:
+    events, deliveries, keys, endpoints = [], [], [], set()
+    for ordinal, event in enumerate(group, 1):
+        receipt, tenant, source = event.envelope.receipt_id, event.envelope.tenant, event.envelope.source
+        day = ids.day_of(receipt)
+        events.append((ordinal, *_event_fields(event, day)))
+        for delivery, endpoint in event.fan_out:
+            deliveries.append((ordinal, delivery, receipt, endpoint, tenant, day))
+            endpoints.add(endpoint)
+        if (k := event.key) is not None:
+            keys.append((ordinal, tenant, source, k.key, k.fingerprint, receipt, day, k.response_head, k.response_tail))
     envelopes = [event.envelope for event in group]
-    keys = [event.key for event in group]
+    subjects, unique = [e.subject_digest for e in envelopes], [e.has_unique_id for e in envelopes]
     return (
         versions.rules,
         versions.credentials,
         versions.schemas,
-        key_seconds,
-        [e.receipt_id for e in envelopes],
-        [ids.day_of(e.receipt_id) for e in envelopes],
-        [event.partition for event in group],
-        [e.tenant for e in envelopes],
-        [e.source for e in envelopes],
-        [e.event_id for e in envelopes],
-        [e.type for e in envelopes],
-        [e.schema for e in envelopes],
-        [e.received_at for e in envelopes],
-        [e.content_type for e in envelopes],
+        events,
         [e.payload for e in envelopes],
-        [e.payload_sha256 for e in envelopes],
-        [msgspec.json.encode(e.forwarded).decode() if e.forwarded else None for e in envelopes],
-        [e.hops for e in envelopes],
-        [e.checked_us for e in envelopes],
-        [e.assigned_us for e in envelopes],
-        [None if event.is_filtered_out else len(event.fan_out) for event in group],
-        [k.key if k else None for k in keys],
-        [k.fingerprint if k else None for k in keys],
-        [k.response_head if k else None for k in keys],
-        [k.response_tail if k else None for k in keys],
-        list(chain.from_iterable([n] * len(event.fan_out) for n, event in enumerate(group, 1))),
-        [delivery for event in group for delivery, _ in event.fan_out],
-        list(chain.from_iterable([a.envelope.receipt_id] * len(a.fan_out) for a in group)),
-        [endpoint for event in group for _, endpoint in event.fan_out],
+        deliveries,
+        list({e.tenant for e in envelopes}),
+        list(endpoints),
+        keys or None,
+        key_seconds,
+        [each.id for each in customers] or None,
+        [each.uid for each in customers] or None,
+        subjects if any(subjects) else None,
+        unique if any(unique) else None,
     )

@@ -1,0 +1,23 @@
+-- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_ordered.
+--
+-- `p_numbers` has the events' journal numbers, by ordinal.
+create or replace function insert_ordered_deliveries(
+    p_events new_event[], p_deliveries new_delivery[], p_numbers bigint[], p_endpoints uuid[]
+) returns void language plpgsql as $$
+begin
+    with inserted as (
+        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, order_key, order_no)
+        select d.id, d.receipt, d.endpoint, d.tenant, d.day,
+               case when k.order_key is null then now() else parked_at() end,
+               k.order_key, case when k.order_key is not null then p_numbers[d.ordinal] end
+        from unnest(p_deliveries) d
+        join unnest(p_events) e on e.ordinal = d.ordinal
+        cross join lateral (
+            select order_key_for(p.ordering, e.forwarded) as order_key from endpoints p where p.id = d.endpoint offset 0
+        ) k
+        where d.endpoint = any (p_endpoints)
+        returning endpoint_id, order_key
+    )
+    insert into order_marks (endpoint_id, order_key)
+    select distinct i.endpoint_id, i.order_key from inserted i where i.order_key is not null;
+end $$;

@@ -1,0 +1,24 @@
+-- Insert the receipts of the given events that have no deliveries, and return the ids of those that closed at once.
+--
+-- The others are dead letters, and count toward the dead-letter inflow signal.
+create or replace function insert_unrouted_receipts(p_events new_event[], p_rules bigint) returns uuid[]
+language plpgsql as $$
+declare
+    closed uuid[];
+begin
+    with inserted as (
+        insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
+                              outcome, closed_at)
+        select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, 0,
+               case when not u.closes then 'no_route'::dead_reason end, case when not u.closes then now() end,
+               case when u.closes then 'no_subscribers'::receipt_outcome end, case when u.closes then now() end
+        from unnest(p_events) e
+        cross join lateral (select closes_unrouted(e.tenant, e.fan_out) as closes offset 0) u
+        where coalesce(e.fan_out, 0) = 0
+        returning id, tenant, reason, outcome
+    ), noted as (
+        insert into dead_letters_noted (tenant, reason) select i.tenant, i.reason from inserted i where i.outcome is null
+    )
+    select array(select i.id from inserted i where i.outcome is not null) into closed;
+    return closed;
+end $$;
