@@ -168,9 +168,20 @@ schema: setup  ## Regenerate src/relay/store/schema.sql from the migrations
 soak: setup  ## Append, claim and record from many processes for a minute
 	@RELAY_TEST_SOAK_SECONDS=60 $(BIN)/python -m pytest -q -s tests/store/test_soak.py
 
+COMMA := ,
+
 .PHONY: bench
-bench: setup  ## Measure throughput, latency and CPU per delivery
+bench: setup  ## Measure light load, full load and a backlog; AGAINST=COMMIT compares with that commit
+	@$(BIN)/python -m benchmarks.compare $(if $(AGAINST),--against $(AGAINST),--only light$(COMMA)full)
 	$(BIN)/relay loadtest bench
+
+.PHONY: bench-chart
+bench-chart: setup  ## Draw latency against load in docs/performance/latency.svg; AGAINST=COMMIT adds that commit
+	@$(BIN)/python -m benchmarks.compare.chart $(if $(AGAINST),--against $(AGAINST))
+
+.PHONY: bench-customers
+bench-customers: setup  ## Measure 10,000 customers with slow, failing and dead TLS receivers; BENCH_SECONDS=60 is shorter
+	@$(BIN)/python -m benchmarks.production $(if $(BENCH_SECONDS),--seconds $(BENCH_SECONDS))
 
 .PHONY: bench-check
 bench-check: setup  ## Fail if performance is worse than the recorded baseline

@@ -2,6 +2,9 @@
 
 Two deployments run side by side, one with a single tenant and one with many customers. Each ratio compares two
 consecutive loads, and the median over all rounds is reported. The exit code is 1 if a ratio exceeds its limit.
+
+Autovacuum would charge one load for the dead rows of earlier ones, so tables are vacuumed between loads instead. A
+load's cost includes the flush of its last statistics, but not the idle CPU time during the wait for that flush.
 """
 
 from __future__ import annotations
@@ -16,17 +19,19 @@ import statistics
 import sys
 import time
 from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from uuid import UUID
 
+import asyncpg
 import httpx
 import uvloop
 
 from benchmarks.customers import seed_customers
+from relay.app.wiring.stats_buffer import FLUSH_INTERVAL_SECONDS
 from relay.tools.loadtest.backlog import EVENT_TYPE, TENANT
 from relay.tools.loadtest.generator.client import LoadClient, encode_request
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment, sink_url
-from relay.tools.loadtest.measurement.cpu import POSTGRES
+from relay.tools.loadtest.measurement.cpu import POSTGRES, tree_seconds
 from relay.tools.loadtest.measurement.histogram import Histogram
 from relay.tools.loadtest.processes import ChildProcess, child_process
 from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
@@ -35,7 +40,7 @@ CONNECTIONS = 64
 EVENTS_PER_ROUND = 15_000
 STEADY_RATE, STEADY_SECONDS, CUSTOMERS_PER_SECOND = 500, 6, 100
 TIMEOUT_SECONDS = 600.0
-COMPONENTS = ("gateway", "dispatcher", POSTGRES)
+FLUSH_WAIT_SECONDS = FLUSH_INTERVAL_SECONDS + 1
 
 FILTER = {"data": {"amount": {"$gte": 100}, "currency": "eur", "status": {"$in": ["paid", "refunded"]}}}
 LINES = [{"sku": f"sku-{number:04d}", "quantity": number, "note": "x" * 40} for number in range(10)]
@@ -56,6 +61,7 @@ class Deployment:
     gateway: ChildProcess
     dispatcher: ChildProcess
     sink: ChildProcess
+    idle_cores: dict[str, float] = field(default_factory=dict)
 
     def request(self, path: str, body: bytes, *headers: tuple[str, str]) -> bytes:
         common = (("Authorization", self.api.headers["Authorization"]), ("Content-Type", "application/json"))
@@ -94,18 +100,51 @@ class Deployment:
             while await self.env.count_pending():  # noqa: ASYNC110 - other processes do the work
                 await asyncio.sleep(0.25)
 
-    async def cpu_per_event(self, label: str, tenants: Iterable[str]) -> float:
-        """Post one event for each of `tenants` at full load, and return the CPU microseconds per delivered event."""
+    def cpu_seconds(self) -> dict[str, float]:
+        services = {"gateway": tree_seconds(self.gateway.pid), "dispatcher": tree_seconds(self.dispatcher.pid)}
+        return {**services, POSTGRES: self.env.postgres_seconds()}
+
+    async def measure_idle(self) -> None:
+        before = self.cpu_seconds()
+        await asyncio.sleep(FLUSH_INTERVAL_SECONDS)
+        for name, seconds in self.cpu_seconds().items():
+            self.idle_cores[name] = (seconds - before[name]) / FLUSH_INTERVAL_SECONDS
+
+    async def vacuum(self) -> None:
+        async with self.env.database() as database, database.connection() as connection:
+            await connection.execute("vacuum (analyze)", timeout=TIMEOUT_SECONDS)
+
+    async def load(self, label: str, tenants: Iterable[str]) -> asyncio.Task[float]:
+        """Deliver one event for each of `tenants` at full load.
+
+        Return a task that waits for the last flush of statistics, and then returns the CPU microseconds per event. Only
+        the other deployment may be used until the task is done.
+        """
         requests, arrived = self.events(tenants), self.sink.request_counts()["requests"]
-        before = await self.env.usage(gateway=self.gateway, dispatcher=self.dispatcher)
+        before = self.cpu_seconds()
         await self.post(requests, "202")
         await self.drain()
-        usage = (await self.env.usage(gateway=self.gateway, dispatcher=self.dispatcher)).since(before)
         if self.sink.request_counts()["requests"] - arrived != len(requests):
             raise RuntimeError("the sink did not receive each event exactly once")
-        cost = usage.per_item(len(requests)).us
-        report(f"  {label:28}" + "".join(f"{name} {cost[name]:6.1f} µs   " for name in COMPONENTS).rstrip())
-        return sum(cost[name] for name in COMPONENTS)
+        return asyncio.create_task(self._cost(label, len(requests), before))
+
+    async def _cost(self, label: str, events: int, before: dict[str, float]) -> float:
+        await asyncio.sleep(FLUSH_WAIT_SECONDS)
+        cost = {
+            name: (seconds - before[name] - self.idle_cores[name] * FLUSH_WAIT_SECONDS) / events * 1e6
+            for name, seconds in self.cpu_seconds().items()
+        }
+        report(f"  {label:28}" + "   ".join(f"{name} {us:6.1f} µs" for name, us in cost.items()))
+        return sum(cost.values())
+
+
+async def disable_autovacuum(env: BenchEnvironment) -> None:
+    connection = await asyncpg.connect(env.superuser_dsn)
+    try:
+        await connection.execute("alter system set autovacuum = off")
+        await connection.execute("select pg_reload_conf()")
+    finally:
+        await connection.close()
 
 
 @contextlib.asynccontextmanager
@@ -156,17 +195,26 @@ async def run(customers: int, rounds: int) -> bool:
     uids, own = random_customers(customers), [TENANT] * EVENTS_PER_ROUND
     report(f"starting one deployment with a single tenant and one with {customers:,} customers")
     async with deploy(0) as single, deploy(customers) as many:
-        await single.cpu_per_event("single tenant, warm-up", own)
-        await many.cpu_per_event("each customer's first event", itertools.islice(uids, customers))
+        await asyncio.gather(single.measure_idle(), many.measure_idle())
+        await asyncio.gather(
+            await many.load("each customer's first event", itertools.islice(uids, customers)),
+            await single.load("single tenant, warm-up", own),
+        )
+        await asyncio.gather(disable_autovacuum(single.env), disable_autovacuum(many.env))
         for number in range(1, rounds + 1):
             report(f"round {number} of {rounds}")
-            await single.set_filter(FILTER)
-            with_filter = await single.cpu_per_event("single tenant, filter", own)
-            await single.set_filter(None)
-            plain = await single.cpu_per_event("single tenant", own)
-            filtered.append(with_filter / plain)
-            spread.append(await many.cpu_per_event("customers", itertools.islice(uids, EVENTS_PER_ROUND)) / plain)
+            await asyncio.gather(single.vacuum(), many.vacuum())
+            plain, customer = await asyncio.gather(
+                await single.load("single tenant", own),
+                await many.load("customers", itertools.islice(uids, EVENTS_PER_ROUND)),
+            )
+            spread.append(customer / plain)
             creating.append(await p99_ratio(many, uids, f"round-{number}"))
+            await single.set_filter(FILTER)
+            await single.vacuum()
+            # This wait also lets `many` flush the statistics of its steady loads before the next round.
+            filtered.append(await (await single.load("single tenant, filter", own)) / plain)
+            await single.set_filter(None)
     results = (
         ("CPU per delivery, customers to a single tenant", statistics.median(spread), 1.3),
         ("ingest p99, with to without customer creation", statistics.median(creating), 1.5),

@@ -1,4 +1,4 @@
-"""What the comparison and the chart share: their options, the order of rounds, and error handling."""
+"""Shared command-line options, the order of rounds, and error handling."""
 
 from __future__ import annotations
 

@@ -40,9 +40,8 @@ class Deployment:
         self.sql = sql
         self.services: dict[str, ChildProcess] = {}
         self._stack = stack
-        self._bind = f"127.0.0.1:{free_port()}"
         self._headers = {"Content-Type": "application/json"}
-        self.url = f"http://{self._bind}"
+        self.url = ""
 
     async def start(self) -> None:
         """Start both services at once, and wait until Relay is ready."""
@@ -54,8 +53,10 @@ class Deployment:
 
     async def start_gateway(self, probe: str) -> None:
         """Start the gateway, and wait until the path `probe` returns 200."""
-        self.services["gateway"] = self._stack.enter_context(self.env.gateway(self._bind, GATEWAY_WORKERS))
-        await wait_until_ready(self._bind, self.services["gateway"], path=probe)
+        bind = f"127.0.0.1:{free_port()}"
+        self.url = f"http://{bind}"
+        self.services["gateway"] = self._stack.enter_context(self.env.gateway(bind, GATEWAY_WORKERS))
+        await wait_until_ready(bind, self.services["gateway"], path=probe)
 
     async def create(self, path: str, document: Mapping[str, Any]) -> Any:
         """Create a resource through the API and return it."""

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import math
 import random
-import signal
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping, Sequence
 
@@ -53,13 +52,7 @@ class Traffic:
         return events
 
     async def settle(self) -> None:
-        """Wait until the sink has received as many requests as Relay has accepted, or until requests stop arriving."""
-        received, deadline = -1, math.inf
-        while received < len(self.accepted) and time.monotonic() < deadline:
-            if (count := self._sink.request_counts()["requests"]) > received:
-                received, deadline = count, time.monotonic() + STALL_SECONDS
-            await asyncio.sleep(0.05)
-        await asyncio.sleep(SETTLE_SECONDS)
+        await wait_for_arrivals(self._sink, len(self.accepted))
 
     def latencies(self, events: Sequence[Accepted]) -> Figures:
         return {
@@ -81,9 +74,17 @@ async def subscribe(relay: Deployment) -> AsyncIterator[Traffic]:
         await relay.create("/v1/endpoints", {"url": sink_url(sink), **limits})
         traffic = Traffic(relay, sink)
         yield traffic
-        sink.process.send_signal(signal.SIGTERM)
-        sink.process.wait(STALL_SECONDS)
     traffic.arrived_at = first_arrivals(traffic.accepted, read_arrivals(log))
+
+
+async def wait_for_arrivals(sink: ChildProcess, expected: int, *, counter: str = "requests") -> None:
+    """Wait until the sink's counter reaches `expected` or stops rising, and then for `SETTLE_SECONDS`."""
+    received, deadline = -1, math.inf
+    while received < expected and time.monotonic() < deadline:
+        if (count := sink.request_counts()[counter]) > received:
+            received, deadline = count, time.monotonic() + STALL_SECONDS
+        await asyncio.sleep(0.05)
+    await asyncio.sleep(SETTLE_SECONDS)
 
 
 def first_arrivals(accepted: Sequence[Accepted], arrivals: Iterable[tuple[str, float]]) -> dict[str, float]:

@@ -32,7 +32,7 @@ from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedS
 RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
 BACKLOG = 4096
 
-_FAILED = b"HTTP/1.1 500 Internal Server Error\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nfailed"
+FAILED = b"HTTP/1.1 500 Internal Server Error\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nfailed"
 _THROTTLED = "HTTP/1.1 429 Too Many Requests\r\nRetry-After: {:.0f}\r\nContent-Length: 0\r\n\r\n"
 _BAD_REQUEST = b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 _DELIVERY_ID = b"Relay-Delivery-Id"
@@ -135,7 +135,7 @@ class _ResponsePicker:
         if roll >= self._slow:
             return RESPONSE, 0.0
         if roll < self._failing:
-            return _FAILED, 0.0
+            return FAILED, 0.0
         return (self._throttled_response, 0.0) if roll < self._throttled else (RESPONSE, self._delay)
 
 
@@ -281,7 +281,7 @@ class _MixedConnection(_RecordingConnection):
         transport.write(response)
         if response is RESPONSE:
             self._record.add(delivery, time.monotonic())
-        elif response is _FAILED:
+        elif response is FAILED:
             self._counts.failed += 1
         else:
             self._counts.throttled += 1
