@@ -658,6 +658,16 @@ CREATE TABLE public.receipts (
 )
 WITH (fillfactor='45', autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000');
 
+CREATE TABLE public.recent_attempts (
+    at timestamp with time zone NOT NULL,
+    shard smallint NOT NULL,
+    endpoints uuid[] NOT NULL,
+    buckets smallint[] NOT NULL,
+    failed boolean[] NOT NULL,
+    acked boolean[] NOT NULL,
+    attempts integer[] NOT NULL
+);
+
 CREATE TABLE public.replays (
     id uuid NOT NULL,
     tenant text NOT NULL,
@@ -1131,6 +1141,8 @@ CREATE INDEX receipts_unrouted ON public.receipts USING btree (tenant, unrouted_
 CREATE INDEX receipts_unrouted_of_all ON public.receipts USING btree (unrouted_at, id) INCLUDE (tenant) WHERE ((unrouted_at IS NOT NULL) AND (tenant <> ''::text));
 
 CREATE INDEX receipts_unrouted_page ON public.receipts USING btree (tenant, id) WHERE (unrouted_at IS NOT NULL);
+
+CREATE INDEX recent_attempts_shard ON public.recent_attempts USING btree (shard, at);
 
 CREATE INDEX replays_of_endpoint ON public.replays USING btree (endpoint_id, id);
 

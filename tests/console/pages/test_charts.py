@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import json
 from html import unescape
+from uuid import UUID
 
 import pytest
 
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.domain import ids
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.attempt_stats import Period
 from relay.domain.telemetry.events import attempts_recorded
 from relay.services.parsing import parse_id
+from relay.store.db import statements
 from relay.store.db.errors import StoreUnavailable
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
@@ -22,16 +25,25 @@ from tests.support.runtime import real_runtime
 SUCCESS, RETRYABLE = OutcomeClass.SUCCESS, OutcomeClass.RETRYABLE
 
 
-def recorded(tenant, endpoint, *outcomes):
+def recorded(tenant, endpoint, *outcomes, organization=None):
     endpoint_id = parse_id(ids.ENDPOINT, endpoint)
-    attempts = [attempt(outcome=each)._replace(tenant=tenant, endpoint_id=endpoint_id) for each in outcomes]
-    return attempts_recorded(attempts, 0.0)
+    attempts = [attempt(outcome=each, delivery=0.04 if each is SUCCESS else None) for each in outcomes]
+    owner = {"tenant": tenant, "endpoint_id": endpoint_id, "organization": organization}
+    return attempts_recorded([each._replace(**owner) for each in attempts], 0.0)
 
 
 async def record(harness, tenant, endpoint, *outcomes):
     stats = StatsBuffer(SignalStore(harness.relay.database), real_runtime())
-    stats(recorded(tenant, endpoint, *outcomes))
+    ((parent,),) = await harness.relay.sql("select parent from tenants where id = $1", tenant)
+    stats(recorded(tenant, endpoint, *outcomes, organization=parent))
     await stats.flush()
+
+
+async def compact_after(harness, age):
+    await harness.relay.sql("update attempt_stats set at = at - $1::text::interval", age)
+    await harness.relay.sql("update recent_attempts set at = at - $1::text::interval", age)
+    while await SignalRollup(harness.relay.database).compact_attempts(batch=1):
+        pass
 
 
 async def series(browser, path):
@@ -59,15 +71,13 @@ async def test_counts_move_to_longer_intervals_and_then_expire(harness, browser)
     for age in ("31 days", "1 day", "2 hours", "0"):
         for _ in range(2):
             await record(harness, "acct_default", endpoint, SUCCESS, SUCCESS, RETRYABLE, OutcomeClass.DEFERRED)
-        await harness.relay.sql("update attempt_stats set at = at - $1::text::interval", age)
-        while await SignalRollup(harness.relay.database).compact_attempts(batch=1):
-            pass
+        await compact_after(harness, age)
 
     for path in ("/console/", f"/console/endpoints/{endpoint}"):
         found = [await totals(browser, f"{path}?range={each}") for each in ("1h", "24h", "30d")]
         assert found == [(4, 2), (8, 4), (12, 6)]
     rows = await harness.relay.sql("select seconds, sum(attempts)::integer from attempt_stats group by 1 order by 1")
-    assert [tuple(each) for each in rows] == [(60, 12), (3600, 12), (86_400, 12)]
+    assert [tuple(each) for each in rows] == [(60, 6), (3600, 12), (86_400, 12)]
     _, _, p50, _ = await series(browser, "/console/?range=30d")
     assert len(p50) == 30
     assert max(each or 0 for each in p50) == pytest.approx(20, rel=0.26)
@@ -91,10 +101,11 @@ async def test_counts_survive_a_failed_write(harness, browser, monkeypatch):
 
 
 async def test_organization_sees_its_customers_and_a_customer_only_itself(harness, browser):
+    foreign = (await harness.relay.create())["id"]
     organization = await create_organization(harness.relay)
     first, second, bobs = await customer_endpoints(harness, organization, "ada", "ada", "bob")
     ada, bob = organization.customers["ada"], organization.customers["bob"]
-    for tenant, endpoint in ((ada, first), (ada, second), (bob, bobs), ("acct_default", bobs)):
+    for tenant, endpoint in ((ada, first), (ada, second), (bob, bobs), ("acct_default", foreign)):
         await record(harness, tenant, endpoint, SUCCESS, RETRYABLE)
     await browser.sign_in(organization.secret)
     assert await totals(browser, "/console/") == (3, 3)
@@ -105,9 +116,35 @@ async def test_organization_sees_its_customers_and_a_customer_only_itself(harnes
 
     assert (await harness.relay.send("DELETE", f"/v1/tenants/{bob}")).status in {202, 204}
     await record(harness, bob, bobs, SUCCESS)
+    await compact_after(harness, "2 hours")
+    assert await totals(browser, "/console/?range=24h") == (2, 2)
+    assert await harness.relay.sql("select from recent_attempts") == []
     while not (await harness.relay.sql("select purge_customer($1, 100)", bob))[0][0]:
         pass
     assert await harness.relay.sql("select from attempt_stats where tenant = $1", bob) == []
+
+
+async def test_endpoints_that_share_a_row_keep_their_own_counts(harness):
+    organization = await create_organization(harness.relay)
+    (endpoint,) = await customer_endpoints(harness, organization, "ada")
+    ada = organization.customers["ada"]
+    ((parent,),) = await harness.relay.sql("select parent from tenants where id = $1", ada)
+    endpoint_id = parse_id(ids.ENDPOINT, endpoint)
+    neighbor = ids.write(ids.ENDPOINT, UUID(int=endpoint_id.int ^ 256))
+    store = SignalStore(harness.relay.database)
+    stats = StatsBuffer(store, real_runtime())
+    stats(recorded(organization.customers["bob"], neighbor, SUCCESS, RETRYABLE, organization=parent))
+    stats(recorded(ada, endpoint, SUCCESS, SUCCESS, SUCCESS, RETRYABLE, organization=parent))
+    await stats.flush()
+    assert len(await harness.relay.sql("select from recent_attempts")) == 1
+
+    for age, acks in (("0", 0), ("40 seconds", 3), ("2 hours", 0)):
+        await compact_after(harness, age)
+        counts = (await store.attempts.read(ada, endpoint_id, Period.DAY)).values()
+        assert (sum(each.attempts for each in counts), sum(each.failed for each in counts)) == (4, 1)
+        (health,) = await harness.relay.sql(statements.text("customer_health"), [ada])
+        assert (health["attempts"], health["failed"]) == (4, 1)
+        assert (await store.read(ada)).acked_per_second * 60 == pytest.approx(acks)
 
 
 @pytest.mark.parametrize("small", [0, 3], ids=["large organization", "small organization"])

@@ -8,12 +8,11 @@ idle process writes nothing.
 from __future__ import annotations
 
 import asyncio
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from itertools import islice
 from typing import Any
-from uuid import UUID
 
 from relay.app.wiring.runtime import background_task
 from relay.dispatcher.supervisor import supervise
@@ -21,7 +20,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry import signals
-from relay.domain.telemetry.attempt_stats import AttemptCounts
+from relay.domain.telemetry.attempt_stats import AttemptKind, latency_bucket
 from relay.domain.telemetry.events import (
     AppendCommitted,
     AttemptsRecorded,
@@ -40,7 +39,7 @@ FLUSH_INTERVAL_SECONDS = 10.0
 
 FINAL_FLUSH_SECONDS = 2.0
 
-ENDPOINTS_PER_WRITE = 500
+COUNTS_PER_WRITE = 10_000
 """Limits how long one write of attempt counts occupies the event loop and a shared connection."""
 
 
@@ -52,7 +51,7 @@ class StatsBuffer:
         self._runtime = runtime
         self._commits = [0] * signals.BUCKETS
         self._acks: Counter[str] = Counter()
-        self._attempts: defaultdict[tuple[str, UUID], AttemptCounts] = defaultdict(AttemptCounts)
+        self._attempts: Counter[AttemptKind] = Counter()
         self._has_commits = self._has_unrouted = False
         self._handlers: dict[type[TelemetryEvent], Callable[[Any], None]] = {
             AppendCommitted: self._committed,
@@ -75,11 +74,17 @@ class StatsBuffer:
             self._commits[signals.bucket_index(each)] += 1
 
     def _recorded(self, event: AttemptsRecorded) -> None:
-        self._acks.update([each.tenant for each in event.attempts if each.delivery_seconds is not None])
-        counts, success, deferred = self._attempts, OutcomeClass.SUCCESS, OutcomeClass.DEFERRED
+        counts = self._attempts
         for each in event.attempts:
-            if each.outcome_class is not deferred:
-                counts[each.tenant, each.endpoint_id].count(each.send_seconds, each.outcome_class is not success)
+            if each.outcome_class is OutcomeClass.DEFERRED:
+                continue
+            has_failed, is_acked = each.outcome_class is not OutcomeClass.SUCCESS, each.delivery_seconds is not None
+            top_level = each.organization or each.tenant
+            kind = (top_level, each.endpoint_id, latency_bucket(each.send_seconds), has_failed, is_acked)
+            counts[kind] = counts.get(kind, 0) + 1
+            # A customer's acknowledgments are read from its attempts, which saves a write per customer.
+            if is_acked and each.organization is None:
+                self._acks[each.tenant] += 1
 
     def _acked(self, event: DeliveriesAcked) -> None:
         self._acks.update([each.tenant for each in event.acks])
@@ -117,17 +122,16 @@ class StatsBuffer:
         if self._has_unrouted:
             # Update the dead-letter statistics here too, because there may be no dispatcher to do it.
             self._has_unrouted = await self._store.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE
-        # Endpoints that are first counted during these writes wait for the next flush.
-        for _ in range(0, len(self._attempts), ENDPOINTS_PER_WRITE):
+        # Counts that start during these writes wait for the next flush.
+        for _ in range(0, len(self._attempts), COUNTS_PER_WRITE):
             await self._flush_attempts()
 
     async def _flush_attempts(self) -> None:
-        batch = {key: self._attempts.pop(key) for key in list(islice(self._attempts, ENDPOINTS_PER_WRITE))}
+        batch = {key: self._attempts.pop(key) for key in list(islice(self._attempts, COUNTS_PER_WRITE))}
         try:
             await self._store.attempts.add(batch)
         except BaseException:
-            for key, counts in batch.items():
-                self._attempts[key].add(counts)
+            self._attempts.update(batch)
             raise
 
 

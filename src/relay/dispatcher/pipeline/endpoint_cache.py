@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from uuid import UUID
 
 from relay.dispatcher.pipeline.token_cache import TokenCache
@@ -39,7 +40,7 @@ class CachedEndpoint:
     status_rules: StatusRules = DEFAULT_STATUS_RULES
     # None unless the endpoint uses OAuth2.
     tokens: TokenCache | None = None
-    is_customer: bool = False
+    organization: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +58,8 @@ class UnusableEndpoint:
 
 Prepare = Callable[[Destination], PreparedDestination]
 
+_shared_status_rules = lru_cache(StatusRules)
+
 
 class EndpointCache:
     """The endpoints that this process has loaded."""
@@ -69,13 +72,17 @@ class EndpointCache:
 
     async def get_many(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, CachedEndpoint | UnusableEndpoint]:
         """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
-        revisions = {delivery.endpoint_id: delivery.endpoint_revision for delivery in claimed}
-        for endpoint in revisions:
-            if endpoint in self._cache:
+        found: dict[UUID, CachedEndpoint | UnusableEndpoint] = {}
+        stale: list[UUID] = []
+        for endpoint, revision in {each.endpoint_id: each.endpoint_revision for each in claimed}.items():
+            cached = self._cache.get(endpoint)
+            if cached is not None and cached.revision >= revision:
                 self._cache.move_to_end(endpoint)
-        stale = [endpoint for endpoint, revision in revisions.items() if not self._is_current(endpoint, revision)]
-        unusable = await self._load(stale) if stale else {}
-        found = {endpoint: unusable.get(endpoint) or self._cache[endpoint] for endpoint in revisions}
+                found[endpoint] = cached
+            else:
+                stale.append(endpoint)
+        if stale:
+            found |= await self._load(stale)
         while len(self._cache) > self._capacity:
             self._cache.popitem(last=False)
         return found
@@ -83,21 +90,21 @@ class EndpointCache:
     def clear(self) -> None:
         self._cache.clear()
 
-    def _is_current(self, endpoint: UUID, revision: int) -> bool:
-        cached = self._cache.get(endpoint)
-        return cached is not None and cached.revision >= revision
-
-    async def _load(self, endpoints: list[UUID]) -> dict[UUID, UnusableEndpoint]:
+    async def _load(self, endpoints: list[UUID]) -> dict[UUID, CachedEndpoint | UnusableEndpoint]:
         found = await self._destinations.read(endpoints)
+        loaded: dict[UUID, CachedEndpoint | UnusableEndpoint] = {}
         errors: dict[UUID, Exception | None] = {}
         for endpoint in endpoints:
             entry = self._build_entry(endpoint, found.get(endpoint))
             if isinstance(entry, CachedEndpoint):
-                self._cache[endpoint] = entry
+                loaded[endpoint] = self._cache[endpoint] = entry
+                self._cache.move_to_end(endpoint)
             else:
                 errors[endpoint] = entry
         policies = await self._destinations.retry_policies(list(errors)) if errors else {}
-        return {each: _unusable(*policies.get(each, (str(each), DEFAULT)), error) for each, error in errors.items()}
+        for endpoint, error in errors.items():
+            loaded[endpoint] = _unusable(*policies.get(endpoint, (str(endpoint), DEFAULT)), error)
+        return loaded
 
     def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | Exception | None:
         if not isinstance(found, Destination):
@@ -114,9 +121,9 @@ class EndpointCache:
             found.ack,
             found.retry,
             prepared,
-            StatusRules(found.retry_on, found.success_statuses),
+            _shared_status_rules(found.retry_on, found.success_statuses),
             self._token_cache(found),
-            found.is_customer,
+            found.organization,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

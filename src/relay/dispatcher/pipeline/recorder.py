@@ -305,7 +305,7 @@ class Recorder:
             emit(RetriesScheduled(len(delays)))
             self._wakeup.notify_after(min(delays))
         dead_letters = Counter(
-            (o.consumer, o.record.dead_reason, o.endpoint.is_customer)
+            (o.consumer, o.record.dead_reason, o.endpoint.organization is not None)
             for o in batch
             if o.record.dead_reason is not None
         )
@@ -391,6 +391,7 @@ def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
         outcome.trace_entropy,
         record.display_url,
         record.endpoint_id,
+        outcome.endpoint.organization,
     )
 
 

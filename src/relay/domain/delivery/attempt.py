@@ -82,6 +82,8 @@ class AttemptTelemetry(NamedTuple):
     # The URL without credentials.
     display_url: str
     endpoint_id: UUID
+    # The tenant's organization, if the tenant is a customer.
+    organization: str | None = None
 
 
 class AckTelemetry(NamedTuple):

@@ -138,8 +138,8 @@ class Destination:
     method: HttpMethod = HttpMethod.POST
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
-    # Whether the tenant is an organization's customer.
-    is_customer: bool = False
+    # The tenant's organization, if the tenant is a customer.
+    organization: str | None = None
     public_only: bool = False
 
 

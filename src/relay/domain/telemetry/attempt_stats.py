@@ -10,10 +10,18 @@ from bisect import bisect_left
 from dataclasses import dataclass, field
 from enum import Enum
 from itertools import accumulate
+from uuid import UUID
 
 _BUCKET_RATIO: float = 10**0.1
 _BOUNDS = tuple(0.001 * _BUCKET_RATIO**index for index in range(47))
 """The upper bounds of the buckets, in seconds. A final bucket holds longer durations. Stored rows depend on these."""
+
+AttemptKind = tuple[str, UUID, int, bool, bool]
+"""The key by which attempts are counted: top-level tenant, endpoint, latency bucket, failed, and acknowledged."""
+
+
+def latency_bucket(seconds: float) -> int:
+    return bisect_left(_BOUNDS, seconds)
 
 
 class Period(Enum):
@@ -39,10 +47,6 @@ class AttemptCounts:
     @property
     def attempts(self) -> int:
         return sum(self.latencies)
-
-    def count(self, seconds: float, has_failed: bool) -> None:
-        self.latencies[bisect_left(_BOUNDS, seconds)] += 1
-        self.failed += has_failed
 
     def add(self, other: AttemptCounts) -> None:
         self.failed += other.failed

@@ -13,6 +13,7 @@ from __future__ import annotations
 import builtins
 import json
 import math
+import sys
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from uuid import UUID
@@ -396,7 +397,7 @@ class Destinations:
             method=config.method,
             tls=config.tls,
             oauth2=config.oauth2,
-            is_customer=row["is_customer"],
+            organization=row["organization"] and sys.intern(row["organization"]),
             public_only=config.public_only,
         )
 

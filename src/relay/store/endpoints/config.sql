@@ -200,7 +200,7 @@ returning e.id, e.tenant, e.name;
 -- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
 -- may no longer exist.
 select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext,
-       is_customer(e.tenant) as is_customer
+       (select t.parent from tenants t where t.id = e.tenant) as organization
 from endpoints e
 join secrets s on s.id = e.secret_id
 left join secrets p on p.id = e.previous_secret_id and e.previous_secret_expires_at > now()

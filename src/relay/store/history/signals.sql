@@ -290,11 +290,18 @@ from (select r0.id from receipts r0 where r0.tenant = $1 and r0.id >= $2 order b
 
 -- name: acked_lately
 -- parameters: tenant
--- index: acks_counted_pkey
--- Sum the latest six ten-second intervals that every process has already reported.
-select coalesce(sum(a.acks), 0)::bigint from acks_counted a
-where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
-  and a.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
+-- index: acks_counted_pkey, endpoints_page or endpoints_name or endpoints_every_name, recent_attempts_shard
+-- Sum the latest six ten-second intervals that every process has already reported. For a customer, acks_counted has
+-- only the explicit acknowledgments.
+select coalesce(sum(c.acks), 0)::bigint from (
+    select a.at, a.acks from acks_counted a
+    where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
+    union all
+    select r.at, r.attempts from endpoints e
+    cross join recent_attempts_of(e.id, date_bin('10 seconds', now(), 'epoch') - interval '80 seconds') r
+    where e.tenant = $1 and r.acked and is_customer($1)
+) c
+where c.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 
 -- name: endpoint_queue_summary
 -- parameters: tenant, max names integer

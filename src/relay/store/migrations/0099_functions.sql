@@ -1,6 +1,16 @@
 -- Create or replace the functions that the preceding migrations need. Some call others that are defined later.
 set local check_function_bodies = off;
 
+-- Unpack an endpoint's counts from recent_attempts.
+create or replace function recent_attempts_of(p_endpoint uuid, p_since timestamptz)
+returns table (at timestamptz, bucket smallint, failed boolean, acked boolean, attempts integer)
+language sql stable as $$
+    select r.at, r.buckets[i], r.failed[i], r.acked[i], r.attempts[i]
+    from recent_attempts r cross join unnest(array_positions(r.endpoints, p_endpoint)) as i
+    where r.shard = get_byte(uuid_send(p_endpoint), 15) and r.at >= p_since and p_endpoint = any (r.endpoints)
+    offset 0
+$$;
+
 -- Restore the void events among the given receipts, and return their ids.
 --
 -- replay_keys calls this when a sender retries with the same idempotency key. The deliveries become due immediately.
@@ -34,4 +44,16 @@ begin
                                         where j.day = r.journal_day and j.receipt_id = r.id)
     ));
     return revived;
+end $$;
+
+-- Build a latency histogram from distinct buckets, numbered from 0, and their counts. The other buckets are null.
+create or replace function to_histogram(p_buckets smallint[], p_counts bigint[]) returns bigint[]
+language plpgsql immutable as $$
+declare
+    histogram bigint[] := array_fill(null::bigint, '{48}');
+begin
+    for i in 1 .. cardinality(p_buckets) loop
+        histogram[p_buckets[i] + 1] := p_counts[i];
+    end loop;
+    return histogram;
 end $$;

@@ -1,8 +1,8 @@
 """Store and read the rollups of delivery attempts.
 
-Dispatchers add to a row per endpoint and minute. Minutes are merged into hours after an hour, hours into days after a
-day, and days are deleted after 30 days. An endpoint therefore has at most about 180 rows, whatever its traffic, and a
-chart of any period reads no more than those.
+Dispatchers append the counts of many endpoints to `recent_attempts` at once, and add to a row per top-level tenant and
+minute in `attempt_stats`. After an hour, both are merged into a row per hour there. Hours are merged into days after a
+day, and days are deleted after 30 days.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from datetime import datetime
 from itertools import zip_longest
 from uuid import UUID
 
-from relay.domain.telemetry.attempt_stats import AttemptCounts, Period
+from relay.domain.telemetry.attempt_stats import AttemptCounts, AttemptKind, Period
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 
@@ -28,16 +28,11 @@ class AttemptStatsStore:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def add(self, counts: Mapping[tuple[str, UUID], AttemptCounts]) -> None:
-        """Add counts, keyed by tenant and endpoint, to the current minute."""
+    async def add(self, counts: Mapping[AttemptKind, int]) -> None:
+        """Store at least one count of attempts, at the database's current time."""
         async with self._database.connection() as connection:
             await connection.execute(
-                statements.text("add_attempt_stats"),
-                [tenant for tenant, _ in counts],
-                [endpoint for _, endpoint in counts],
-                [each.attempts for each in counts.values()],
-                [each.failed for each in counts.values()],
-                [_array_literal(each.latencies) for each in counts.values()],
+                statements.text("add_attempt_stats"), *zip(*counts, strict=True), list(counts.values())
             )
 
     async def read(self, tenant: str, endpoint: UUID | None, period: Period) -> dict[datetime, AttemptCounts]:
@@ -61,12 +56,8 @@ class AttemptStatsStore:
 
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
     """Merge or delete up to `batch` old rows of each resolution, and return the largest number."""
-    largest = 0
+    largest: int = await connection.fetchval(statements.text("merge_recent_attempts"), batch)
     for period, longer in zip_longest(Period, [each.interval_seconds for each in Period][1:]):
         merge = statements.text("merge_attempt_stats")
         largest = max(largest, await connection.fetchval(merge, period.interval_seconds, period.seconds, longer, batch))
     return largest
-
-
-def _array_literal(counts: list[int]) -> str:
-    return "{" + ",".join([str(each) if each else "null" for each in counts]) + "}"

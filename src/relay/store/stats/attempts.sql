@@ -1,32 +1,67 @@
 -- Rollups of delivery attempts. The nil endpoint id marks the totals of a top-level tenant and its customers.
 
 -- name: add_attempt_stats
--- parameters: tenants text[], endpoints uuid[], attempts bigint[], failed bigint[], histograms text[]
+-- parameters: top-level tenants text[], endpoints uuid[], buckets smallint[], failed boolean[], acked boolean[], attempts integer[]
 -- index: tenants_pkey
--- Add to the current minute, by the database's clock. Counts of removed tenants are dropped.
+-- Store the counts per endpoint, and add them to the current minute's totals unless the tenant has been removed.
 with counted as (
-    select n.tenant, t.top_level, n.endpoint_id, n.attempts, n.failed, n.latencies::bigint[] as latencies
-    from unnest($1::text[], $2::uuid[], $3::bigint[], $4::bigint[], $5::text[])
-        as n (tenant, endpoint_id, attempts, failed, latencies)
-    cross join lateral (
-        select coalesce(t0.parent, t0.id) as top_level from tenants t0
-        where t0.id = n.tenant and t0.removed_at is null offset 0
-    ) t
+    select * from unnest($1::text[], $2::uuid[], $3::smallint[], $4::boolean[], $5::boolean[], $6::integer[])
+        as n (tenant, endpoint_id, bucket, failed, acked, attempts)
+), packed as (
+    insert into recent_attempts (at, shard, endpoints, buckets, failed, acked, attempts)
+    select now(), get_byte(uuid_send(c.endpoint_id), 15), array_agg(c.endpoint_id), array_agg(c.bucket),
+           array_agg(c.failed), array_agg(c.acked), array_agg(c.attempts)
+    from counted c group by 2
+), by_bucket as (
+    select c.tenant, c.bucket, sum(c.attempts) as attempts, sum(c.attempts * c.failed::integer) as failed
+    from counted c group by 1, 2
 )
-insert into attempt_stats as s (tenant, endpoint_id, attempts, failed, latencies, at, seconds)
-select r.*, date_trunc('minute', now()), 60
-from (
-    select c.tenant, c.endpoint_id, c.attempts, c.failed, c.latencies from counted c
-    union all
-    select c.top_level, '00000000-0000-0000-0000-000000000000', sum(c.attempts), sum(c.failed),
-           sum_histograms(array_agg(c.latencies))
-    from counted c group by c.top_level
-) r
--- Lock the totals last, because every dispatcher updates them.
-order by r.endpoint_id desc, r.tenant
+insert into attempt_stats as s (tenant, endpoint_id, at, seconds, attempts, failed, latencies)
+select b.tenant, '00000000-0000-0000-0000-000000000000', date_trunc('minute', now()), 60, sum(b.attempts),
+       sum(b.failed), to_histogram(array_agg(b.bucket), array_agg(b.attempts))
+from by_bucket b group by b.tenant
+having (select t.removed_at is null from tenants t where t.id = b.tenant)
+order by b.tenant
 on conflict (tenant, endpoint_id, at, seconds) do update
 set attempts = s.attempts + excluded.attempts, failed = s.failed + excluded.failed,
     latencies = sum_histograms(array[s.latencies, excluded.latencies]);
+
+-- name: merge_recent_attempts
+-- parameters: batch integer
+-- index: recent_attempts_shard, endpoints_pkey, tenants_pkey
+-- Move a batch of rows that are over an hour old into a row per endpoint and hour, and return their number. A batch
+-- takes the shards in turn, so that it has many counts for the same endpoints. Counts of removed tenants are dropped.
+with taken as (
+    delete from recent_attempts r where r.ctid = any (array(
+        select oldest.ctid from generate_series(0, 255) as n (shard)
+        cross join lateral (
+            select r0.ctid from recent_attempts r0
+            where r0.shard = n.shard and r0.at < now() - interval '1 hour' order by r0.at limit $1::integer
+        ) oldest
+        limit $1::integer))
+    returning date_bin('1 hour', r.at, 'epoch') as at, r.endpoints, r.buckets, r.failed, r.attempts
+), by_bucket as (
+    select c.endpoint_id, c.at, c.bucket, sum(c.attempts) as attempts, sum(c.attempts * c.failed::integer) as failed
+    from (
+        select t.at, unnest(t.endpoints) as endpoint_id, unnest(t.buckets) as bucket, unnest(t.failed) as failed,
+               unnest(t.attempts) as attempts
+        from taken t
+    ) c group by 1, 2, 3
+), by_hour as (
+    select b.endpoint_id, b.at, sum(b.attempts) as attempts, sum(b.failed) as failed,
+           to_histogram(array_agg(b.bucket), array_agg(b.attempts)) as latencies
+    from by_bucket b group by 1, 2
+), merged as (
+    insert into attempt_stats as s (tenant, endpoint_id, at, seconds, attempts, failed, latencies)
+    select e.tenant, h.endpoint_id, h.at, 3600, h.attempts, h.failed, h.latencies
+    from by_hour h
+    cross join lateral (select e0.tenant from endpoints e0 where e0.id = h.endpoint_id offset 0) e
+    cross join lateral (select from tenants t0 where t0.id = e.tenant and t0.removed_at is null offset 0) t
+    on conflict (tenant, endpoint_id, at, seconds) do update
+    set attempts = s.attempts + excluded.attempts, failed = s.failed + excluded.failed,
+        latencies = sum_histograms(array[s.latencies, excluded.latencies])
+)
+select count(*) from taken;
 
 -- name: merge_attempt_stats
 -- parameters: interval seconds integer, age seconds integer, longer interval seconds integer, batch integer
@@ -52,17 +87,27 @@ select count(*) from taken;
 
 -- name: read_attempt_stats
 -- parameters: tenant, first endpoint uuid, last endpoint uuid, interval seconds integer, intervals integer
--- index: attempt_stats_pkey
+-- index: attempt_stats_pkey, endpoints_page or endpoints_name or endpoints_every_name or endpoints_pkey, recent_attempts_shard
 -- Sum the rows of a range of endpoints for each interval, oldest first. An interval without attempts has null counts.
 with period as (
     select date_bin(i.step, now(), 'epoch') - ($5::integer - 1) * i.step as since, i.step
     from (select $4::integer * interval '1 second' as step) i
-), summed as (
-    select date_bin(p.step, s.at, 'epoch') as at, sum(s.failed)::bigint as failed,
-           sum_histograms(array_agg(s.latencies)) as latencies
+), recent as (
+    select date_bin(p.step, r.at, 'epoch') as at, r.bucket, sum(r.attempts) as attempts,
+           sum(r.attempts * r.failed::integer) as failed
+    from period p
+    join endpoints e on e.tenant = $1 and e.id between $2::uuid and $3::uuid
+    cross join recent_attempts_of(e.id, p.since) r
+    group by 1, 2
+), counted as (
+    select date_bin(p.step, s.at, 'epoch') as at, s.failed, s.latencies
     from period p
     join attempt_stats s on s.tenant = $1 and s.endpoint_id between $2::uuid and $3::uuid and s.at >= p.since
-    group by 1
+    union all
+    select r.at, sum(r.failed), to_histogram(array_agg(r.bucket), array_agg(r.attempts)) from recent r group by r.at
+), summed as (
+    select c.at, sum(c.failed)::bigint as failed, sum_histograms(array_agg(c.latencies)) as latencies
+    from counted c group by c.at
 )
 select i.at, s.failed, s.latencies
 from period p cross join generate_series(p.since, now(), p.step) as i (at)

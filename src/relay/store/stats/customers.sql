@@ -42,7 +42,7 @@ limit $4;
 
 -- name: customer_health
 -- parameters: tenants text[]
--- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey
+-- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey, recent_attempts_shard
 -- The attempts are those that a customer's 24-hour chart shows.
 select c.tenant, t.name, t.uid, e.endpoints, e.failing, e.disabled, e.failing_since, a.attempts, a.failed
 from unnest($1::text[]) with ordinality as c (tenant, place)
@@ -56,8 +56,14 @@ cross join lateral (
 ) e
 cross join lateral (
     select coalesce(sum(a0.attempts), 0)::bigint as attempts, coalesce(sum(a0.failed), 0)::bigint as failed
-    from attempt_stats a0
-    where a0.tenant = c.tenant and a0.endpoint_id > '00000000-0000-0000-0000-000000000000'
-      and a0.at >= date_bin('1 hour', now(), 'epoch') - interval '23 hours'
+    from (
+        select s.attempts, s.failed from attempt_stats s
+        where s.tenant = c.tenant and s.endpoint_id > '00000000-0000-0000-0000-000000000000'
+          and s.at >= date_bin('1 hour', now(), 'epoch') - interval '23 hours'
+        union all
+        select r.attempts, r.attempts * r.failed::integer from endpoints e1
+        cross join recent_attempts_of(e1.id, date_bin('1 hour', now(), 'epoch') - interval '23 hours') r
+        where e1.tenant = c.tenant
+    ) a0
 ) a
 order by c.place;

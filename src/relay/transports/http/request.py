@@ -9,6 +9,7 @@ from __future__ import annotations
 from base64 import b64encode
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import lru_cache
 
 from relay.domain import ids
 from relay.domain.delivery.headers import encode_header_id, encode_header_value
@@ -83,7 +84,7 @@ def prepare(
         revision=destination.revision,
         url=destination.url,
         display_url=mask_url(destination.url),
-        static_headers=tuple(headers.values()),
+        static_headers=tuple(headers.values()) if destination.headers else _default_headers(user_agent),
         signer=signer,
         overlap_signer=overlap_signer,
         timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
@@ -94,6 +95,12 @@ def prepare(
         options=None if is_plain else RequestOptions(destination.method, destination.tls),
         public_only=destination.public_only,
     )
+
+
+@lru_cache
+def _default_headers(user_agent: str) -> Headers:
+    """Return one shared tuple for all endpoints without custom headers, to save memory."""
+    return (("User-Agent", user_agent),)
 
 
 def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:

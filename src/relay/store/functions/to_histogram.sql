@@ -1,0 +1,11 @@
+-- Build a latency histogram from distinct buckets, numbered from 0, and their counts. The other buckets are null.
+create or replace function to_histogram(p_buckets smallint[], p_counts bigint[]) returns bigint[]
+language plpgsql immutable as $$
+declare
+    histogram bigint[] := array_fill(null::bigint, '{48}');
+begin
+    for i in 1 .. cardinality(p_buckets) loop
+        histogram[p_buckets[i] + 1] := p_counts[i];
+    end loop;
+    return histogram;
+end $$;
