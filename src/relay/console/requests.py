@@ -9,11 +9,12 @@ from __future__ import annotations
 import logging
 import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Any, TypeVar
 from urllib.parse import parse_qs, parse_qsl, urlencode
 from uuid import UUID
 
+from msgspec import structs
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
@@ -131,7 +132,8 @@ class PageVisit:
         if home is None or self.is_operator:
             return self.client
         return Client(
-            self.client.deps, replace(self.caller, tenant=home, home=None, source=self.caller.actor, customer=None)
+            self.client.deps,
+            structs.replace(self.caller, tenant=home, home=None, source=self.caller.actor, customer=None),
         )
 
     def query(self, name: str) -> str | None:

@@ -7,9 +7,11 @@ immutable, so routes computed from it stay valid until it is replaced.
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass
 from itertools import compress
+from operator import attrgetter
 from uuid import UUID
+
+from msgspec import Struct
 
 from relay.domain.auth.source_names import tenant_partition
 from relay.domain.events.envelope import Envelope
@@ -23,17 +25,27 @@ from relay.store.journal.routing_rules import RoutingSnapshot
 
 _MAX_CACHED_ROUTES = 10_000
 
+_ENDPOINT, _IS_CONDITIONAL = attrgetter("endpoint_id"), attrgetter("is_conditional")
 
-@dataclass(frozen=True, slots=True)
-class EventRoute:
+
+class EventRoute(Struct, frozen=True):
     """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response.
 
     `rules` has each endpoint's rule if any of them is conditional, and is empty otherwise.
     """
 
     endpoints: tuple[UUID, ...]
-    targets: tuple[str, ...]
+    targets: tuple[bytes, ...]
     rules: tuple[Rule, ...] = ()
+
+    @classmethod
+    def to(cls, rules: tuple[Rule, ...]) -> EventRoute:
+        """Return the route to the endpoints of `rules`."""
+        return cls(
+            tuple(map(_ENDPOINT, rules)),
+            tuple(map(responses.target, rules)),
+            rules if any(map(_IS_CONDITIONAL, rules)) else (),
+        )
 
     def narrowed_to(self, envelope: Envelope) -> EventRoute:
         """Return the route without the endpoints that do not accept this event. Requires `rules`."""
@@ -72,22 +84,17 @@ class RoutingTable:
             if len(self._cache) >= _MAX_CACHED_ROUTES:
                 # Clients can send any number of distinct types.
                 self._cache.clear()
-            rules = self._rules.route(tenant, event_type)
-            cached = self._cache[key] = EventRoute(
-                tuple(rule.endpoint_id for rule in rules),
-                tuple(responses.target(rule) for rule in rules),
-                rules if any(rule.is_conditional for rule in rules) else (),
-            )
+            cached = self._cache[key] = EventRoute.to(self._rules.route(tenant, event_type))
         return cached
 
     def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:
         """Return a route to one specific endpoint. It is empty if the endpoint does not exist."""
         rules = [rule for rule in self._rules.for_tenant(tenant) if rule.endpoint_id == endpoint]
-        return EventRoute(tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules))
+        return EventRoute(tuple(rule.endpoint_id for rule in rules), tuple(map(responses.target, rules)))
 
 
 class RouteCache:
-    """The latest routing table that this process has loaded."""
+    """The latest routing table that this process has loaded. `loaded` is None while it must be reloaded."""
 
     def __init__(self, endpoints: EndpointStore, schemas: SchemaStore) -> None:
         self._endpoints = endpoints
@@ -95,23 +102,23 @@ class RouteCache:
         self._catalog: SchemaCatalog | None = None
         self._loading = asyncio.Lock()
         self._snapshot: RoutingSnapshot | None = None
-        self._routes: RoutingTable | None = None
+        self.loaded: RoutingTable | None = None
 
     async def current(self) -> RoutingTable:
         """Return the routing table. Concurrent callers share one load. Raises `StoreUnavailable`."""
-        if self._routes is not None:
-            return self._routes
+        if self.loaded is not None:
+            return self.loaded
         async with self._loading:
-            if self._routes is None:
+            if self.loaded is None:
                 snapshot = self._snapshot = await self._endpoints.snapshot(self._snapshot)
                 # The schema catalog changes less often than the routing rules, so it is loaded separately. If the
                 # catalog is newer than the snapshot, the append fails and triggers a reload.
                 if self._catalog is None or self._catalog.version != snapshot.versions.schemas:
                     self._catalog = await self._schemas.catalog()
-                self._routes = RoutingTable(snapshot, self._catalog)
-            return self._routes
+                self.loaded = RoutingTable(snapshot, self._catalog)
+            return self.loaded
 
     def invalidate(self, stale: RoutingTable) -> None:
         """Force a reload of the routing table, unless a newer table has already replaced `stale`."""
-        if self._routes is stale:
-            self._routes = None
+        if self.loaded is stale:
+            self.loaded = None

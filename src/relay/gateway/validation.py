@@ -9,7 +9,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
+
+from msgspec import Struct
 
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.runtime import Runtime
@@ -53,7 +54,7 @@ BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
 UNUSABLE = "the schema is unusable"
 
 
-class ValidationRequest(NamedTuple):
+class ValidationRequest(Struct, frozen=True):
     """A payload to validate, with the event's type and its idempotency `key`. A customer has an `organization`."""
 
     tenant: str
@@ -108,6 +109,9 @@ class PayloadValidator:
         try:
             if request.type.startswith(RESERVED_PREFIX) and await self._schemas.reserves_relay_types(request.tenant):
                 return RESERVED_TYPE
+            routes = self.route_cache.loaded
+            if routes is not None and _is_exempt(routes.catalog, request):
+                return Validated(None, routes.catalog.version)
             return await self._validate(request)
         except StoreUnavailable:
             return UNAVAILABLE
@@ -136,16 +140,13 @@ class PayloadValidator:
 
     async def _validate_with(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | Problem | None:
         """Return the name of the matching schema, None if no schema applies, or the violation."""
-        # A customer inherits the schemas of its organization, unless it has its own for the type.
-        owner = request.tenant
-        if request.organization is not None and (owner, request.type) not in catalog.numbers:
-            owner = request.organization
+        if _is_exempt(catalog, request):
+            return None
+        owner = _schema_owner(catalog, request)
         versions = catalog.numbers.get((owner, request.type), ())
         requested_schema = request.requested_schema
         if requested_schema is None:
             if not versions:
-                if request.tenant not in catalog.strict and owner not in catalog.strict:
-                    return None
                 return violation(
                     f"Event type {request.type} has no schema, and this tenant requires one for every type."
                 )
@@ -221,6 +222,24 @@ class PayloadValidator:
         if analysis.weight is None or analysis.weight > MAX_INLINE_WEIGHT:
             return _LoadedSchema(text, 0, None)
         return _LoadedSchema(text, analysis.weight, compile_schema(parse_json(text)))
+
+
+def _schema_owner(catalog: SchemaCatalog, request: ValidationRequest) -> str:
+    """Return the tenant whose schema applies. A customer inherits its organization's, unless it has its own."""
+    if request.organization is None or (request.tenant, request.type) in catalog.numbers:
+        return request.tenant
+    return request.organization
+
+
+def _is_exempt(catalog: SchemaCatalog, request: ValidationRequest) -> bool:
+    """Return whether the event has no schema and needs none."""
+    owner = _schema_owner(catalog, request)
+    return (
+        request.requested_schema is None
+        and not catalog.numbers.get((owner, request.type))
+        and request.tenant not in catalog.strict
+        and owner not in catalog.strict
+    )
 
 
 def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple
+from msgspec import Struct
 
 Headers = tuple[tuple[bytes, bytes], ...]
 
 JSON = b"application/json"
 
 
-class HttpResponse(NamedTuple):
-    """A complete HTTP response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
-
-    Every ingested event needs a response, so this class is a tuple, which is cheap to create.
-    """
+class HttpResponse(Struct, frozen=True):
+    """A complete HTTP response. `headers` are sent in addition to `Content-Type` and `Content-Length`."""
 
     status: int
     media_type: bytes

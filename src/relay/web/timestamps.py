@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-_UTC_OFFSET = len("+00:00")
+import msgspec
+
+_UP_TO_SECONDS = slice(1, 1 + len("2026-01-31T09:05:00"))
 
 
 def write(time: datetime) -> str:
     """Format a timezone-aware time as `2026-01-31T09:05:00.120Z`, truncated to milliseconds."""
     if time.tzinfo is not UTC:
         time = time.astimezone(UTC)
-    return time.isoformat(timespec="milliseconds")[:-_UTC_OFFSET] + "Z"
+    # msgspec is three times as fast as `isoformat`.
+    return f"{msgspec.json.encode(time)[_UP_TO_SECONDS].decode()}.{time.microsecond // 1000:03d}Z"
 
 
 def write_optional(time: datetime | None) -> str | None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
+from msgspec import structs
 
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.domain.events.routing import Rule, RuleSet
@@ -43,7 +43,7 @@ def submission(
         payload=body,
         payload_sha256=b"",
     )
-    return Submission(envelope, replace(ANONYMOUS, version=1), key, body if key else None, 0.0, future)
+    return Submission(envelope, structs.replace(ANONYMOUS, version=1), key, body if key else None, 0.0, future)
 
 
 def routes(*subscriptions: str) -> RoutingTable:

@@ -14,6 +14,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import chain
 from typing import NamedTuple
 from uuid import UUID
@@ -28,6 +29,9 @@ MAX_EVENT_TYPE_LENGTH = 128
 TEST_EVENT_TYPE = "relay.test"
 
 MAX_RECENT_TENANTS = 1_000
+
+MAX_SHARED_RULES = 16
+"""Tenants with at most this many rules share an index if their patterns are equal, as most customers' patterns are."""
 
 SEPARATORS = "./:"
 
@@ -187,7 +191,9 @@ class _TenantRules:
     @property
     def index(self) -> _Index:
         if self._index is None:
-            self._index = _build_index(self.rules)
+            first: dict[UUID, int] = {}
+            rules = tuple([(first.setdefault(rule.endpoint_id, n), rule.patterns) for n, rule in enumerate(self.rules)])
+            self._index = (_shared_index if len(rules) <= MAX_SHARED_RULES else _build_index)(rules)
         return self._index
 
 
@@ -229,13 +235,12 @@ def _apply_changes(rules: Iterable[Rule], changes: Mapping[UUID, Rule | None]) -
     yield from (rule for rule in remaining.values() if rule is not None)
 
 
-def _build_index(rules: Iterable[Rule]) -> _Index:
-    first_position: dict[UUID, int] = {}
+def _build_index(rules: tuple[tuple[int, tuple[str, ...]], ...]) -> _Index:
+    """Index rules that are given as a position and its patterns."""
     by_pattern: dict[str, set[int]] = {}
-    for position, rule in enumerate(rules):
-        first = first_position.setdefault(rule.endpoint_id, position)
-        for pattern in rule.patterns:
-            by_pattern.setdefault(pattern, set()).add(first)
+    for position, patterns in rules:
+        for pattern in patterns:
+            by_pattern.setdefault(pattern, set()).add(position)
     wildcards = [pattern for pattern in by_pattern if ALL in pattern and pattern != ALL]
     return _Index(
         {pattern: tuple(sorted(positions)) for pattern, positions in by_pattern.items()},
@@ -243,5 +248,7 @@ def _build_index(rules: Iterable[Rule]) -> _Index:
         suffix_separators="".join({pattern[1] for pattern in wildcards if pattern.startswith(ALL)}),
     )
 
+
+_shared_index = lru_cache(maxsize=256)(_build_index)
 
 _NO_RULES = _TenantRules(())

@@ -257,17 +257,12 @@ class Appender:
         finally:
             self._appending = None
 
-    async def _wait_for_more(self) -> None:
-        delay = self._pacer.delay(self._runtime.monotonic())
-        if delay and not self._draining:
-            await self._runtime.sleep(delay)
-
     async def _append_next(self) -> None:
         routes: RoutingTable | None = None
         group: AppendGroup | None = None
         try:
-            await self._wait_for_more()
-            await self._back_off()
+            if pause := self._pause():
+                await self._runtime.sleep(pause)
             if self._barrier.missing is not None:
                 # Events written without a quorum would only have to be canceled.
                 self._reject_waiting()
@@ -352,10 +347,13 @@ class Appender:
         """Return the submissions of a failed append: those in `group`, or the whole queue if `group` is None."""
         return self._queue.take_all() if group is None else group.submissions
 
-    async def _back_off(self) -> None:
+    def _pause(self) -> float:
+        """Return how long to wait before the next append, for more events to arrive or for a lock to be released."""
+        pause = 0.0 if self._draining else self._pacer.delay(self._runtime.monotonic())
         if self._lock_failures:
-            pause = exponential_delay(MIN_BACKOFF_SECONDS, self._lock_failures - 1, MAX_BACKOFF_SECONDS)
-            await self._runtime.sleep(pause * (1 - self._runtime.draw() / 2))
+            backoff = exponential_delay(MIN_BACKOFF_SECONDS, self._lock_failures - 1, MAX_BACKOFF_SECONDS)
+            pause += backoff * (1 - self._runtime.draw() / 2)
+        return pause
 
     def _requeue(self, submissions: Sequence[Submission]) -> None:
         for submission in submissions:
@@ -415,8 +413,9 @@ class Appender:
                     retries.append(submission)
                 else:
                     submission.resolve(outcome)
-        self._queue.put_back(retries)
-        self._ensure_running()
+        if retries:
+            self._queue.put_back(retries)
+            self._ensure_running()
         # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
         # current.
         resolve_all(group.missing_endpoint, NO_ENDPOINT)

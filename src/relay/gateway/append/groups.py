@@ -7,8 +7,9 @@ its result determines the outcome of the later requests.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from typing import NamedTuple, assert_never
+from typing import assert_never
+
+from msgspec import Struct
 
 from relay.domain import ids
 from relay.domain.auth.tenants import Customer
@@ -41,8 +42,8 @@ RecheckCaller = Callable[[Caller], Problem | None]
 """A function that returns an error if a caller's credential is no longer valid, and None otherwise."""
 
 
-class GroupMember(NamedTuple):
-    """One event in an append. A tuple is used because it is cheap to create.
+class GroupMember(Struct, frozen=True):
+    """One event in an append.
 
     `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
     requests with the same idempotency key, in arrival order.
@@ -55,8 +56,7 @@ class GroupMember(NamedTuple):
     followers: list[Submission]
 
 
-@dataclass(frozen=True, slots=True)
-class AppendGroup:
+class AppendGroup(Struct, frozen=True):
     """The events that are written together in one append, and the requests waiting for them, in arrival order.
 
     Submissions in `missing_endpoint` (the target endpoint was removed) and `rejected` (the credential is no longer
@@ -198,7 +198,7 @@ def _build_member(
         is_filtered_out = not route.endpoints
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
     head = responses.head(envelope)
-    tail = responses.tail(envelope.received_at, durability, zip(deliveries, route.targets, strict=True))
+    tail = responses.tail(envelope.received_at, durability, deliveries, route.targets)
     key = None
     if submission.key is not None and submission.fingerprint is not None:
         signed = submission.caller.presented.signed is not None

@@ -9,10 +9,10 @@ from __future__ import annotations
 import asyncio
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
 from itertools import groupby
-from typing import NamedTuple
 from uuid import UUID
+
+from msgspec import Struct, field
 
 from relay.domain.events.envelope import Envelope
 from relay.domain.schemas.name import SchemaName
@@ -22,13 +22,13 @@ from relay.web.problems import ErrorCode, Problem
 DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 
 
-class Stored(NamedTuple):
+class Stored(Struct, frozen=True):
     """The event is durable. `body` is the 202 response body."""
 
     body: bytes
 
 
-class Replayed(NamedTuple):
+class Replayed(Struct, frozen=True):
     """An earlier request with this idempotency key stored the event. `body` is its response body."""
 
     body: bytes
@@ -37,7 +37,7 @@ class Replayed(NamedTuple):
 SubmissionOutcome = Stored | Replayed | Problem
 
 
-class Validated(NamedTuple):
+class Validated(Struct, frozen=True):
     """The result of validating a payload successfully.
 
     `schema` is the schema that it matched, if any. `catalog_version` is the version of the schema catalog that was
@@ -56,8 +56,7 @@ def _future() -> asyncio.Future[SubmissionOutcome]:
     return asyncio.get_running_loop().create_future()
 
 
-@dataclass(slots=True, eq=False)
-class Submission:
+class Submission(Struct, eq=False):
     """A validated event and its pending outcome."""
 
     envelope: Envelope

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import hashlib
 from datetime import datetime
-from typing import NamedTuple
+
+from msgspec import Struct
 
 from relay.domain import ids
 from relay.domain.events.envelope import Envelope
@@ -16,7 +17,7 @@ from relay.gateway.parsing.headers import Forwarded
 from relay.web.auth.caller import Caller
 
 
-class RequestInfo(NamedTuple):
+class RequestInfo(Struct, frozen=True):
     """The data shared by all events in one request.
 
     `received_at` is the gateway's wall clock time. `arrived` and `validated` are the monotonic times at which the
@@ -30,7 +31,7 @@ class RequestInfo(NamedTuple):
     hops: int
 
 
-class PostedEvent(NamedTuple):
+class PostedEvent(Struct, frozen=True):
     """One event as the client sent it. `key` is its idempotency key. If `event_id` is None, Relay generates the id."""
 
     type: str
@@ -55,25 +56,25 @@ def build_submission(
     sha256 = hashlib.sha256(posted.payload).digest()
     assigned = runtime.monotonic()
     caller = request.caller
-    envelope = Envelope(
-        receipt_id=receipt_id,
+    envelope = Envelope(  # The arguments are positional because that is twice as fast.
+        receipt_id,
         # A generated event id is the receipt id with another prefix, so looking it up needs no extra index.
-        event_id=posted.event_id or ids.write(ids.EVENT, receipt_id),
-        type=posted.type,
-        schema=validated.schema,
-        tenant=caller.tenant,
-        source=caller.source,
-        received_at=received_at,
-        content_type=posted.content_type,
-        payload=posted.payload,
-        payload_sha256=sha256,
-        forwarded=posted.forwarded,
-        hops=request.hops,
-        subject_digest=posted.subject_digest,
-        channels=posted.channels,
-        has_unique_id=posted.has_unique_id,
-        checked_us=_microseconds(request.validated - request.arrived),
-        assigned_us=_microseconds(assigned - request.arrived),
+        posted.event_id or ids.write(ids.EVENT, receipt_id),
+        posted.type,
+        validated.schema,
+        caller.tenant,
+        caller.source,
+        received_at,
+        posted.content_type,
+        posted.payload,
+        sha256,
+        posted.forwarded,
+        request.hops,
+        _microseconds(request.validated - request.arrived),
+        _microseconds(assigned - request.arrived),
+        posted.subject_digest,
+        posted.channels,
+        posted.has_unique_id,
     )
     key = posted.key
     return Submission(

@@ -7,10 +7,10 @@ been sent alone.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import assert_never
 
 import msgspec
+from msgspec import structs
 from starlette.types import Scope
 
 from relay.domain import ids
@@ -71,10 +71,7 @@ class BatchHandler(IngestHandler):
         trace: RequestTracer | None,
     ) -> HttpResponse:
         now = self._runtime.now()
-        # Each event can name a tenant, so authenticate in the credential's own tenant and switch later.
-        own_headers = {name: value for name, value in headers.items() if name != TENANT}
-        authenticated = await self._senders.authenticate(get_peer(scope), own_headers, request_body, self._body_reader)
-        authenticated = authenticated._replace(caller=replace(authenticated.caller, ignores_type_from=True))
+        authenticated = await self._authenticate(scope, headers, request_body)
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
         hops, subject, ordering_key = read_hops(headers), read_subject(headers), read_ordering_key(headers)
@@ -88,7 +85,7 @@ class BatchHandler(IngestHandler):
             for index, each in enumerate(elements)
         ]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
-        authenticated = authenticated._replace(caller=selected)
+        authenticated = structs.replace(authenticated, caller=selected)
         validated = await self._validate(callers, posted)
         request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), hops)
         prepared = self._build_submissions(request, callers, posted, validated)
@@ -114,6 +111,12 @@ class BatchHandler(IngestHandler):
         if is_cloudevents:
             _raise_cloudevents_error(outcomes)
         return self._response(outcomes)
+
+    async def _authenticate(self, scope: Scope, headers: Headers, request_body: RequestBody) -> Authenticated:
+        """Authenticate in the credential's own tenant, because each event can name another one."""
+        own_headers = {name: value for name, value in headers.items() if name != TENANT}
+        authenticated = await self._senders.authenticate(get_peer(scope), own_headers, request_body, self._body_reader)
+        return structs.replace(authenticated, caller=structs.replace(authenticated.caller, ignores_type_from=True))
 
     async def _callers(
         self, caller: Caller, headers: Headers, elements: Sequence[BatchEvent | BatchCloudEvent | Problem]
@@ -162,7 +165,7 @@ class BatchHandler(IngestHandler):
             assert isinstance(event, PostedEvent), "an event that failed parsing cannot pass validation"
             assert isinstance(caller, Caller), "an event without a tenant cannot pass validation"
             if caller is not request.caller:
-                request = request._replace(caller=caller)
+                request = structs.replace(request, caller=caller)
             event_entropy = entropy[index * ids.ENTROPY_BYTES : (index + 1) * ids.ENTROPY_BYTES]
             prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
         return prepared

@@ -6,7 +6,7 @@ prefix and a suffix. Both are stored with the idempotency key, so that a duplica
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from datetime import datetime
 from uuid import UUID
 
@@ -21,13 +21,13 @@ from relay.web import timestamps
 _RECEIPT_START = len(f'{{"receipt_id":"{ids.RECEIPT}')
 _RECEIPT_DIGITS = slice(_RECEIPT_START, _RECEIPT_START + 32)
 
+_json = msgspec.json.Encoder().encode
+
 
 def head(envelope: Envelope) -> bytes:
     """Return the part of the 202 response body that comes before the journal position."""
-    return (
-        f'{{"receipt_id":"{ids.write(ids.RECEIPT, envelope.receipt_id)}",'
-        f'"event_id":{_json_string(envelope.event_id)},"journal_pos":"'
-    ).encode()
+    receipt = _json(ids.write(ids.RECEIPT, envelope.receipt_id))
+    return b'{"receipt_id":%b,"event_id":%b,"journal_pos":"' % (receipt, _json(envelope.event_id))
 
 
 def receipt_of(body: bytes) -> UUID:
@@ -35,22 +35,23 @@ def receipt_of(body: bytes) -> UUID:
     return UUID(body[_RECEIPT_DIGITS].decode())
 
 
-def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:
+def tail(received_at: datetime, durability: Durability, deliveries: Sequence[UUID], targets: Sequence[bytes]) -> bytes:
     """Return the part of the 202 response body that comes after the journal position.
 
-    `deliveries` pairs each delivery id with the JSON fragment that `target` returned for its endpoint.
+    `targets` has, for each delivery, the JSON fragment that `target` returned for its endpoint.
     """
-    items = ",".join([f'{{"id":"{delivery}",{fragment}' for delivery, fragment in deliveries])
-    return (
-        f'","received_at":"{timestamps.write(received_at)}",'
-        f'"durability":{{"confirmed":{durability.confirmed},"of":{durability.of}}},"deliveries":[{items}]}}'
-    ).encode()
+    return b'","received_at":"%b","durability":{"confirmed":%d,"of":%d},"deliveries":[%b]}' % (
+        timestamps.write(received_at).encode(),
+        durability.confirmed,
+        durability.of,
+        b",".join(map(_delivery, deliveries, targets)),
+    )
 
 
-def target(rule: Rule) -> str:
+def target(rule: Rule) -> bytes:
     """Return the JSON fragment that ends a delivery in the 202 response: its `endpoint_id` and `consumer` fields."""
-    return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_json_string(rule.consumer)}}}'
+    return b'"endpoint_id":%b,"consumer":%b}' % (_json(ids.write(ids.ENDPOINT, rule.endpoint_id)), _json(rule.consumer))
 
 
-def _json_string(value: str) -> str:
-    return msgspec.json.encode(value).decode()
+def _delivery(delivery: UUID, fragment: bytes) -> bytes:
+    return b'{"id":%b,%b' % (_json(delivery), fragment)

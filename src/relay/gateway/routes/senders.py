@@ -7,7 +7,8 @@ here.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from dataclasses import replace
+
+from msgspec import structs
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
@@ -73,7 +74,7 @@ class IngestAuth:
         current = await self._current_customer(caller.actors_tenant, caller.customer)
         if current is None:
             raise ProblemError(tenant_gone(caller))
-        return replace(caller, tenant=current.id, customer=current)
+        return structs.replace(caller, tenant=current.id, customer=current)
 
     async def _current_customer(self, home: str, cached: Customer) -> Customer | None:
         key = (home, cached.uid or cached.id)

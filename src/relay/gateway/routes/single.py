@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from datetime import datetime
 from typing import assert_never
 
+from msgspec import Struct, structs
 from starlette.types import Scope
 
 from relay.domain import ids
 from relay.domain.events.ordering_key import with_ordering_key
-from relay.domain.events.type_from import TypeFrom
 from relay.domain.telemetry.events import IdempotentReplay
-from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome, Validated
+from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome
 from relay.gateway.parsing.cloudevents import (
     is_cloudevents_batch,
     read_cloudevent,
@@ -38,7 +37,7 @@ from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.validation import ValidationRequest
 from relay.web.auth.authenticator import Authenticated
-from relay.web.auth.caller import CUSTOMER_CHANGED, TYPE_FROM_CHANGED, Caller
+from relay.web.auth.caller import CUSTOMER_CHANGED, TYPE_FROM_CHANGED
 from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -49,8 +48,7 @@ PATH = "/v1/events"
 _PARSING_ERRORS = frozenset({ErrorCode.CONTENT_TYPE, ErrorCode.MALFORMED, ErrorCode.TYPE_MISSING})
 
 
-@dataclass(slots=True)
-class _Request:
+class _Request(Struct):
     """An authenticated request, with the results of the steps that can run only once."""
 
     headers: Headers
@@ -94,78 +92,66 @@ class EventHandler(IngestHandler):
                 caller = await self._senders.with_changed_type_from(authenticated.caller)
             if caller is None:
                 raise
-        return await self._publish(request, authenticated._replace(caller=caller))
+        return await self._publish(request, structs.replace(authenticated, caller=caller))
 
-    async def _parse(self, request: _Request, type_from: TypeFrom | None) -> tuple[PostedEvent, int]:
+    async def _parse(self, request: _Request, authenticated: Authenticated) -> tuple[PostedEvent, int]:
         """Return the request's event and its number of hops."""
-        headers, trace = request.headers, request.trace
+        headers, type_from = request.headers, authenticated.caller.type_from
         mode = read_mode(headers)
         content_type = (
             read_content_type(headers, type_from) if mode is None else read_cloudevents_content_type(mode, headers)
         )
         hops = read_hops(headers)
-        key = read_idempotency_key(headers)
+        key = event_id = read_idempotency_key(headers)
         schema = read_schema(headers)
         if request.payload is None:
             request.payload = await self._body_reader.read(request.body)
         payload = request.payload
-        forwarded = (
-            read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
-        )
+        forwarded = read_trace_context(headers)
+        if request.trace is not None:
+            forwarded = request.trace.forwarded_context(forwarded)
         if mode is not None:
             event, event_headers = read_cloudevent(mode, headers, payload)
             # An explicit Idempotency-Key takes precedence. The event keeps its CloudEvents id.
+            event_type, event_id, key = event.type, event.id, key or event.key
             forwarded += event_headers
-            return PostedEvent(event.type, event.id, key or event.key, content_type, payload, forwarded, schema), hops
-        if type_from is None or EVENT_TYPE in headers:
+        elif type_from is None or EVENT_TYPE in headers:
             event_type = read_event_type(headers, payload)
         else:
             event_type = read_source_type(type_from, request.raw_headers, payload)
-        return PostedEvent(event_type, key, key, content_type, payload, forwarded, schema), hops
+        key, subject = effective_key(authenticated, key), read_subject(headers)
+        forwarded = with_ordering_key(forwarded, read_ordering_key(headers))
+        return PostedEvent(event_type, event_id, key, content_type, payload, forwarded, schema, subject), hops
 
     async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
-        posted, hops = await self._parse(request, authenticated.caller.type_from)
-        posted = posted._replace(
-            key=effective_key(authenticated, posted.key),
-            subject_digest=read_subject(request.headers),
-            forwarded=with_ordering_key(posted.forwarded, read_ordering_key(request.headers)),
-        )
-        validated = await self._validate(authenticated.caller, posted)
-        if not request.is_replay_checked:
-            # This check comes last because it writes to the database.
-            await self._senders.check_replay(
-                authenticated,
-                PATH,
-                posted.key,
-                posted.type,
-                [(authenticated.caller.tenant, posted.key)] if posted.key else [],
-            )
-            request.is_replay_checked = True
-        arrived, trace = request.arrived, request.trace
-        info = RequestInfo(authenticated.caller, request.received_at, arrived, self._runtime.monotonic(), hops)
-        submission = build_submission(info, posted, validated, self._runtime.entropy(ids.ENTROPY_BYTES), self._runtime)
-        self._appender.submit(submission)
-        outcome = await submission.outcome
-        if trace is not None and isinstance(outcome, Stored):
-            trace.record_publish(info.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, 1)
-            stored = submission.envelope
-            trace.record_event(stored.type, stored.event_id, stored.receipt_id, stored.forwarded)
-        return self._response(outcome)
-
-    async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
+        caller, arrived, trace = authenticated.caller, request.arrived, request.trace
+        posted, hops = await self._parse(request, authenticated)
         validated = await self._validator.validate(ValidationRequest.of(caller, posted))
         if isinstance(validated, Problem):
             await self._senders.recheck(caller)
             raise ProblemError(validated)
-        return validated
+        if authenticated.digest is not None and not request.is_replay_checked:
+            # This check comes last because it writes to the database.
+            keys = [(caller.tenant, posted.key)] if posted.key else []
+            await self._senders.check_replay(authenticated, PATH, posted.key, posted.type, keys)
+            request.is_replay_checked = True
+        info = RequestInfo(caller, request.received_at, arrived, self._runtime.monotonic(), hops)
+        submission = build_submission(info, posted, validated, self._runtime.entropy(ids.ENTROPY_BYTES), self._runtime)
+        self._appender.submit(submission)
+        outcome = await submission.outcome
+        if trace is not None and isinstance(outcome, Stored):
+            trace.record_publish(info.validated - arrived, self._runtime.monotonic() - arrived, caller, 1)
+            stored = submission.envelope
+            trace.record_event(stored.type, stored.event_id, stored.receipt_id, stored.forwarded)
+        return self._response(outcome)
 
     def _response(self, outcome: SubmissionOutcome) -> HttpResponse:
         match outcome:
-            case Stored(body):
-                return HttpResponse(202, JSON, body)
-            case Replayed(body):
+            case Stored():
+                return HttpResponse(202, JSON, outcome.body)
+            case Replayed():
                 self._emit(IdempotentReplay())
-                return HttpResponse(202, JSON, body, ((b"relay-idempotent-replay", b"true"),))
+                return HttpResponse(202, JSON, outcome.body, ((b"relay-idempotent-replay", b"true"),))
             case Problem():
                 raise ProblemError(outcome)
             case _:

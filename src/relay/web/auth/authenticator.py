@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from dataclasses import replace
-from typing import NamedTuple
 from uuid import UUID
+
+from msgspec import Struct, structs
 
 from relay.domain.auth.credentials import NO_CREDENTIALS, CredentialSet, PresentedCredentials, Proof, Source
 from relay.domain.auth.portal import PortalSession
@@ -65,7 +66,7 @@ _MAX_SECRETS = 2
 """Maximum number of secrets per source. A source has two while its secret is being rotated."""
 
 
-class Authenticated(NamedTuple):
+class Authenticated(Struct, frozen=True):
     """An authenticated request.
 
     `body` is set if it was read to verify a signature. `digest` identifies the signed content, for replay protection.
@@ -104,9 +105,12 @@ class Authenticator:
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
-        if bearer is not None and not subjects and SOURCE not in headers:
+        if not subjects and SOURCE not in headers:
             # The fast path for most events. It is skipped with a certificate, which the cache does not consider.
-            cached = self.credential_cache.by_key(bearer)
+            if bearer is not None:
+                cached = self.credential_cache.by_key(bearer)
+            else:
+                cached = None if origin.is_cross_site(headers) else self.credential_cache.anonymous()
             if cached is not None:
                 return Authenticated(await self._in_requested_tenant(cached, headers) if TENANT in headers else cached)
         return await self._authenticate(
@@ -164,7 +168,9 @@ class Authenticator:
                 current = self.credential_cache.identify(latest, caller.presented)
                 if isinstance(current, Problem):
                     return dict.fromkeys(tenants, current)
-                results |= await self._look_up(replace(caller, organization=current.organization), latest, denied)
+                results |= await self._look_up(
+                    structs.replace(caller, organization=current.organization), latest, denied
+                )
         return results
 
     async def _look_up(

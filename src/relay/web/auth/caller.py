@@ -9,9 +9,11 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import NamedTuple, assert_never
 from uuid import UUID
+
+from msgspec import Struct, structs
 
 from relay.domain.auth.credentials import (
     KEY_ACTOR_PREFIX,
@@ -34,15 +36,14 @@ from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, Problem, reject
 
-_BEARER = re.compile(rb"bearer +([A-Za-z0-9._~+/-]+=*)", re.IGNORECASE)
+_BEARER = re.compile(rb"(?i:bearer) +([A-Za-z0-9._~+/-]+=*)")
 """The syntax of a bearer token in the Authorization header (RFC 6750, section 2.1)."""
 
 LoadCredentials = Callable[[int | None], Awaitable[CredentialSet | None]]
 """A function that loads the active credentials, or returns None if they are still at the given version."""
 
 
-@dataclass(frozen=True, slots=True)
-class Caller:
+class Caller(Struct, frozen=True):
     """The identity and permissions of a request."""
 
     tenant: str
@@ -147,7 +148,7 @@ class CredentialCache:
             if newer is not None:
                 self._cached = newer
                 self._by_key = {}
-                self._anonymous = _with_organization(replace(ANONYMOUS, version=newer.version), newer)
+                self._anonymous = _with_organization(structs.replace(ANONYMOUS, version=newer.version), newer)
         self._completed = covered
 
     def by_key(self, bearer: bytes) -> Caller | None:
@@ -156,6 +157,10 @@ class CredentialCache:
         if caller is not None and caller.expiry is not None and self._monotonic() >= caller.expiry.until:
             return None
         return caller
+
+    def anonymous(self) -> Caller | None:
+        """Return the anonymous caller, if the cached credentials allow anonymous access."""
+        return self._anonymous if self._is_private and self._cached is not None and self._cached.is_empty else None
 
     def identify(self, credentials: CredentialSet, presented: PresentedCredentials) -> Caller | Problem:
         """Return the caller for the presented credentials, or the authentication error."""
@@ -293,8 +298,8 @@ def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
     """Set `organization` and `customer` for the caller's current tenant."""
     tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
     if parent is not None:
-        return replace(caller, organization=parent, customer=Customer(tenant, parent))
-    return replace(caller, organization=tenant if tenant in credentials.organizations else None, customer=None)
+        return structs.replace(caller, organization=parent, customer=Customer(tenant, parent))
+    return structs.replace(caller, organization=tenant if tenant in credentials.organizations else None, customer=None)
 
 
 def may_name_customer(caller: Caller, credentials: CredentialSet, tenant: str) -> bool:
@@ -318,7 +323,7 @@ def in_tenant(
         prefix = OPERATOR_SOURCE_PREFIX if is_operator else ORGANIZATION_SOURCE_PREFIX
         source = prefix + source.removeprefix(KEY_ACTOR_PREFIX)
     if customer is not None and (is_operator or customer.organization == caller.tenant):
-        # This runs for every event sent to a customer, and `replace` is slower.
+        # The arguments are positional because this runs for every event sent to a customer.
         return Caller(
             customer.id,
             source,
@@ -334,7 +339,9 @@ def in_tenant(
             caller.expiry,
         )
     if is_operator and tenant in credentials.tenants:
-        return _with_organization(replace(caller, tenant=tenant, source=source, home=caller.tenant), credentials)
+        return _with_organization(
+            structs.replace(caller, tenant=tenant, source=source, home=caller.tenant), credentials
+        )
     return NO_SUCH_CUSTOMER if caller.is_organization else WRONG_TENANT
 
 
