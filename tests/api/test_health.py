@@ -259,6 +259,16 @@ async def test_concurrent_checks_share_one_round(checker: readiness.Readiness, c
     assert {result["queue"] for result in results} == {"ok"}
 
 
+async def test_first_heartbeat_is_noticed_before_the_other_checks_expire(
+    harness: Harness, checker: readiness.Readiness, counting: CountingHealth, clock: Clock
+) -> None:
+    assert (await checker.checks())["dispatcher"] != "ok"
+    await harness.health.record_heartbeat(new_id(), DISPATCHER)
+    clock.now += 2 * readiness.HEARTBEAT_CACHE_SECONDS
+    assert (await checker.checks())["dispatcher"] == "ok"
+    assert counting.rounds == 1
+
+
 async def test_result_is_cached_for_a_second(
     checker: readiness.Readiness, counting: CountingHealth, clock: Clock
 ) -> None:

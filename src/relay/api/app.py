@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
-from functools import cache
+from functools import cache, partial
 from typing import Any
 
 from fastapi import FastAPI, Request, Response
@@ -15,6 +14,7 @@ from starlette.routing import Match, Route
 from relay.api import health
 from relay.api.authorization import AuthMiddleware
 from relay.api.json_route import relative
+from relay.api.lazy_route import built_routes
 from relay.api.openapi import document as documentation
 from relay.api.openapi import page
 from relay.api.v1 import ROUTERS
@@ -22,6 +22,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.parsing import body_error, filter_error
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader
+from relay.web.lazy_app import build_in_thread
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, Problem
 
@@ -50,7 +51,7 @@ def create_api(
     app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
     app.add_middleware(ErrorMiddleware)
     # Building the document takes 0.3 s and 10 MiB, so the first request for it does that in a thread.
-    app.state.document = cache(lambda: asyncio.ensure_future(asyncio.to_thread(openapi_document, version)))
+    app.state.document = cache(lambda: build_in_thread(partial(openapi_document, version)))
     return app
 
 
@@ -96,10 +97,8 @@ async def _routing_error(request: Request, error: Exception) -> Response:
     if error.status_code == 404:
         return _response(Problem(ErrorCode.NOT_FOUND, "No such path exists. See /docs for the available routes."))
     if error.status_code == 405:
-        routes = [
-            r for r in request.app.routes if isinstance(r, Route) and r.matches(request.scope)[0] is not Match.NONE
-        ]
-        allowed = ", ".join(sorted({method for route in routes for method in route.methods or ()}))
+        routes = built_routes(r for r in request.app.routes if r.matches(request.scope)[0] is not Match.NONE)
+        allowed = ", ".join(sorted({method for r in routes if isinstance(r, Route) for method in r.methods or ()}))
         headers = ((b"allow", allowed.encode()),)
         return _response(Problem(ErrorCode.METHOD_NOT_ALLOWED, f"Allowed methods: {allowed}.", headers=headers))
     return _response(Problem(ErrorCode.MALFORMED, "The request could not be parsed."))

@@ -57,7 +57,7 @@ async def readyz(
     response: Response,
     part: Annotated[Literal["intake"] | None, Query(alias="for", description=_FOR)] = None,
 ) -> ReadinessShown:
-    """Check that events can be accepted and delivered. The result is cached for one to five seconds."""
+    """Check that events can be accepted and delivered. The result is cached for up to five seconds."""
     readiness = await check_readiness(request.app.state.deps, ingest_only=part is not None)
     response.status_code = 200 if readiness.ready else 503
     return readiness

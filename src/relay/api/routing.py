@@ -14,9 +14,10 @@ from fastapi.dependencies.utils import get_flat_params
 from fastapi.responses import JSONResponse
 from fastapi.routing import APIRoute
 from pydantic.config import JsonDict
-from starlette.routing import compile_path
+from starlette.routing import BaseRoute, compile_path
 
 from relay.api.json_route import JsonRoute
+from relay.api.lazy_route import LazyRoute
 from relay.api.openapi.problems import Responses, problems
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -42,6 +43,8 @@ F = TypeVar("F", bound=Callable[..., Any])
 CALLER = "relay.caller"
 """The key of the authenticated caller in the ASGI scope."""
 
+_PREFIX = "/v1"
+
 READ_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 
 BODY_ERRORS = (
@@ -58,8 +61,8 @@ class Router:
     """A group of operations under `/v1` that share an OpenAPI tag."""
 
     def __init__(self, tag: str) -> None:
-        self._router = APIRouter(prefix="/v1", tags=[tag])
-        self.routes = self._router.routes
+        self._tag = tag
+        self.routes: list[LazyRoute] = []
         self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
 
     def operation(
@@ -85,10 +88,12 @@ class Router:
             permission = Permission(permission)
         if permission.portal and permission.scope is not Scope.READ and ErrorCode.RATE_LIMITED not in errors:
             errors = (*errors, ErrorCode.RATE_LIMITED)
-        self.permissions.append((compile_path(self._router.prefix + path)[0], method, permission))
+        pattern = compile_path(_PREFIX + path)[0]
+        self.permissions.append((pattern, method, permission))
 
-        def register(handler: F) -> F:
-            self._router.add_api_route(
+        def build(handler: F) -> BaseRoute:
+            router = APIRouter(prefix=_PREFIX, tags=[self._tag])
+            router.add_api_route(
                 path,
                 handler,
                 methods=[method],
@@ -100,6 +105,10 @@ class Router:
                 response_class=Response if raw else Default(JSONResponse),
                 route_class_override=route_class,
             )
+            return router.routes[0]
+
+        def register(handler: F) -> F:
+            self.routes.append(LazyRoute(pattern, partial(build, handler)))
             return handler
 
         return register

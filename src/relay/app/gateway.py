@@ -33,7 +33,7 @@ from relay.app.installation import (
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
-from relay.app.wiring.deferred_apis import DeferredApis
+from relay.app.wiring.early_health import with_early_health
 from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
@@ -89,6 +89,7 @@ from relay.store.svix.responses import ResponseStore
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
+from relay.web.lazy_app import LazyApp
 from relay.web.middleware import route_by_path
 from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import serve
@@ -159,12 +160,20 @@ async def run_gateway(work: WorkerContext) -> None:
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
                 parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                apis = DeferredApis(partial(_load_apis, work.settings, deps, pools, metrics), deps)
-                await _serve(work, gateway, apis, emit)
+                apis = LazyApp(partial(_load_apis, work.settings, deps, pools, metrics))
+                await _serve(work, gateway, apis, deps)
 
 
-async def _serve(work: WorkerContext, gateway: Gateway, apis: DeferredApis, emit: Listener) -> None:
-    """Serve requests until asked to stop, then drain the gateway."""
+async def _serve(work: WorkerContext, gateway: Gateway, apis: LazyApp, deps: ServiceDeps) -> None:
+    """Serve requests until asked to stop, then drain the gateway. Also stop if the APIs fail to load."""
+
+    def on_loaded(built: asyncio.Future[ASGIApp]) -> None:
+        if built.exception() is None:
+            work.ready()
+        else:
+            work.stop.set()
+
+    emit = deps.emit
     tls = tls_from_settings(work.settings)
     with database_errors():
         await gateway.start()
@@ -172,15 +181,15 @@ async def _serve(work: WorkerContext, gateway: Gateway, apis: DeferredApis, emit
     try:
         emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
         await serve(
-            route_by_path(gateway.routes, apis),
+            route_by_path(gateway.routes, with_early_health(apis, deps)),
             work.listener,
             stop=work.stop,
-            ready=partial(apis.load, on_loaded=work.ready, on_failure=work.stop.set),
+            ready=lambda: apis.built.add_done_callback(on_loaded),
             drain_seconds=work.drain_seconds,
             tls=tls,
             peers=PeerIdentifier(work.settings.trusted_proxies),
         )
-        await apis.loaded()
+        await apis.built
     finally:
         draining.cancel()
         emit(ProcessStopped(Process.GATEWAY, await gateway.drain(LAST_APPENDS_SECONDS)))

@@ -11,31 +11,23 @@ import json
 from collections.abc import Iterable
 from decimal import Decimal, InvalidOperation
 from itertools import islice
-from typing import NoReturn, Protocol
+from typing import TYPE_CHECKING, NoReturn, Protocol
 
 import msgspec
-from jsonschema_rs import (
-    Draft7Validator,
-    Draft201909Validator,
-    Draft202012Validator,
-    RegexOptions,
-    ValidationError,
-    meta,
-)
 
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
+from relay.portability.imports import LazyModule
 from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
+
+if TYPE_CHECKING:
+    import jsonschema_rs
+else:
+    jsonschema_rs = LazyModule("jsonschema_rs")
 
 MAX_PATTERN_BYTES = 1024 * 1024
 
 _MAX_DETAIL_LENGTH = 300
-
-_VALIDATORS = {
-    Dialect.DRAFT_07: Draft7Validator,
-    Dialect.DRAFT_2019_09: Draft201909Validator,
-    Dialect.DRAFT_2020_12: Draft202012Validator,
-}
 
 _HUGE = Decimal("1E+999999999999999999")
 """A stand-in for JSON numbers that overflow `Decimal`. It is so large that they validate as their true value would."""
@@ -63,7 +55,7 @@ class CompiledSchema(Protocol):
 
     def is_valid(self, instance: object) -> bool: ...
 
-    def iter_errors(self, instance: object) -> Iterable[ValidationError]: ...
+    def iter_errors(self, instance: object) -> Iterable[jsonschema_rs.ValidationError]: ...
 
 
 def parse_json(text: bytes) -> object:
@@ -88,12 +80,12 @@ def compile_schema(schema: object) -> CompiledSchema:
     """
     try:
         return _validator(schema, mask="the value")
-    except ValidationError:
+    except jsonschema_rs.ValidationError:
         pass
     try:
         # Compile again with values shown in the error message. Quoting a schema is safe, unlike quoting a payload.
         return _validator(schema, mask=None)
-    except ValidationError as error:
+    except jsonschema_rs.ValidationError as error:
         location = pointer(*error.instance_path)
         is_pattern = error.message.endswith('is not a "regex"')
         raise SchemaCompileError(
@@ -104,8 +96,8 @@ def compile_schema(schema: object) -> CompiledSchema:
 def check_draft_7(schema: dict[str, object]) -> None:
     """Check a schema against the Draft 7 metaschema, without compiling it. Raises `SchemaCompileError`."""
     try:
-        meta.validate({**schema, "$schema": "http://json-schema.org/draft-07/schema#"})
-    except ValidationError as error:
+        jsonschema_rs.meta.validate({**schema, "$schema": "http://json-schema.org/draft-07/schema#"})
+    except jsonschema_rs.ValidationError as error:
         raise SchemaCompileError(FieldError(pointer(*error.instance_path), _truncate(error.message))) from None
 
 
@@ -116,10 +108,15 @@ def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldErro
 
 
 def _validator(schema: object, *, mask: str | None) -> CompiledSchema:
-    return _VALIDATORS[dialect_of(schema) or DEFAULT_DIALECT](
+    validators = {
+        Dialect.DRAFT_07: jsonschema_rs.Draft7Validator,
+        Dialect.DRAFT_2019_09: jsonschema_rs.Draft201909Validator,
+        Dialect.DRAFT_2020_12: jsonschema_rs.Draft202012Validator,
+    }
+    return validators[dialect_of(schema) or DEFAULT_DIALECT](
         schema,  # type: ignore[arg-type] # the library checks that it is a schema
         retriever=_reject_remote_ref,
-        pattern_options=RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES),
+        pattern_options=jsonschema_rs.RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES),
         validate_formats=False,
         mask=mask,
     )

@@ -129,6 +129,7 @@ def main() -> None:
     signal.signal(LIMIT_SIGNAL, signal.SIG_DFL)
     sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+    compile_schema({})  # Load the library now, so that the time does not count against a request.
     limit_memory(MAX_MEMORY_BYTES)
     serve(sys.stdin.buffer, sys.stdout.buffer)
 

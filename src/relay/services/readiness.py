@@ -29,7 +29,11 @@ MAX_CACHE_SECONDS = 5.0
 CACHE_FACTOR = 50
 """A result is cached for this multiple of the checks' duration, from `MIN_CACHE_SECONDS` to `MAX_CACHE_SECONDS`."""
 
+HEARTBEAT_CACHE_SECONDS = 0.05
+"""How long a missing heartbeat is cached. This check is cheap, and a dispatcher often starts just after a gateway."""
+
 OK = "ok"
+_NO_DISPATCHER = "no dispatcher has"
 
 
 Checks = Mapping[str, str]
@@ -58,6 +62,7 @@ class Readiness:
         self._check_seconds = check_seconds
         self._all = _CachedChecks(self._check, runtime, self._lacks_quorum)
         self._ingest_only = _CachedChecks(partial(self._storage_checks, intake), runtime, self._lacks_quorum)
+        self._heartbeat = _CachedChecks(self._heartbeat_check, runtime, self._lacks_quorum, HEARTBEAT_CACHE_SECONDS)
         self._scan_position = FIRST_ENDPOINT
         self._late_so_far = self._late_before = 0.0
         self._epoch: int | None = None
@@ -66,7 +71,10 @@ class Readiness:
 
     async def checks(self) -> Checks:
         """Return `ok` or an error message for each readiness check. Results are cached for a few seconds."""
-        return await self._all.result()
+        checks = await self._all.result()
+        if checks["dispatcher"].startswith(_NO_DISPATCHER):
+            return {**checks, **await self._heartbeat.result()}
+        return checks
 
     async def ingest_checks(self) -> Checks:
         """Return the results of the `database` and `journal` checks, which must pass for Relay to accept events."""
@@ -82,6 +90,9 @@ class Readiness:
             _checked(self._queue(), self._check_seconds),
         )
         return {**storage, "dispatcher": dispatcher, "queue": queue}
+
+    async def _heartbeat_check(self) -> Checks:
+        return {"dispatcher": await _checked(self._dispatcher(), self._check_seconds)}
 
     async def _storage_checks(self, health: HealthStore) -> Checks:
         if self._barrier.standbys_needed:
@@ -117,9 +128,9 @@ class Readiness:
     async def _dispatcher(self) -> str:
         ago = await self._health.seconds_since(DISPATCHER)
         if ago is None:
-            return "no dispatcher has ever sent a heartbeat; start one with `relay dispatcher`"
+            return f"{_NO_DISPATCHER} ever sent a heartbeat; start one with `relay dispatcher`"
         if ago > DISPATCHER_SECONDS:
-            return f"no dispatcher has sent a heartbeat for {ago:.0f} s"
+            return f"{_NO_DISPATCHER} sent a heartbeat for {ago:.0f} s"
         return OK
 
     async def _queue(self) -> str:
@@ -150,8 +161,13 @@ class _CachedChecks:
     """Caches the result of `check`. The result expires early when the replica quorum is lost or regained."""
 
     def __init__(
-        self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, lacks_quorum: Callable[[], bool]
+        self,
+        check: Callable[[], Awaitable[Checks]],
+        runtime: Runtime,
+        lacks_quorum: Callable[[], bool],
+        max_seconds: float = MAX_CACHE_SECONDS,
     ) -> None:
+        self._max_seconds = max_seconds
         self._check = check
         self._runtime = runtime
         self._lacks_quorum = lacks_quorum
@@ -175,7 +191,7 @@ class _CachedChecks:
         finally:
             ended = self._runtime.monotonic()
             self._lacked_quorum = self._lacks_quorum()
-            self._expires_at = ended + min(max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began)), MAX_CACHE_SECONDS)
+            self._expires_at = ended + min(max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began)), self._max_seconds)
 
 
 async def _checked(check: Awaitable[str], seconds: float) -> str:

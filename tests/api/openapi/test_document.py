@@ -14,6 +14,7 @@ import pytest
 from fastapi.routing import APIRoute
 
 from relay import gateway
+from relay.api.lazy_route import built_routes
 from relay.api.openapi import document as documentation
 from relay.web.problems import ERRORS, ErrorCode
 from scripts.docs import api_examples
@@ -45,7 +46,7 @@ async def test_requests_do_not_regenerate_document(harness: Harness, monkeypatch
 async def test_document_matches_served_routes(harness: Harness) -> None:
     served = {
         (method, route.path_format)
-        for route in harness.api.routes
+        for route in built_routes(harness.api.routes)
         if isinstance(route, APIRoute) and route.include_in_schema
         for method in route.methods or ()
     }

@@ -13,6 +13,7 @@ import asyncpg
 import pytest
 from fastapi.routing import APIRoute
 
+from relay.api.lazy_route import built_routes
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
@@ -207,7 +208,7 @@ async def send_with_key(harness: Harness, secret: str, method: str, path: str, *
 async def test_every_mutating_route_has_a_case(harness: Harness) -> None:
     changing = {
         (method, route.path)
-        for route in harness.api.routes
+        for route in built_routes(harness.api.routes)
         if isinstance(route, APIRoute)
         for method in (route.methods or set()) - {"GET", "HEAD", "OPTIONS"}
     }

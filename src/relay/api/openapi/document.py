@@ -11,6 +11,7 @@ from fastapi import FastAPI
 from fastapi.openapi.utils import get_openapi
 
 from relay.api.authorization import admits_portal, required_scope
+from relay.api.lazy_route import built_routes
 from relay.api.openapi import ingest
 from relay.api.openapi.problems import PROBLEM_SCHEMA
 from relay.domain.auth.credentials import Scope
@@ -69,7 +70,7 @@ def describe(app: FastAPI) -> dict[str, Any]:
         title=app.title,
         version=app.version,
         description=app.description,
-        routes=app.routes,
+        routes=built_routes(app.routes),
         tags=TAGS,
         openapi_version="3.1.0",
     )

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import TYPE_CHECKING
 
 from starlette.types import ASGIApp
 
 from relay import __version__, svix
 from relay.api import create_api
-from relay.console import ConsoleDeps, create_console
 from relay.observability.metrics import Metrics
-from relay.portal import create_portal
+from relay.portability.imports import LazyModule, require_module
 from relay.services import ServiceDeps
 from relay.settings import Settings
 from relay.store.auth.sessions import Sessions
@@ -19,7 +19,14 @@ from relay.store.db.database import Database
 from relay.store.journal.tail import JournalTail
 from relay.store.replication.quorum import fetch_replication_status
 from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.lazy_app import LazyApp
 from relay.web.middleware import mount, route_by_prefix
+
+if TYPE_CHECKING:
+    from relay import console, portal
+else:
+    require_module("jinja2")
+    console, portal = LazyModule("relay.console"), LazyModule("relay.portal")
 
 API_BODY_BYTES = 1024 * 1024
 """The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""
@@ -34,20 +41,31 @@ def create_apis(
     checks_pool: Database,
     replay_pool: Database,
 ) -> ASGIApp:
-    """Create the application. `replay_pool` records signed requests, so that they cannot be replayed."""
+    """Create the application. The console and the portal are loaded when one of them is first visited.
+
+    `replay_pool` records signed requests, so that they cannot be replayed.
+    """
     guard = ReplayGuard(SignedRequests(replay_pool))
     api = create_api(
         deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
     )
-    app = route_by_prefix("/portal", create_portal(deps), api)
+
+    def create_pages() -> ASGIApp:
+        console_app = console.create_console(_console_deps(settings, deps, api_pool, checks_pool))
+        return route_by_prefix("/portal", portal.create_portal(deps), console_app)
+
+    pages = LazyApp(create_pages)
+    app = route_by_prefix("/portal", pages, api)
     if settings.console:
-        app = mount("/console", create_console(_console_deps(settings, deps, api_pool, checks_pool)), app)
+        app = mount("/console", pages, app)
     svix_api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
     return route_by_prefix(svix.PREFIX, svix_api, route_by_prefix(svix.INGEST_PREFIX, svix_api, app))
 
 
-def _console_deps(settings: Settings, deps: ServiceDeps, api_pool: Database, checks_pool: Database) -> ConsoleDeps:
-    return ConsoleDeps(
+def _console_deps(
+    settings: Settings, deps: ServiceDeps, api_pool: Database, checks_pool: Database
+) -> console.ConsoleDeps:
+    return console.ConsoleDeps(
         services=deps,
         sessions=Sessions(api_pool),
         requests=SignedRequests(api_pool),

@@ -7,10 +7,18 @@ therefore never stored or shown with the certificates. Error messages never quot
 from __future__ import annotations
 
 import re
+from typing import TYPE_CHECKING
 
-from cryptography import x509
 from cryptography.exceptions import UnsupportedAlgorithm
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key
+
+from relay.portability.imports import LazyModule
+
+if TYPE_CHECKING:
+    from cryptography import x509
+    from cryptography.hazmat.primitives import serialization
+else:
+    x509 = LazyModule("cryptography.x509")
+    serialization = LazyModule("cryptography.hazmat.primitives.serialization")
 
 _MAX_KEY_CHARACTERS = 4096
 """Enough for RSA with 4096 bits. Validating a larger key would block the gateway for seconds."""
@@ -24,7 +32,7 @@ def normalize_certificates(text: str) -> str:
         certificates = x509.load_pem_x509_certificates(text.encode())
     except (ValueError, x509.InvalidVersion):
         raise ValueError("Use one or more PEM certificates, each starting with -----BEGIN CERTIFICATE-----") from None
-    return "".join(certificate.public_bytes(Encoding.PEM).decode() for certificate in certificates)
+    return "".join(certificate.public_bytes(serialization.Encoding.PEM).decode() for certificate in certificates)
 
 
 def normalize_private_key(text: str) -> str:
@@ -35,16 +43,18 @@ def normalize_private_key(text: str) -> str:
     if block and len(block[0]) > _MAX_KEY_CHARACTERS:
         raise ValueError("The key is too large. Use an elliptic-curve key, or an RSA key of at most 4096 bits")
     try:
-        key = load_pem_private_key(block[0].encode() if block else b"", None)
+        key = serialization.load_pem_private_key(block[0].encode() if block else b"", None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
         raise ValueError("Use a PEM private key, starting with a line such as -----BEGIN PRIVATE KEY-----") from None
-    return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
+    return key.private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    ).decode()
 
 
 def is_key_pair(certificates: str, private_key: str) -> bool:
     """Return whether a normalized key belongs to the first of the normalized certificates."""
     # `normalize_private_key` has validated the key, which is slow for RSA.
-    key = load_pem_private_key(private_key.encode(), None, unsafe_skip_rsa_key_validation=True)
+    key = serialization.load_pem_private_key(private_key.encode(), None, unsafe_skip_rsa_key_validation=True)
     try:
         return x509.load_pem_x509_certificates(certificates.encode())[0].public_key() == key.public_key()
     except (ValueError, UnsupportedAlgorithm):

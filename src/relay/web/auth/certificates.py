@@ -14,14 +14,17 @@ from base64 import b64decode
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import lru_cache
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote_to_bytes
 
-from cryptography import x509
-from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
-
 from relay.domain.auth.certificate import SubjectAltNames, certificate_subjects, fingerprint_subject
+from relay.portability.imports import LazyModule
 from relay.web.problems import ErrorCode, reject
+
+if TYPE_CHECKING:
+    from cryptography import x509
+else:
+    x509 = LazyModule("cryptography.x509")
 
 CLIENT_CERT = b"client-cert"
 """The header in which a proxy forwards the client's certificate (RFC 9440)."""
@@ -37,16 +40,6 @@ _BYTE_SEQUENCE = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
 
 _BEGIN, _END = b"-----BEGIN CERTIFICATE-----", b"-----END CERTIFICATE-----"
 """PEM boundaries (RFC 7468)."""
-
-_PARSE_ERRORS = (
-    ValueError,
-    TypeError,
-    x509.DuplicateExtension,
-    x509.InvalidVersion,
-    x509.UnsupportedGeneralNameType,
-)
-
-_CLIENT_USAGES = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
 
 
 class InvalidCertificate(ValueError):
@@ -113,7 +106,13 @@ def parse_certificate(der: bytes) -> ClientCertificate:
                 parsed.not_valid_after_utc.timestamp(),
                 _is_for_clients(parsed),
             )
-    except _PARSE_ERRORS as error:
+    except (
+        ValueError,
+        TypeError,
+        x509.DuplicateExtension,
+        x509.InvalidVersion,
+        x509.UnsupportedGeneralNameType,
+    ) as error:
         raise InvalidCertificate(str(error)) from error
 
 
@@ -163,7 +162,7 @@ def _alt_names(certificate: x509.Certificate) -> SubjectAltNames | None:
 
 
 def _common_names(certificate: x509.Certificate) -> list[str]:
-    values = [each.value for each in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
+    values = [each.value for each in certificate.subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)]
     return [value for value in values if isinstance(value, str)]
 
 
@@ -172,4 +171,4 @@ def _is_for_clients(certificate: x509.Certificate) -> bool:
         usages = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
     except x509.ExtensionNotFound:
         return True
-    return not _CLIENT_USAGES.isdisjoint(usages)
+    return x509.ExtendedKeyUsageOID.CLIENT_AUTH in usages or x509.ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE in usages

@@ -5,18 +5,24 @@ from __future__ import annotations
 import asyncio
 import threading
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from relay.app.up import LocalStack, local_roles, run_local_stack
-from relay.cli.demo import Demo, report_missing_key
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import example, json_option, workers_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.cli.output.welcome import print_welcome
+from relay.portability.imports import LazyModule
 from relay.process.prefork import ForkedWorkers
 from relay.settings import Settings
+
+if TYPE_CHECKING:
+    from relay.cli import demo as demos
+else:
+    demos = LazyModule("relay.cli.demo")
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
 
@@ -93,7 +99,7 @@ async def _welcome_and_demo(stack: LocalStack, settings: Settings, streams: Stre
     lacks_key = stack.requires_auth and settings.api_key is None
     print_welcome(stack, streams, with_demo=demo and not lacks_key)
     if demo and lacks_key:
-        report_missing_key(streams)
+        demos.report_missing_key(streams)
     elif demo:
         await _run_demo(stack, settings, streams)
 
@@ -102,6 +108,6 @@ async def _run_demo(stack: LocalStack, settings: Settings, streams: Streams) -> 
     """Run the demo in a thread. If this coroutine is canceled, tell the thread to stop."""
     stopped = threading.Event()
     try:
-        await asyncio.to_thread(Demo(stack, settings, streams, stopped).run)
+        await asyncio.to_thread(demos.Demo(stack, settings, streams, stopped).run)
     finally:
         stopped.set()

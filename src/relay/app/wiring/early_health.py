@@ -1,0 +1,34 @@
+"""Respond to a gateway's health checks while its API, which normally serves them, is still loading."""
+
+from __future__ import annotations
+
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from relay.services import ServiceDeps
+from relay.services.status import check_readiness
+from relay.web.bodies import RequestBody, send_response
+from relay.web.lazy_app import LazyApp
+from relay.web.responses import JSON, HttpResponse
+
+
+def with_early_health(apis: LazyApp, deps: ServiceDeps) -> ASGIApp:
+    """Return an app that forwards to `apis`, except for valid health checks that arrive before it is built."""
+
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        if not apis.built.done() and (response := await _health_check(scope, deps)) is not None:
+            await send_response(response, RequestBody.from_scope(scope, receive), send)
+        else:
+            await apis(scope, receive, send)
+
+    return dispatch
+
+
+async def _health_check(scope: Scope, deps: ServiceDeps) -> HttpResponse | None:
+    match scope["method"], scope["path"], scope["query_string"]:
+        case "GET", "/healthz", _:
+            return HttpResponse(200, JSON, b'{"status":"ok"}')
+        case "GET", "/readyz", (b"" | b"for=intake") as query:
+            shown = await check_readiness(deps, ingest_only=bool(query))
+            return HttpResponse(200 if shown.ready else 503, JSON, shown.model_dump_json(exclude_none=True).encode())
+        case _:
+            return None

@@ -1,0 +1,26 @@
+"""A process's memory and start time depend on what it imports."""
+
+import subprocess
+import sys
+
+import pytest
+
+ON_FIRST_USE = {"cryptography.x509", "httpx", "jinja2", "jsonschema_rs", "opentelemetry.sdk", "redis", "rich"}
+
+# Each stage imports its modules after those of the stages before it, as a gateway's processes do.
+GATEWAY = [
+    (["relay.cli.main", "relay.cli.commands.server.gateway"], {"asyncpg", "cryptography", "pydantic", "starlette"}),
+    (["relay.app.gateway"], {"fastapi"}),
+    (["relay.app.wiring.apis"], {"relay.console", "relay.portal"}),
+]
+DISPATCHER = [(["relay.cli.commands.server.dispatcher", "relay.app.dispatcher"], {"fastapi", "pydantic"})]
+
+
+@pytest.mark.parametrize(
+    "stages", [pytest.param(GATEWAY, id="gateway"), pytest.param(DISPATCHER, id="dispatcher", marks=pytest.mark.slow)]
+)
+def test_processes_import_only_what_they_need(stages):
+    steps = "".join(f"import {', '.join(modules)}; print(*sys.modules)\n" for modules, _ in stages)
+    done = subprocess.run([sys.executable, "-c", f"import sys\n{steps}"], capture_output=True, text=True, check=True)
+    for (modules, forbidden), loaded in zip(stages, done.stdout.splitlines(), strict=True):
+        assert set(loaded.split()) & (forbidden | ON_FIRST_USE) == set(), modules
