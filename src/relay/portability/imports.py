@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import sys
 from importlib import import_module
 from importlib.util import find_spec
 
 
 def require_module(name: str) -> None:
     """Raise `ModuleNotFoundError` unless a module is installed. The module is not imported."""
-    if find_spec(name) is None:
+    if name not in sys.modules and find_spec(name) is None:
         raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 
