@@ -72,8 +72,8 @@ class SvixApi:
         except Exception:
             logger.exception("request_met_bug")
             response = self._problem_response(INTERNAL_ERROR)
-        status, media_type, content, own_headers = response
-        await send_response(HttpResponse(status, media_type, content, (*own_headers, *_COMMON_HEADERS)), body, send)
+        all_headers = (*response.headers, *_COMMON_HEADERS)
+        await send_response(HttpResponse(response.status, response.media_type, response.body, all_headers), body, send)
 
     async def _handle(self, scope: Scope, headers: Mapping[bytes, bytes], body: RequestBody) -> HttpResponse:
         method, path = scope["method"], scope["path"].removeprefix(PREFIX).rstrip("/")
