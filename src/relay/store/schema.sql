@@ -502,7 +502,7 @@ CREATE TABLE public.journal_heads (
     next_number bigint DEFAULT 1 NOT NULL,
     CONSTRAINT journal_heads_partition_check CHECK (((partition >= 0) AND (partition <= 15)))
 )
-WITH (fillfactor='10');
+WITH (fillfactor='25');
 
 CREATE TABLE public.key_marks (
     sealed bytea NOT NULL,
@@ -639,7 +639,7 @@ CREATE TABLE public.receipts (
     id uuid NOT NULL,
     tenant text NOT NULL,
     journal_day date NOT NULL,
-    event_id text NOT NULL,
+    event_id text,
     type text NOT NULL,
     rules_version bigint NOT NULL,
     expected integer NOT NULL,

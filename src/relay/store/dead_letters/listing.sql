@@ -148,7 +148,8 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
 -- index: deliveries_pkey, receipts_pkey, endpoints_pkey, delivery_attempts_pkey
 -- Include the URL of the last attempt, if any. The timestamp in an id comes from the gateway's clock, so the search
 -- starts one day earlier.
-select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type, r.event_id,
+select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type,
+       event_id_of(r.id, r.event_id) as event_id,
        d.dead_reason::text as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
        d.received_at is not null as was_received
 from unnest($2::uuid[]) as w (id)
@@ -167,7 +168,7 @@ where d.tenant = any ($1::text[]);
 -- name: show_unrouted
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey
-select r.tenant, r.id as receipt_id, r.type, r.event_id, r.unrouted_at as dead_at
+select r.tenant, r.id as receipt_id, r.type, event_id_of(r.id, r.event_id) as event_id, r.unrouted_at as dead_at
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 where r.tenant = any ($1::text[]);

@@ -157,9 +157,9 @@ begin
 
     insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
                          content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us, channels)
-    select e.day, e.receipt, e.partition, numbers[e.ordinal], e.tenant, e.source, e.event_id, e.type,
-           e.schema, e.received_at, e.content_type, p_payloads[e.ordinal], e.payload_sha256, e.forwarded, e.hops,
-           e.checked_us, e.assigned_us, e.channels
+    select e.day, e.receipt, e.partition, numbers[e.ordinal], e.tenant, e.source,
+           event_id_of(e.receipt, e.event_id), e.type, e.schema, e.received_at, e.content_type, p_payloads[e.ordinal],
+           e.payload_sha256, e.forwarded, e.hops, e.checked_us, e.assigned_us, e.channels
     from unnest(p_events) e;
 
     if cardinality(ordered) > 0 then

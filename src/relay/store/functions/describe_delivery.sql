@@ -4,7 +4,8 @@
 create or replace function describe_delivery(p_delivery uuid) returns jsonb language plpgsql stable as $$ begin
     return coalesce((
         select jsonb_build_object(
-            'receipt_id', 'rcp_' || replace(r.id::text, '-', ''), 'event_id', r.event_id, 'event_type', r.type,
+            'receipt_id', 'rcp_' || replace(r.id::text, '-', ''), 'event_id', event_id_of(r.id, r.event_id),
+            'event_type', r.type,
             'last_attempt', (
                 select jsonb_build_object('attempt', a.attempt, 'at', api_timestamp(a.at),
                                           'status_code', a.status_code, 'error_class', a.error_class)

@@ -46,9 +46,9 @@ with named as materialized (
     select n.id, n.type, n.open, n.void_at from named n
     union all
     select r.id, r.type, r.outcome is null, r.void_at from receipts r
-    where r.id = $10::uuid and r.tenant = $1 and r.event_id = $9
+    where r.id = $10::uuid and r.tenant = $1 and event_id_of(r.id, r.event_id) = $9
       and r.id < $2::uuid and r.id >= coalesce((select f.id from floor f), $3::uuid)
-      and r.event_id = 'evt_' || replace(r.id::text, '-', '')
+      and event_id_of(r.id, null) = $9
 )
 select (select f.id from floor f) as floor,
        array(select s.id from seen s
@@ -178,7 +178,7 @@ with chosen as materialized (
     ) d
     order by d.id desc limit $4
 )
-select d.*, r.event_id, r.type as event_type from shown_deliveries d
+select d.*, event_id_of(d.receipt_id, r.event_id) as event_id, r.type as event_type from shown_deliveries d
 cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
 where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
 order by d.id desc;

@@ -248,8 +248,12 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
         held_until=row["held_until"] if held else None,
         event_id=row.get("event_id"),
         event_type=row.get("event_type"),
-        awaited=awaited and AwaitedEvent(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
+        awaited=awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
     )
+
+
+def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -> AwaitedEvent:
+    return AwaitedEvent(delivery, receipt, stored_event_id or ids.write(ids.EVENT, receipt))
 
 
 async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Record]) -> tuple[PastGeneration, ...]:

@@ -233,7 +233,7 @@ def _event_fields(event: NewEvent, day: date) -> tuple[object, ...]:
         event.partition,
         e.tenant,
         e.source,
-        e.event_id,
+        None if e.event_id == ids.write(ids.EVENT, e.receipt_id) else e.event_id,
         e.type,
         e.schema,
         e.received_at,

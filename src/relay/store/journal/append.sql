@@ -12,7 +12,7 @@ select a.*, (select wal_position() where $15) as log_from,
 from append_events_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14) a;
 
 -- name: append_one_event
--- parameters: receipt, day, partition, tenant, source, event_id, type, schema, received_at, content_type,
+-- parameters: receipt, day, partition, tenant, source, event_id or null, type, schema, received_at, content_type,
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, delivery[],
 --             endpoint[], rules, credentials, schemas, customer or null, customer's uid, key or null, fingerprint,
 --             response_head, response_tail, key seconds, quorum boolean
@@ -47,7 +47,7 @@ with usual as materialized (
 )
 insert into journal (receipt_id, day, partition, tenant, source, event_id, type, schema, received_at, content_type,
                      payload_sha256, forwarded, hops, checked_us, assigned_us, channels, payload, number)
-select $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $18, h.number from head h
+select $1, $2, $3, $4, $5, event_id_of($1, $6), $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $18, h.number from head h
 returning number, case when $31 then wal_position() end as log_from,
           case when $31 then wal_timeline() else synchronous_epoch() end as timeline;
 

@@ -7,7 +7,7 @@ create type new_event as (
     partition smallint,
     tenant text,
     source text,
-    event_id text,
+    event_id text,  -- Null if Relay generated it. See event_id_of.
     type text,
     schema text,
     received_at timestamptz,
@@ -28,13 +28,25 @@ create type new_key as (
     answer_tail bytea
 );
 
--- insert_unrouted_receipts replaces this trigger, whose condition every append had to parse.
+-- With a fillfactor of 10, the page of partition heads was pruned on every other append.
+alter table journal_heads set (fillfactor = 25);
+
 select lock_alone(array['receipts'::regclass]);
+
+-- A generated event id took a quarter of the row, and pages reserve space for a second version of each row.
+alter table receipts alter column event_id drop not null;
+
+-- insert_unrouted_receipts replaces this trigger, whose condition every append had to parse.
 drop trigger an_unrouted_event_is_noted on receipts;
 
 drop function append_events, changed_customers, duplicate_events, note_unrouted, take_event_tokens;
 
 -- Running gateways need these functions as soon as this migration commits.
+
+-- Return a receipt's event id. `receipts.event_id` can be null if Relay generated the event id from the receipt id.
+create or replace function event_id_of(p_receipt uuid, p_stored text) returns text language sql immutable as $$
+    select coalesce(p_stored, 'evt_' || encode(uuid_send(p_receipt), 'hex'))
+$$;
 
 -- Return the 1-based positions of the customers that were deleted, or that no longer have the given uid. A null uid is
 -- not checked.
@@ -132,7 +144,7 @@ begin
     return query
         select e.ordinal
         from (select x.*, row_number() over (partition by x.tenant, x.event_id order by x.ordinal) as place
-              from unnest(p_events) x) e
+              from unnest(p_events) x where x.event_id is not null) e
         where e.place > 1 or receipt_of_event(e.tenant, e.event_id) is not null;
 end $$;
 
@@ -344,9 +356,9 @@ begin
 
     insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
                          content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us, channels)
-    select e.day, e.receipt, e.partition, numbers[e.ordinal], e.tenant, e.source, e.event_id, e.type,
-           e.schema, e.received_at, e.content_type, p_payloads[e.ordinal], e.payload_sha256, e.forwarded, e.hops,
-           e.checked_us, e.assigned_us, e.channels
+    select e.day, e.receipt, e.partition, numbers[e.ordinal], e.tenant, e.source,
+           event_id_of(e.receipt, e.event_id), e.type, e.schema, e.received_at, e.content_type, p_payloads[e.ordinal],
+           e.payload_sha256, e.forwarded, e.hops, e.checked_us, e.assigned_us, e.channels
     from unnest(p_events) e;
 
     if cardinality(ordered) > 0 then
