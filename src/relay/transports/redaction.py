@@ -6,7 +6,6 @@ redacted even if it is cut off at the end of the stored text. Encoded credential
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 
 from relay.domain.delivery.request import SendResult
@@ -27,21 +26,27 @@ class Redactor:
     def __init__(self, values: Iterable[str]) -> None:
         # Replace the longest first, because one value may contain another.
         self._values = tuple(sorted({each for each in values if len(each) > MIN_PREFIX_LENGTH}, key=len, reverse=True))
-        prefixes = {re.escape(each[:MIN_PREFIX_LENGTH].encode()) for each in self._values}
-        self._prefixes = re.compile(b"|".join(sorted(prefixes)) if prefixes else rb"(?!)")
+        # These are not compiled to a regex, because that would take longer than the rest of loading an endpoint.
+        self._prefixes = tuple({each[:MIN_PREFIX_LENGTH].encode() for each in self._values})
+
+    def _may_contain_value(self, text: bytes) -> bool:
+        for prefix in self._prefixes:  # noqa: SIM110 - `any` is twice as slow, and this runs for every response
+            if text.find(prefix) >= 0:
+                return True
+        return False
 
     def redact(self, result: SendResult) -> SendResult:
         """Replace the endpoint's credentials with asterisks in the result's snippet, header lines and detail."""
-        if result.header_lines and self._prefixes.search(lines := result.header_lines):
+        if result.header_lines and self._may_contain_value(lines := result.header_lines):
             for value in self._values:
                 lines = lines.replace(value.encode(), MASK.encode())
             result = result._replace(header_lines=lines)
         snippet, detail = result.snippet, result.detail
         # Remove NUL bytes before searching. Otherwise, a credential in a UTF-16 response would be missed but would
         # still be readable when displayed.
-        if b"\0" in snippet:
+        if 0 in snippet:
             snippet = snippet.replace(b"\0", b"")
-        if self._prefixes.search(snippet):
+        if self._may_contain_value(snippet):
             for value in self._values:
                 snippet = _redact_value(snippet, value.encode())
         for value in self._values if detail else ():

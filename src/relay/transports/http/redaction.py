@@ -43,7 +43,7 @@ def _path_tokens(url: str) -> list[str]:
     tokens = []
     for token in url_credentials(url):
         missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))
-        tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url)
+        tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url) if missing else [token]
     return tokens
 
 
