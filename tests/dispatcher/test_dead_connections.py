@@ -29,7 +29,7 @@ QUICK = replace(TUNING, heartbeat_seconds=PERIOD, quiet_seconds=PERIOD, condense
 
 STATEMENTS = {
     Loop.CLAIMER: b"with recursive announced",
-    Loop.RECORDER: b"record_outcomes",
+    Loop.RECORDER: b"record_successes",
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",

@@ -146,7 +146,7 @@ async def test_unrecorded_success_is_resent_with_the_same_id(
 
         async def record_waits() -> list[asyncpg.Record]:
             waiting = "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like $1"
-            return await installation.fetch(waiting, "%record_outcomes%")
+            return await installation.fetch(waiting, "%record_successes%")
 
         (session,) = await eventually(record_waits, DEADLINE, "the outcome write is blocked on the row lock")
         kill(dispatcher.worker(), signal.SIGKILL)

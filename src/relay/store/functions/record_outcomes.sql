@@ -156,14 +156,10 @@ begin
     end if;
 
     select array_agg(s.endpoint_id) filter (where not h.is_healthy),
-           array_agg(s.endpoint_id) filter (where h.is_healthy and h.was_quiet)
+           array_agg(s.endpoint_id) filter (where h.is_healthy and was_quiet(s, now()))
     into lanes, quiet
     from endpoint_state s
-    cross join lateral (
-        select s.breaker = 'closed' and s.failures = 0 and s.endpoint_id <> all (coalesce(troubled, '{}'))
-                   and s.failing_since is null and s.failing_reported_at is null as is_healthy,
-               s.answered_at is null or s.answered_at < now() - interval '1 minute' as was_quiet
-    ) h
+    cross join lateral (select is_healthy(s) and s.endpoint_id <> all (coalesce(troubled, '{}')) as is_healthy) h
     where s.endpoint_id = any (lanes);
     if lanes is not null then
         return query
@@ -174,12 +170,8 @@ begin
         events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
                                  o_endpoint, o_class, o_error_class);
     end if;
-    -- A healthy endpoint only needs its response noted. If its state is locked, its next response does that instead.
     if quiet is not null then
-        update endpoint_state s set answered_at = now()
-        where s.endpoint_id = any (array(
-            select q.endpoint_id from endpoint_state q
-            where q.endpoint_id = any (quiet) and q.failing_since is null for no key update skip locked));
+        perform note_responses(quiet);
     end if;
 
     if 'infinity' = any (o_hold) then

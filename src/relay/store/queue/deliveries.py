@@ -180,13 +180,12 @@ class Queue:
         return _claim(rows, token, session)
 
     async def record(self, attempts: Sequence[AttemptRecord]) -> RecordResult:
-        """Store attempts and update their deliveries, receipts and endpoint states in one transaction.
+        """Store attempts and update their deliveries, receipts and endpoint states.
 
         Recording the same attempt again changes nothing and returns the same result. An attempt is stored even if its
-        lease was lost.
+        lease was lost. Each attempt is recorded atomically, but an error can leave part of the batch unrecorded.
         """
-        async with self._records.connection() as connection:
-            return await record_outcomes(connection, attempts, self._limits.breaker)
+        return await record_outcomes(self._records, attempts, self._limits.breaker)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
         async with self._records.connection() as connection:

@@ -4,17 +4,27 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from operator import attrgetter
 from uuid import UUID
 
 import asyncpg
 
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.database import Connection, Database
+
+MIN_SPLIT = 50
+"""The number of plain successes at which a mixed batch is worth two transactions."""
+
+_LAST_UNREPORTED = 4
+"""A success after more attempts than this causes an operational event."""
+
+_OUTCOMES = {outcome.value: outcome for outcome in ReceiptOutcome}
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +57,65 @@ class RecordResult:
 
 
 async def record_outcomes(
+    database: Database, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None
+) -> RecordResult:
+    """Record the plain successes with a cheap statement, and the remaining attempts with the general one.
+
+    Each statement is its own transaction, because it takes its locks in the standard order from the start.
+    """
+    plain = _plain_successes(attempts)
+    closed: dict[UUID, ReceiptOutcome] = {}
+    if plain and len(plain) >= min(len(attempts), MIN_SPLIT):
+        async with database.connection() as connection:
+            recorded, closed = await _record_successes(connection, plain)
+        if len(recorded) == len(attempts):
+            return RecordResult(frozenset(), closed)
+        done = {id(each) for each in recorded}
+        attempts = [each for each in attempts if id(each) not in done]
+    async with database.connection() as connection:
+        result = await _record_any(connection, attempts, policy)
+    return replace(result, closed={**closed, **result.closed})
+
+
+def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
+    """Return the attempts that only acknowledge their delivery, sorted by delivery id.
+
+    If one attempt to an endpoint does more, all are left out, because a circuit breaker depends on their order.
+    """
+    troubled = {
+        a.endpoint_id
+        for a in attempts
+        if a.move is not DeliveryTransition.ACK or a.attempt > _LAST_UNREPORTED or _affects_endpoint(a)
+    }
+    plain = [a for a in attempts if a.endpoint_id not in troubled] if troubled else attempts
+    return sorted(plain, key=attrgetter("delivery_id"))
+
+
+def _affects_endpoint(attempt: AttemptRecord) -> bool:
+    feedback = attempt.endpoint_feedback
+    return feedback is not None and (not feedback.responded or feedback.disable or feedback.hold_seconds != 0)
+
+
+async def _record_successes(
+    connection: Connection, attempts: Sequence[AttemptRecord]
+) -> tuple[list[AttemptRecord], dict[UUID, ReceiptOutcome]]:
+    """Return the attempts that were recorded, and the outcomes of the receipts that closed."""
+    ((places, receipts, outcomes),) = await connection.fetch(
+        statements.text("record_successes"),
+        [a.delivery_id for a in attempts],
+        [a.lease_token for a in attempts],
+        [a.status_code for a in attempts],
+        [a.snippet for a in attempts],
+        [a.display_url for a in attempts],
+        [a.response_headers for a in attempts],
+        *zip(*[a.phases for a in attempts], strict=True),
+        list({a.endpoint_id for a in attempts}),
+    )
+    closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts or (), outcomes or (), strict=True)}
+    return [attempts[place - 1] for place in places or ()], closed
+
+
+async def _record_any(
     connection: Connection, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None
 ) -> RecordResult:
     rows = await connection.fetch(

@@ -1,5 +1,12 @@
 -- The outcomes of delivery attempts.
 
+-- name: record_successes
+-- parameters: delivery[], token[], status_code[], snippet[], display_url[], response_headers[], wait_ms[], connect_ms[],
+--             send_ms[], first_byte_ms[], total_ms[], endpoints[]
+-- index: deliveries_pkey, receipts_pkey, endpoint_state_pkey
+-- fenced: lease_token is compared in record_successes
+select * from record_successes($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12);
+
 -- name: record_outcomes
 -- parameters: delivery[], token[], receipt[], claimed_at[], attempt[], generation[], class[], move[], delay[],
 --             dead_reason[], reason[], status_code[], error_class[], snippet[], wait_ms[], connect_ms[], send_ms[],

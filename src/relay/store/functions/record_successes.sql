@@ -1,0 +1,58 @@
+-- Record acknowledged attempts as record_outcomes would, but without its special cases, at less than half the cost.
+--
+-- The o_* arrays hold one element per attempt and are sorted by delivery id, so `width_bucket` finds an id's index by
+-- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its delivery no longer has its lease
+-- token or its endpoint is not healthy. Return the indexes of the recorded attempts, and the receipts that closed with
+-- their outcomes.
+--
+-- Without bitmap scans, each update follows the primary key and so locks its rows in the standard order. Locking them
+-- beforehand would write another WAL record per row.
+create or replace function record_successes(
+    o_delivery uuid[], o_token uuid[], o_status_code smallint[], o_snippet text[], o_display_url text[],
+    o_headers text[], o_wait_ms real[], o_connect_ms real[], o_send_ms real[], o_first_byte_ms real[],
+    o_total_ms real[], p_endpoints uuid[], out recorded integer[], out closed uuid[], out outcomes text[]
+) language plpgsql set enable_bitmapscan = off as $$
+declare
+    unhealthy uuid[];
+    quiet uuid[];
+    acked_receipts uuid[];
+begin
+    select coalesce(array_agg(s.endpoint_id) filter (where not is_healthy(s)), '{}'),
+           array_agg(s.endpoint_id) filter (where is_healthy(s) and was_quiet(s, now()))
+    into unhealthy, quiet
+    from endpoint_state s where s.endpoint_id = any (p_endpoints);
+
+    with delivered as (
+        update deliveries d
+        set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null, received_at = null,
+            dead_at = null, internal_failures = null, cut_short_tries = null
+        where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
+          and d.endpoint_id <> all (unhealthy)
+        returning d.id, d.receipt_id, d.claimed_at, d.attempts, d.generation, width_bucket(d.id, o_delivery) as i
+    ), stored as (
+        insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code,
+                                       snippet, display_url, response_headers, wait_ms, connect_ms, send_ms,
+                                       first_byte_ms, total_ms)
+        select d.id, d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_token[i], d.attempts, d.generation,
+               'success', o_status_code[i], o_snippet[i], o_display_url[i], o_headers[i], o_wait_ms[i],
+               o_connect_ms[i], o_send_ms[i], o_first_byte_ms[i], o_total_ms[i]
+        from delivered d
+    )
+    select array_agg(d.i), array_agg(d.receipt_id) into recorded, acked_receipts from delivered d;
+
+    with progressed as (
+        update receipts r
+        set (acked, outcome, closed_at) = (
+            select a.acked, closing_outcome(r.expected, a.acked, r.discarded, r.redriven),
+                   -- Use the clock, so that this follows every ack, even one from a transaction that began later.
+                   case when a.acked + r.discarded >= r.expected then clock_timestamp() end
+            from (select r.acked + cardinality(array_positions(acked_receipts, r.id)) as acked offset 0) a)
+        where r.id = any (acked_receipts)
+        returning r.id, r.outcome
+    )
+    select array_agg(p.id), array_agg(p.outcome::text) into closed, outcomes from progressed p where p.outcome is not null;
+
+    if quiet is not null then
+        perform note_responses(quiet);
+    end if;
+end $$;

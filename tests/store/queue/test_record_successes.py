@@ -1,0 +1,76 @@
+"""The statement for plain successes has the effects of the general one, and takes its locks in the same order."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback
+from relay.store.db.database import Database
+from relay.store.queue.outcomes import MIN_SPLIT
+from tests.store.harness import Harness, attempt, new_id
+from tests.store.reuse import reuse_database
+
+pytestmark = reuse_database
+
+STORED = """
+select to_jsonb(d) - '{id,receipt_id,claimed_at,acked_at}'::text[], to_jsonb(a) - '{delivery_id,at}'::text[],
+       a.at - d.claimed_at, r.acked, r.outcome
+from deliveries d join delivery_attempts a on a.delivery_id = d.id join receipts r on r.id = d.receipt_id
+where d.id = $1
+"""
+
+
+async def test_success_is_stored_alike_with_and_without_failure_in_batch(harness: Harness) -> None:
+    await harness.enqueue(3, await harness.add_endpoint())
+    alone, accompanied, failed = (await harness.claim()).deliveries
+    await harness.record(attempt(alone)._replace(response_headers="a: b"))
+    await harness.record(
+        attempt(accompanied)._replace(response_headers="a: b"), attempt(failed, DeliveryTransition.RETRY)
+    )
+    (stored,) = await harness.sql(STORED, alone.id)
+    assert await harness.sql(STORED, accompanied.id) == [stored]
+
+
+async def test_token_of_another_attempt_in_batch_does_not_count(harness: Harness) -> None:
+    await harness.enqueue(2, await harness.add_endpoint())
+    held, lost = (await harness.claim()).deliveries
+    stale = attempt(lost)._replace(lease_token=new_id())
+    recorded = await harness.record(attempt(held), stale)
+    assert (recorded.lost, set(recorded.closed)) == ({(lost.id, stale.lease_token)}, {held.receipt_id})
+
+
+async def test_split_batch_keeps_order_of_failing_endpoints_attempts(harness: Harness) -> None:
+    healthy, failing = await harness.add_endpoints(2)
+    receipts = await harness.enqueue(MIN_SPLIT, healthy)
+    await harness.enqueue(2, failing)
+    claimed = (await harness.claim(batch=2 * MIN_SPLIT)).deliveries
+    first, second = (each for each in claimed if each.endpoint_id == failing)
+    recorded = await harness.record(
+        attempt(first, DeliveryTransition.RETRY, feedback=EndpointFeedback(responded=False)),
+        attempt(second, feedback=EndpointFeedback(responded=True)),
+        *(attempt(each) for each in claimed if each.endpoint_id == healthy),
+    )
+    assert (recorded.lost, set(recorded.closed)) == (set(), {*receipts, second.receipt_id})
+    assert await harness.value("select failures from endpoint_state where endpoint_id = $1", failing) == 0
+
+
+@pytest.mark.parametrize("table", ["deliveries", "receipts"])
+async def test_rows_are_locked_in_id_order(harness: Harness, database_dsn: str, table: str) -> None:
+    await harness.enqueue(20, await harness.add_endpoint())
+    claimed = (await harness.claim()).deliveries
+    first = await harness.value(f"select id from {table} order by id limit 1")
+    # Move the first row behind the others in the table's physical order.
+    await harness.sql(f"update {table} set tenant = tenant where id = $1", first)
+    other = await Database.connect(database_dsn, name="blocker", size=1)
+    try:
+        async with other.transaction() as connection:
+            await connection.execute(f"select from {table} where id = $1 for update", first)
+            recording = asyncio.create_task(harness.record(*map(attempt, reversed(claimed))))
+            await harness.until_blocked(recording)
+            unlocked = await connection.fetch(f"select from {table} for update skip locked")
+    finally:
+        await other.close()
+    assert (len(unlocked), len((await recording).closed)) == (20, 20)
