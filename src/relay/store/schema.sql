@@ -1058,15 +1058,19 @@ CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, de
 
 CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
 
-CREATE INDEX deliveries_leased ON public.deliveries USING btree (lease_until) WHERE (status = 'in_flight'::public.delivery_status);
+CREATE INDEX deliveries_leased ON public.deliveries USING btree (endpoint_id, id, lease_until) WHERE (status = 'in_flight'::public.delivery_status);
 
-CREATE INDEX deliveries_of_endpoint ON public.deliveries USING btree (endpoint_id, status, id);
-
-CREATE INDEX deliveries_owed ON public.deliveries USING btree (tenant, id) WHERE ((status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])) AND (discarded_at IS NULL));
+CREATE INDEX deliveries_owed ON public.deliveries USING btree (tenant, id) WHERE ((status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])) AND (discarded_at IS NULL) AND (lease_token IS NULL));
 
 CREATE INDEX deliveries_pending ON public.deliveries USING btree (endpoint_id, due_at) WHERE (status = 'pending'::public.delivery_status);
 
 CREATE INDEX deliveries_received ON public.deliveries USING btree (received_at) WHERE ((status = 'in_flight'::public.delivery_status) AND (received_at IS NOT NULL));
+
+CREATE INDEX deliveries_to_dead ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'dead'::public.delivery_status) AND (endpoint_id IS NOT NULL));
+
+CREATE INDEX deliveries_to_delivered ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'delivered'::public.delivery_status) AND (endpoint_id IS NOT NULL));
+
+CREATE INDEX deliveries_to_pending ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'pending'::public.delivery_status) AND (endpoint_id IS NOT NULL));
 
 CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE ((attempts > 1) OR ((attempts = 1) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'dead'::public.delivery_status]))));
 

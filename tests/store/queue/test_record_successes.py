@@ -61,9 +61,9 @@ async def test_split_batch_keeps_order_of_failing_endpoints_attempts(harness: Ha
 async def test_rows_are_locked_in_id_order(harness: Harness, database_dsn: str, table: str) -> None:
     await harness.enqueue(20, await harness.add_endpoint())
     claimed = (await harness.claim()).deliveries
-    first = await harness.value(f"select id from {table} order by id limit 1")
+    first = await harness.value(f"select id from {table} order by id limit 1")  # noqa: S608 - a test parameter
     # Move the first row behind the others in the table's physical order.
-    await harness.sql(f"update {table} set tenant = tenant where id = $1", first)
+    await harness.sql(f"update {table} set tenant = tenant where id = $1", first)  # noqa: S608 - a test parameter
     other = await Database.connect(database_dsn, name="blocker", size=1)
     try:
         async with other.transaction() as connection:

@@ -245,7 +245,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
 -- name: pick_dead_letters_of_consumer
 -- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, skip removed endpoints boolean, endpoints uuid[],
 --             reason
--- index: deliveries_dead_endpoint or deliveries_of_endpoint, receipts_pkey
+-- index: deliveries_dead_endpoint or deliveries_to_dead, receipts_pkey
 with seen as materialized (
     select d.at, d.id, d.receipt_id, d.endpoint_id, d.dead_reason
     from unnest($9::uuid[]) as w (id)

@@ -10,7 +10,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 
 -- name: deliveries_of_receipt
 -- parameters: tenant, receipt, first delivery id, last delivery id, endpoints uuid[]
--- index: deliveries_pkey or deliveries_of_endpoint
+-- index: deliveries_pkey
 -- A null list of endpoints matches all of the receipt's deliveries.
 select d.id from deliveries d
 where d.tenant = $1 and d.receipt_id = $2 and d.id between $3 and $4

@@ -2,17 +2,13 @@
 
 -- name: endpoint_queues
 -- parameters: tenant, endpoints uuid[], max counted
--- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_of_endpoint, deliveries_dead_endpoint
+-- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead_endpoint
 select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,
        s.breaker::text as breaker, s.failures, s.trips, s.opened_at, s.cooldown_until, s.probe_until,
        case when s.held_until > now() then s.held_until end as held_until,
        case when s.held_until > now() then s.held_reason end as held_reason,
-       (select count(*) from (
-           select from deliveries d where (d.endpoint_id, d.status) = (e.id, 'pending'::delivery_status) limit $3
-       ) c) as pending,
-       (select count(*) from (
-           select from deliveries d where (d.endpoint_id, d.status) = (e.id, 'in_flight'::delivery_status) limit $3
-       ) c) as in_flight,
+       (select count(*) from (select from deliveries_to(e.id, 'pending') limit $3) c) as pending,
+       (select count(*) from (select from deliveries_to(e.id, 'in_flight') limit $3) c) as in_flight,
        (select count(*) from (
            select from deliveries d
            where d.endpoint_id = e.id and d.status = 'dead' and d.discarded_at is null
@@ -27,7 +23,7 @@ cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = e.id 
 -- name: recent_attempts
 -- parameters: tenant, endpoints uuid[], deliveries of each kind, attempts of each endpoint, within seconds,
 --             with deferrals boolean
--- index: endpoints_pkey or endpoints_page, deliveries_of_endpoint, deliveries_troubled, delivery_attempts_pkey
+-- index: endpoints_pkey or endpoints_page, deliveries_to_delivered, deliveries_leased, deliveries_troubled, delivery_attempts_pkey
 -- Return attempts, newest first. First attempts happen in id order, so delivered and in-flight ones are found through
 -- the newest deliveries. All others are found by claim time, regardless of the event's age or the backlog. The upper
 -- bound of one hour from now excludes the partitions of future days.
@@ -43,13 +39,9 @@ cross join lateral (
         select n.id, n.receipt_id
         from unnest(array['delivered', 'in_flight']::delivery_status[]) as s (status)
         cross join lateral (
-            -- The limit ends this scan. A second row comparison would let it continue through all pending rows.
-            select d0.id, d0.receipt_id, d0.endpoint_id, d0.status from deliveries d0
-            where (d0.endpoint_id, d0.status, d0.id)
-                      <= (e.id, s.status, 'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid)
-            order by d0.endpoint_id desc, d0.status desc, d0.id desc limit $3
+            select d0.id, d0.receipt_id from deliveries_to(e.id, s.status) d0
+            order by d0.endpoint_id desc, d0.id desc limit $3
         ) n
-        where n.endpoint_id = e.id and n.status = s.status
         union
         select p.id, p.receipt_id from (
             select d0.id, d0.receipt_id from deliveries d0

@@ -33,7 +33,7 @@ order by e.id desc limit $4;
 
 -- name: count_attempts
 -- parameters: tenant, endpoint, lowest delivery, delivery to stop before, deliveries of each status
--- index: deliveries_of_endpoint, delivery_attempts_pkey
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, delivery_attempts_pkey
 -- Count the attempts of the endpoint's newest deliveries. Most succeed at once, and their attempts are not read.
 select coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
        count(*) filter (where s.status = 'pending' and d.attempts = 0) as pending,
@@ -41,11 +41,10 @@ select coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 
        coalesce(sum(a.failed), 0)::bigint as fail
 from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
 cross join lateral (
-    select d0.id, d0.tenant, d0.endpoint_id, d0.status, d0.attempts, d0.journal_day,
-           d0.status = 'delivered' and d0.attempts = 1 and d0.last_error is null as succeeded_at_once
-    from deliveries d0
-    where (d0.endpoint_id, d0.status, d0.id) < ($2::uuid, s.status, $4::uuid)
-    order by d0.endpoint_id desc, d0.status desc, d0.id desc limit $5
+    select d0.id, d0.tenant, d0.attempts, d0.journal_day,
+           s.status = 'delivered' and d0.attempts = 1 and d0.last_error is null as succeeded_at_once
+    from deliveries_to($2::uuid, s.status) d0 where d0.id >= $3::uuid and d0.id < $4::uuid
+    order by d0.endpoint_id desc, d0.id desc limit $5
 ) d
 cross join lateral (
     select count(*) filter (where a0.outcome_class = 'success') as succeeded,
@@ -54,4 +53,4 @@ cross join lateral (
     where d.attempts > 0 and not d.succeeded_at_once and a0.delivery_id = d.id
       and a0.at >= d.journal_day::timestamp at time zone 'UTC' - interval '1 hour'
 ) a
-where d.tenant = $1 and d.endpoint_id = $2 and d.status = s.status and d.id >= $3::uuid;
+where d.tenant = $1;

@@ -38,11 +38,11 @@ begin
         ) e
         cross join unnest('{pending,in_flight,delivered,dead}'::delivery_status[]) as s (status)
         cross join lateral (
-            select d0.id from deliveries d0
-            where d0.endpoint_id = e.id and d0.status = s.status and d0.receipt_id = o.receipt
+            select d0.id from deliveries_to(e.id, s.status) d0
+            where d0.receipt_id = o.receipt
               and d0.id between overlay(o.receipt::text placing '00000000' from 29)::uuid
                             and overlay(o.receipt::text placing 'ffffffff' from 29)::uuid
-            offset 0
+            order by d0.endpoint_id, d0.id limit 1
         ) d
         order by o.place, e.removed_at desc nulls first, e.id desc)
     ) w;

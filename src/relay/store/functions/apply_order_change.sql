@@ -15,9 +15,8 @@ begin
     batch := array(
         select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
         cross join lateral (
-            select d0.id from deliveries d0
-            where d0.endpoint_id = change.endpoint_id and d0.status = s.status and d0.id > change.reached
-            order by d0.id limit p_batch
+            select d0.id from deliveries_to(change.endpoint_id, s.status) d0 where d0.id > change.reached
+            order by d0.endpoint_id, d0.id limit p_batch
         ) d
         order by d.id limit p_batch);
     perform from deliveries d where d.id = any (batch) order by d.id for no key update;

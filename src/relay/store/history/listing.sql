@@ -33,7 +33,7 @@ select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1
 -- name: walk_receipts_of_event
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, event_id,
 --             receipt of that event id, endpoints uuid[], every endpoint boolean
--- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey or deliveries_of_endpoint
+-- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey
 -- Relay-generated event ids are not in the index, because they contain their receipt id.
 with named as materialized (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
@@ -64,7 +64,7 @@ select (select f.id from floor f) as floor,
 -- name: walk_receipts_of_consumer
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, endpoints uuid[],
 --             last delivery id
--- index: deliveries_of_endpoint, receipts_pkey
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, receipts_pkey
 -- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
 -- aligned to a receipt's first possible delivery id includes all of its deliveries.
 with endpoint_queue as (
@@ -73,20 +73,16 @@ with endpoint_queue as (
 ), floor as materialized (
     select overlay(d.id::text placing '00000000' from 29)::uuid as id from endpoint_queue l
     cross join lateral (
-        select d.id from deliveries d
-        where (d.endpoint_id, d.status, d.id) <= (l.endpoint, l.status, $10::uuid)
-          and (d.endpoint_id, d.status, d.id) >= (l.endpoint, l.status, $3::uuid)
-        order by d.endpoint_id desc, d.status desc, d.id desc limit $4
+        select d.id from deliveries_to(l.endpoint, l.status) d where d.id between $3::uuid and $10::uuid
+        order by d.endpoint_id desc, d.id desc limit $4
     ) d
     order by d.id desc offset $4::bigint - 1 limit 1
 ), seen as (
     select distinct d.receipt_id from endpoint_queue l
     cross join lateral (
-        select d.receipt_id from deliveries d
-        where (d.endpoint_id, d.status, d.id) <= (l.endpoint, l.status, $10::uuid)
-          and (d.endpoint_id, d.status, d.id)
-              >= (l.endpoint, l.status, coalesce((select f.id from floor f), $3::uuid))
-        offset 0
+        select d.receipt_id from deliveries_to(l.endpoint, l.status) d
+        where d.id between coalesce((select f.id from floor f), $3::uuid) and $10::uuid
+        order by d.endpoint_id, d.id offset 0
     ) d
 )
 select (select f.id from floor f) as floor,
@@ -99,31 +95,37 @@ select (select f.id from floor f) as floor,
 
 -- name: walk_open_receipts
 -- parameters: tenant, before id, from id, window, wanted, type wildcard, last delivery id
--- index: deliveries_owed, receipts_unrouted_page or receipts_unrouted, receipts_pkey
--- Scan unfinished deliveries, skipping from one receipt to the next, and merge in unrouted events.
+-- index: deliveries_owed, deliveries_leased, receipts_unrouted_page or receipts_unrouted, receipts_pkey
+-- Scan unfinished deliveries, skipping from one receipt to the next, and merge in leased deliveries, which
+-- that index omits, and unrouted events.
 with recursive step as (
     (select overlay(d.id::text placing '00000000' from 29)::uuid as id, 1 as steps from deliveries d
      where (d.tenant, d.id) <= ($1, $7::uuid) and (d.tenant, d.id) >= ($1, $3::uuid)
-       and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null
+       and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
      order by d.tenant desc, d.id desc limit 1)
     union all
     select n.id, s.steps + 1 from step s
     cross join lateral (
         select overlay(d.id::text placing '00000000' from 29)::uuid as id from deliveries d
         where (d.tenant, d.id) < ($1, s.id) and (d.tenant, d.id) >= ($1, $3::uuid)
-          and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null
+          and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
         order by d.tenant desc, d.id desc limit 1
     ) n
     where s.steps < $4
+), open as materialized (
+    select s.id from step s
+    union
+    select overlay(d.id::text placing '00000000' from 29)::uuid from leased_between($3, $7) d where d.tenant = $1
+    order by id desc limit $4
 ), unrouted as materialized (
     select r.id, r.type from receipts r
     where (r.tenant, r.id) < ($1, $2::uuid) and (r.tenant, r.id) >= ($1, $3::uuid) and r.unrouted_at is not null
     order by r.tenant desc, r.id desc limit $4
 ), floor as materialized (
-    select greatest((select s.id from step s where s.steps = $4),
+    select greatest((select o.id from open o order by o.id desc offset $4::bigint - 1 limit 1),
                     (select u.id from unrouted u order by u.id desc offset $4::bigint - 1 limit 1)) as id
 ), seen as (
-    select r.id, r.type from step s
+    select r.id, r.type from open s
     cross join lateral (
         select * from receipts r0
         where r0.id between s.id and overlay(s.id::text placing 'ffffffff' from 29)::uuid offset 0
@@ -167,14 +169,12 @@ order by d.id;
 
 -- name: list_endpoint_deliveries
 -- parameters: tenant, endpoint, before id, limit, statuses text[]
--- index: deliveries_of_endpoint, deliveries_pkey, receipts_pkey
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_pkey, receipts_pkey
 with chosen as materialized (
     select d.id from unnest($5::text[]::delivery_status[]) as s (status)
     cross join lateral (
-        select d.id from deliveries d
-        where (d.endpoint_id, d.status, d.id) < ($2::uuid, s.status, $3::uuid)
-          and (d.endpoint_id, d.status, d.id) >= ($2::uuid, s.status, '00000000-0000-0000-0000-000000000000'::uuid)
-        order by d.endpoint_id desc, d.status desc, d.id desc limit $4
+        select d.id from deliveries_to($2::uuid, s.status) d where d.id < $3::uuid
+        order by d.endpoint_id desc, d.id desc limit $4
     ) d
     order by d.id desc limit $4
 )

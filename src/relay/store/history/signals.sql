@@ -186,16 +186,14 @@ where d.day >= (now() at time zone 'UTC')::date - $1::integer and d.day < (now()
 
 -- name: oldest_open
 -- parameters: tenant, retry window seconds, window seconds of the preset, ack seconds
--- index: endpoints_page, deliveries_of_endpoint, journal_pkey
+-- index: endpoints_page, deliveries_to_pending, deliveries_leased, journal_pkey
 -- Return one tenant's oldest open receipt, by the same rules as measure_queue. A test checks that they agree.
 select extract(epoch from now() - j.committed_at)::double precision as age, first.receipt_id
 from endpoints e
 cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
 cross join lateral (
     select seen.journal_day, seen.receipt_id from (
-        select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed, d.due_at
-        from deliveries d
-        where d.endpoint_id = e.id and d.status = s.status order by d.id limit 1000
+        select d.* from deliveries_to(e.id, s.status) d order by d.endpoint_id, d.id limit 1000
     ) seen
     where case when seen.is_replayed or seen.due_at = parked_at() then false
                when seen.received_at is not null then seen.received_at + $4::float8 * interval '1 second' > now()
@@ -203,7 +201,7 @@ cross join lateral (
                                  * case when e.retry ? 'preset' then $3::float8
                                         else coalesce((e.retry ->> 'window_seconds')::float8, $2::float8) end
                              > now(), true) end
-    order by seen.id limit 1
+    order by seen.endpoint_id, seen.id limit 1
 ) first
 cross join lateral (
     select j0.committed_at from journal j0
@@ -340,7 +338,7 @@ from endpoint_queue l;
 
 -- name: depth_of_tenant
 -- parameters: tenant, max integer
--- index: endpoints_page, deliveries_of_endpoint, deliveries_dead, receipts_unrouted
+-- index: endpoints_page, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead, receipts_unrouted
 -- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
 select (select count(*) from (
             select from endpoints e cross join lateral (

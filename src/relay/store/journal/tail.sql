@@ -2,7 +2,7 @@
 
 -- name: follow_journal
 -- parameters: tenant, after number, from day, max lookback, max events, consumer or null
--- index: tenants_pkey, journal_partition_number_day_key, journal_pkey, receipts_pkey or receipts_page, endpoints_every_name, deliveries_of_endpoint or deliveries_pkey
+-- index: tenants_pkey, journal_partition_number_day_key, journal_pkey, receipts_pkey or receipts_page, endpoints_every_name, deliveries_to_delivered or deliveries_pkey
 -- Return the tenant's newest events after a position, with their count in `total`, or one row with only the head if
 -- there are none. Void events are flagged so that the caller can skip them. Deliveries are read only for an endpoint
 -- filter.
@@ -32,8 +32,8 @@ with journal_end as materialized (
                select from named e
                cross join unnest('{delivered,pending,in_flight,dead}'::delivery_status[]) as s (status)
                cross join lateral (
-                   select from deliveries d
-                   where d.endpoint_id = e.id and d.status = s.status and d.receipt_id = c.receipt_id
+                   select from deliveries_to(e.id, s.status) d
+                   where d.receipt_id = c.receipt_id
                      and d.id between overlay(c.receipt_id::text placing '00000000' from 29)::uuid
                                   and overlay(c.receipt_id::text placing 'ffffffff' from 29)::uuid offset 0
                ) d
@@ -61,7 +61,7 @@ where t.id = $1 and j.tenant = $1 and j.number = w.number;
 
 -- name: summarize_receipts
 -- parameters: tenant, receipts uuid[]
--- index: receipts_pkey or receipts_page, deliveries_owed or deliveries_pkey, endpoints_pkey
+-- index: receipts_pkey or receipts_page, deliveries_pkey, endpoints_pkey
 -- Summarize each receipt's progress. Read deliveries only for open receipts, and only one endpoint name for each.
 select r.id, r.expected, r.acked, r.discarded, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, d.next_at,

@@ -99,14 +99,12 @@ select pg_advisory_unlock_all();
 -- name: count_backlog
 -- parameters:
 -- index: deliveries_pending, deliveries_leased
--- Count a column that only the intended index has. Another index also covers the status, but includes all delivered
--- rows.
-select (select count(due_at) from deliveries where status = 'pending')
-     + (select count(coalesce(lease_until, '-infinity')) from deliveries where status = 'in_flight');
+select (select count(*) from deliveries where status = 'pending')
+     + (select count(*) from deliveries where status = 'in_flight');
 
 -- name: measure_queue
 -- parameters: retry window seconds, window seconds of the preset, ack seconds
--- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_of_endpoint, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
+-- index: deliveries_pending, deliveries_leased, deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group, deliveries_to_pending, endpoints_pkey or endpoints_page or endpoints_name or endpoints_every_name, journal_pkey
 -- Measure the queue for the gauges. Each count is an index-only scan for one status, because `in ('pending',
 -- 'in_flight')` would match no partial index.
 --
@@ -117,8 +115,7 @@ select (select count(due_at) from deliveries where status = 'pending')
 -- So are parked deliveries: the delivery that they wait for decides.
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
--- in-flight deliveries are found from these deliveries, unless there are so many that checking every endpoint is
--- cheaper.
+-- in-flight deliveries are found while counting these deliveries.
 with recursive pending_queue as (
     (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
     union all
@@ -129,21 +126,16 @@ with recursive pending_queue as (
         order by d.endpoint_id, d.due_at limit 1
     ) n
 ), held as materialized (
-    select count(coalesce(d.lease_until, '-infinity')) as rows from deliveries d where d.status = 'in_flight'
+    select d.endpoint_id, count(*) as rows, count(*) filter (where d.lease_until < now()) as expired
+    from deliveries d where d.status = 'in_flight' group by d.endpoint_id
 ), endpoint_queue as (
     select l.endpoint_id, 'pending'::delivery_status as status from pending_queue l
     union all
-    (select distinct d.endpoint_id, 'in_flight'::delivery_status from deliveries d
-     where d.status = 'in_flight' and coalesce(d.lease_until, '-infinity') is not null
-       and (select h.rows from held h) <= 20000)
-    union all
-    select e.id, 'in_flight'::delivery_status from endpoints e
-    where e.status = 'active' and e.removed_at is null and (select h.rows from held h) > 20000
+    select h.endpoint_id, 'in_flight'::delivery_status from held h
 )
 select (select count(d.due_at) from deliveries d where d.status = 'pending') as pending,
-       (select h.rows from held h) as in_flight,
-       (select count(d.lease_until) from deliveries d where d.status = 'in_flight' and d.lease_until < now())
-           as leases_expired,
+       (select coalesce(sum(h.rows), 0)::bigint from held h) as in_flight,
+       (select coalesce(sum(h.expired), 0)::bigint from held h) as leases_expired,
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
        -- The timestamp in a delivery id comes from the gateway's clock, so take the age from the journal, which uses
        -- the database's clock.
@@ -156,9 +148,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
         ) e
         cross join lateral (
             select seen.journal_day, seen.receipt_id from (
-                select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed, d.due_at
-                from deliveries d
-                where d.endpoint_id = l.endpoint_id and d.status = l.status order by d.id limit 1000
+                select d.* from deliveries_to(l.endpoint_id, l.status) d order by d.endpoint_id, d.id limit 1000
             ) seen
             where case when seen.is_replayed or seen.due_at = parked_at() then false
                        when seen.received_at is not null then seen.received_at + $3::float8 * interval '1 second' > now()
@@ -166,7 +156,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
                                          * case when e.retry ? 'preset' then $2::float8
                                                 else coalesce((e.retry ->> 'window_seconds')::float8, $1::float8) end
                                      > now(), true) end
-            order by seen.id limit 1
+            order by seen.endpoint_id, seen.id limit 1
         ) first
         cross join lateral (
             select j0.committed_at from journal j0

@@ -99,15 +99,15 @@ select (select count(*) from partitions_of('delivery_attempts') p
 
 -- name: detach_endpoint_secrets
 -- parameters: batch integer, grace seconds
--- index: deliveries_of_endpoint
+-- index: deliveries_pending or deliveries_to_pending, deliveries_leased
 -- Detach expired previous secrets, and all secrets of a removed endpoint with no backlog. If a revived event later
 -- adds a delivery for that endpoint, the reaper dead-letters it without sending.
 with over as materialized (
     select e.id, r.removed from endpoints e
     cross join lateral (
         select coalesce(e.removed_at < now() - $2::double precision * interval '1 second', false)
-               and not exists (select from deliveries d
-                               where d.endpoint_id = e.id and d.status in ('pending', 'in_flight')) as removed
+               and not exists (select from deliveries_to(e.id, 'pending') offset 0)
+               and not exists (select from deliveries_to(e.id, 'in_flight') offset 0) as removed
         offset 0
     ) r
     where e.previous_secret_expires_at < now() - $2::double precision * interval '1 second'

@@ -3,7 +3,7 @@
 -- name: list_attempts
 -- parameters: tenant, low id, high id, is ascending, limit, types text[], channel, receipt, endpoint, is success,
 --             status class, max deliveries, newest delivery id
--- index: deliveries_pkey, deliveries_of_endpoint, deliveries_troubled, delivery_attempts_pkey, journal_pkey
+-- index: deliveries_pkey, deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, delivery_attempts_pkey, journal_pkey
 -- List the attempts of one event, optionally to one endpoint, or else those of one endpoint.
 --
 -- Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's attempts are those of its
@@ -17,10 +17,9 @@ with candidates as (
     union
     select d.* from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
     cross join lateral (
-        select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d
-        where $8 is null and (d.endpoint_id, d.status, d.id) <= ($9, s.status, $13::uuid)
-          and (d.endpoint_id, d.status, d.id) >= ($9, s.status, '00000000-0000-0000-0000-000000000000'::uuid)
-        order by d.endpoint_id desc, d.status desc, d.id desc limit $12
+        select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null
+        from deliveries_to($9, s.status) d where $8 is null and d.id <= $13::uuid
+        order by d.endpoint_id desc, d.id desc limit $12
     ) d
     union
     (select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d

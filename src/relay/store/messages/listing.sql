@@ -29,21 +29,21 @@ select (select s.id from seen s where s.place = $5::bigint) as reached,
 
 -- name: walk_endpoint_messages
 -- parameters: tenant, low id, high id, is ascending, window, wanted, types text[], channel, endpoint, statuses text[]
--- index: deliveries_of_endpoint, journal_pkey, delivery_attempts_pkey
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
 -- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are omitted.
 with seen as materialized (
     select d.*, row_number() over (order by case when $4::boolean then d.id end, d.id desc) as place
     from unnest($10::text[]::delivery_status[]) as s (status)
     cross join lateral (
-        (select d.id, d.receipt_id, d.journal_day from deliveries d
-         where $4 and (d.endpoint_id, d.status, d.id) > ($9::uuid, s.status, overlay($2::uuid::text placing 'ffffffff' from 29)::uuid)
-           and (d.endpoint_id, d.status, d.id) < ($9, s.status, overlay($3::uuid::text placing '00000000' from 29)::uuid)
-         order by d.endpoint_id, d.status, d.id limit $5)
+        (select d.id, d.receipt_id, d.journal_day from deliveries_to($9::uuid, s.status) d
+         where $4 and d.id > overlay($2::uuid::text placing 'ffffffff' from 29)::uuid
+           and d.id < overlay($3::uuid::text placing '00000000' from 29)::uuid
+         order by d.endpoint_id, d.id limit $5)
         union all
-        (select d.id, d.receipt_id, d.journal_day from deliveries d
-         where not $4 and (d.endpoint_id, d.status, d.id) > ($9, s.status, overlay($2::text placing 'ffffffff' from 29)::uuid)
-           and (d.endpoint_id, d.status, d.id) < ($9, s.status, overlay($3::text placing '00000000' from 29)::uuid)
-         order by d.endpoint_id desc, d.status desc, d.id desc limit $5)
+        (select d.id, d.receipt_id, d.journal_day from deliveries_to($9, s.status) d
+         where not $4 and d.id > overlay($2::text placing 'ffffffff' from 29)::uuid
+           and d.id < overlay($3::text placing '00000000' from 29)::uuid
+         order by d.endpoint_id desc, d.id desc limit $5)
     ) d
 )
 select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,

@@ -1,6 +1,172 @@
 -- Create or replace the functions that the preceding migrations need. Some call others that are defined later.
 set local check_function_bodies = off;
 
+-- Record explicit acknowledgments and update their receipts.
+--
+-- The arrays hold one element per request. Each request names either a delivery or an endpoint (`p_consumer`) and has
+-- null for the other. Return one row per request whose delivery is now acknowledged, with its 1-based index in `place`.
+--
+-- An ack is accepted in any state except void, including in flight, dead and discarded. Repeating it changes nothing. A
+-- lease in progress moves to `acked_token`, so that record_outcomes does not treat the attempt as late. Locks are taken
+-- in the standard order: deliveries by id, then receipts by id.
+create or replace function ack_deliveries(p_tenant text[], p_receipt uuid[], p_delivery uuid[], p_consumer text[])
+returns table (place integer, delivery_id uuid, endpoint_id uuid, consumer text, acked_at timestamptz, is_new boolean,
+               outcome receipt_outcome, closed boolean)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    places integer[];
+    wanted uuid[];
+    newly_acked uuid[];
+    of_receipts uuid[];
+    given_up integer[];
+    held_receipts uuid[];
+    held_outcomes receipt_outcome[];
+begin
+    select array_agg(w.place), array_agg(w.id) into places, wanted
+    from (
+        select o.place::integer as place, d.id
+        from unnest(p_tenant, p_receipt, p_delivery) with ordinality as o (tenant, receipt, delivery, place)
+        cross join lateral (
+            select d0.id from deliveries d0
+            where d0.id = o.delivery and d0.receipt_id = o.receipt and d0.tenant = o.tenant
+            offset 0
+        ) d
+        union
+        -- A removed endpoint may have had the same name. Prefer the current one.
+        (select distinct on (o.place) o.place::integer, d.id
+        from unnest(p_tenant, p_receipt, p_consumer) with ordinality as o (tenant, receipt, consumer, place)
+        cross join lateral (
+            select e0.id, e0.removed_at from endpoints e0 where e0.tenant = o.tenant and e0.name = o.consumer offset 0
+        ) e
+        cross join unnest('{pending,in_flight,delivered,dead}'::delivery_status[]) as s (status)
+        cross join lateral (
+            select d0.id from deliveries_to(e.id, s.status) d0
+            where d0.receipt_id = o.receipt
+              and d0.id between overlay(o.receipt::text placing '00000000' from 29)::uuid
+                            and overlay(o.receipt::text placing 'ffffffff' from 29)::uuid
+            order by d0.endpoint_id, d0.id limit 1
+        ) d
+        order by o.place, e.removed_at desc nulls first, e.id desc)
+    ) w;
+    if wanted is null then
+        return;
+    end if;
+    perform from deliveries d where d.id = any (wanted) order by d.id for no key update of d;
+
+    with held as materialized (
+        select d.id, d.discarded_at is not null as discarded from deliveries d
+        where d.id = any (wanted) and d.status not in ('delivered', 'void')
+    ), moved as (
+        update deliveries d
+        set status = 'delivered', acked_at = now(), acked_token = d.lease_token, lease_token = null,
+            lease_until = null, dead_reason = null, discarded_at = null
+        from held h where d.id = h.id
+        returning d.id, d.receipt_id, h.discarded
+    )
+    select array_agg(m.id), array_agg(m.receipt_id), array_agg(m.discarded::integer)
+    into newly_acked, of_receipts, given_up from moved m;
+
+    if newly_acked is not null then
+        select array_agg(l.id), array_agg(l.outcome) into held_receipts, held_outcomes
+        from (select r.id, r.outcome from receipts r where r.id = any (of_receipts) order by r.id for no key update) l;
+        update receipts r
+        set acked = r.acked + a.acks, discarded = r.discarded - a.discards, outcome = n.outcome,
+            -- A receipt that was closed by a discard gets a new closing time only if its outcome changes.
+            closed_at = case when n.outcome is null then null
+                             when n.outcome = r.outcome then r.closed_at else clock_timestamp() end
+        from (select x.id, count(*)::integer as acks, sum(x.discards)::integer as discards
+              from unnest(of_receipts, given_up) as x (id, discards) group by x.id) a
+        cross join lateral (
+            select case when k.outcome = 'expired' and o.outcome = 'closed_incomplete' then k.outcome
+                        else o.outcome end as outcome
+            from receipts k
+            cross join lateral (
+                select closing_outcome(k.expected, k.acked + a.acks, k.discarded - a.discards, k.redriven) as outcome
+            ) o
+            where k.id = a.id
+        ) n
+        where r.id = a.id;
+    end if;
+
+    return query
+        select w.place, d.id, d.endpoint_id, e.name, d.acked_at, coalesce(d.id = any (newly_acked), false), r.outcome,
+               coalesce(d.id = any (newly_acked), false) and r.outcome is not null
+                   and r.outcome is distinct from b.outcome
+        from unnest(places, wanted) as w (place, id)
+        join deliveries d on d.id = w.id and d.status = 'delivered'
+        join endpoints e on e.id = d.endpoint_id
+        join receipts r on r.id = d.receipt_id
+        left join unnest(held_receipts, held_outcomes) as b (id, outcome) on b.id = r.id;
+end $$;
+
+-- Apply a change of `ordering` or `on_dead_letter` to the next `p_batch` deliveries of an endpoint's backlog.
+--
+-- A null `p_endpoint` selects the oldest change. None of the endpoint's keys is released until the last batch, which
+-- marks them all.
+create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
+declare
+    change order_changes;
+    batch uuid[];
+begin
+    select * into change from order_changes c where p_endpoint is null or c.endpoint_id = p_endpoint
+    order by c.id limit 1 for update;
+    if not found then
+        return;
+    end if;
+    batch := array(
+        select d.id from unnest('{pending,in_flight,dead}'::delivery_status[]) as s (status)
+        cross join lateral (
+            select d0.id from deliveries_to(change.endpoint_id, s.status) d0 where d0.id > change.reached
+            order by d0.endpoint_id, d0.id limit p_batch
+        ) d
+        order by d.id limit p_batch);
+    perform from deliveries d where d.id = any (batch) order by d.id for no key update;
+    perform order_deliveries(batch);
+    if cardinality(batch) = p_batch then
+        update order_changes c set reached = batch[p_batch] where c.id = change.id;
+        return;
+    end if;
+
+    -- Keep release_ordered from dropping a mark whose cause the next statement cannot see.
+    perform pg_advisory_xact_lock(hashtext('release_ordered'));
+    insert into order_marks (endpoint_id, order_key)
+    select distinct d.endpoint_id, d.order_key from deliveries d
+    where d.endpoint_id = change.endpoint_id and d.order_key is not null and d.status in ('pending', 'in_flight', 'dead');
+    delete from order_changes c where c.id = change.id;
+end $$;
+
+-- Return a receipt's outcome for the given counters, or null if it is still open.
+--
+-- A receipt closes when all of its deliveries are acknowledged or discarded. An unrouted event counts as one delivery.
+-- Casting the whole `case` from text would keep the planner from inlining this function.
+create or replace function closing_outcome(p_expected integer, p_acked integer, p_discarded integer, p_redriven boolean)
+returns receipt_outcome language sql immutable as $$
+    select case when p_acked + p_discarded < greatest(p_expected, 1) then null
+                when p_discarded > 0 then 'closed_incomplete'
+                when p_redriven then 'delivered_after_redrive'
+                else 'delivered'::receipt_outcome end
+$$;
+
+-- Return an endpoint's deliveries in one status, other than void. To read them in id order through an index, order by
+-- `endpoint_id` and `id`.
+--
+-- Each status has its own partial index, which a plan can use only for a constant status. The planner inlines this
+-- function into one scan per status and runs only the scan that matches `p_status`. Comparing with `any` keeps it from
+-- merging the two conditions on the status, and from getting the order out of the primary key.
+create or replace function deliveries_to(p_endpoint uuid, p_status delivery_status) returns table (
+    id uuid, receipt_id uuid, endpoint_id uuid, tenant text, journal_day date, due_at timestamptz, attempts integer,
+    generation_started_at timestamptz, received_at timestamptz, last_error text, owed_by xid8, is_replayed boolean
+) language sql stable as $$
+    select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.due_at, d.attempts, d.generation_started_at,
+           d.received_at, d.last_error, d.owed_by, d.is_replayed
+    from (select *, 'pending'::delivery_status as scanned from deliveries
+          union all select *, 'in_flight'::delivery_status from deliveries
+          union all select *, 'delivered'::delivery_status from deliveries
+          union all select *, 'dead'::delivery_status from deliveries) d
+    where d.scanned = p_status and d.status = any (array[d.scanned]) and d.endpoint_id = any (array[p_endpoint])
+$$;
+
 -- Return the fields that describe a delivery in an operational event, or an empty object if it does not exist.
 --
 -- Response bodies and error messages are left out, because they can contain credentials or personal data.
@@ -18,6 +184,81 @@ create or replace function describe_delivery(p_delivery uuid) returns jsonb lang
     ), '{}');
 end $$;
 
+-- Return whether an endpoint is at its concurrency limit.
+--
+-- That is the case if the last claim used all of its slots and it still has a leased delivery. Deliveries waiting for
+-- an explicit ack hold no slot. The two bounds force a scan of this endpoint's index entries from the newest,
+-- where leased deliveries usually are.
+create or replace function is_full(s endpoint_state) returns boolean language sql stable as $$
+    select s.full_at is not null and coalesce((
+        select true from deliveries d
+        where d.endpoint_id between s.endpoint_id and s.endpoint_id and d.status = 'in_flight'
+          and d.lease_until is not null
+        order by d.endpoint_id desc, d.id desc limit 1), false)
+$$;
+
+-- Return whether an endpoint has no failures on record, so that a success changes nothing in its state.
+create or replace function is_healthy(s endpoint_state) returns boolean language sql immutable as $$
+    select s.breaker = 'closed' and s.failures = 0 and s.failing_since is null and s.failing_reported_at is null
+$$;
+
+-- Return the leased deliveries in a range of ids, which deliveries_owed omits.
+--
+-- The order makes this a scan of deliveries_leased. It reads the table only for the entries that match.
+create or replace function leased_between(p_first uuid, p_last uuid) returns table (id uuid, receipt_id uuid, tenant text)
+language sql stable as $$
+    select d.id, d.receipt_id, d.tenant from deliveries d
+    where d.status = 'in_flight' and d.lease_until is not null and d.id between p_first and p_last
+    order by d.endpoint_id, d.id offset 0
+$$;
+
+-- Note that healthy endpoints have responded. If an endpoint's state is locked, its next response does that instead.
+create or replace function note_responses(p_endpoints uuid[]) returns void language plpgsql as $$ begin
+    update endpoint_state s set answered_at = now()
+    where s.ctid = any (array(
+        select q.ctid from endpoint_state q
+        where q.endpoint_id = any (p_endpoints) and q.failing_since is null for no key update skip locked));
+end $$;
+
+-- Return the receipt ids in a range that have outstanding work.
+--
+-- That means a pending, in-flight or undiscarded dead delivery, or an unrouted event in the dead-letter queue. At most
+-- `p_most` deliveries and `p_most` unrouted events are read per tenant, plus the leased deliveries.
+-- Skip scans find the tenants that have any, so idle tenants cost nothing.
+create or replace function owed_between(p_first uuid, p_last uuid, p_most integer) returns table (id uuid) language sql stable as $$
+    with recursive owing (id) as (
+        select ''::text
+        union all
+        select (select d0.tenant from deliveries d0
+                where d0.tenant > t.id and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
+                  and d0.lease_token is null
+                order by d0.tenant, d0.id limit 1)
+        from owing t where t.id is not null
+    ), unrouted (id) as (
+        select ''::text
+        union all
+        select (select r0.tenant from receipts r0 where r0.tenant > t.id and r0.unrouted_at is not null
+                order by r0.tenant, r0.id limit 1)
+        from unrouted t where t.id is not null
+    )
+    select d.receipt_id from owing t
+    cross join lateral (
+        select d0.receipt_id from deliveries d0
+        where d0.tenant = t.id and d0.id between p_first and p_last
+          and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null and d0.lease_token is null
+        limit p_most
+    ) d
+    union
+    select d.receipt_id from leased_between(p_first, p_last) d
+    union
+    select u.id from unrouted t
+    cross join lateral (
+        select r0.id from receipts r0
+        where r0.tenant = t.id and r0.id between p_first and p_last and r0.unrouted_at is not null
+        limit p_most
+    ) u
+$$;
+
 -- Unpack an endpoint's counts from recent_attempts.
 create or replace function recent_attempts_of(p_endpoint uuid, p_since timestamptz)
 returns table (at timestamptz, bucket smallint, failed boolean, acked boolean, attempts integer)
@@ -27,6 +268,289 @@ language sql stable as $$
     where r.shard = get_byte(uuid_send(p_endpoint), 15) and r.at >= p_since and p_endpoint = any (r.endpoints)
     offset 0
 $$;
+
+-- Store a batch of attempts and update their deliveries, receipts and endpoint states.
+--
+-- The o_* arrays hold one element per attempt. A delivery changes only if it still has the attempt's lease token.
+-- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
+-- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
+--
+-- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
+-- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
+-- changes from teach_lanes, and endpoints that an infinite `o_hold` disabled.
+--
+-- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id. Operational events
+-- come last.
+create or replace function record_outcomes(
+    o_delivery uuid[], o_token uuid[], o_receipt uuid[], o_claimed_at timestamptz[], o_attempt integer[],
+    o_generation integer[], o_class text[], o_move text[], o_delay double precision[], o_dead_reason text[],
+    o_reason text[], o_status_code smallint[], o_error_class text[], o_snippet text[], o_wait_ms real[],
+    o_connect_ms real[], o_send_ms real[], o_first_byte_ms real[], o_total_ms real[], o_display_url text[],
+    o_endpoint uuid[], o_answered boolean[], o_hold double precision[], o_hold_reason text[],
+    p_threshold integer, p_cooldown double precision, p_max_cooldown double precision, o_headers text[] default null
+) returns table (
+    delivery_id uuid, lease_token uuid, moved boolean, outcome receipt_outcome, lane uuid, breaker breaker_status,
+    trips integer
+)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    held uuid[];
+    held_tokens uuid[];
+    settled uuid[];
+    settled_tokens uuid[];
+    settled_lanes uuid[];
+    settled_troubled uuid[];
+    moved_before uuid[];
+    moved_before_tokens uuid[];
+    acked_before uuid[];
+    acked_receipts uuid[];
+    closed_receipts uuid[];
+    closed_outcomes receipt_outcome[];
+    closed_before receipt_outcome[];
+    receipts_before uuid[];
+    lanes uuid[];
+    troubled uuid[];
+    quiet uuid[];
+    gone uuid[];
+    gone_reasons text[];
+    events jsonb := '[]';
+begin
+    -- held: deliveries that still have their claim's token, locked in id order.
+    select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
+           array_agg(distinct l.endpoint) filter (where l.is_troubled)
+    into held, held_tokens, lanes, troubled
+    from (
+        select d.id, d.lease_token, o.endpoint,
+               o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+            as o (delivery, token, endpoint, answered, hold, class)
+        join deliveries d on d.id = o.delivery and d.lease_token = o.token
+        order by d.id for no key update of d
+    ) l;
+
+    with moved as (
+        update deliveries d
+        set status = case o.move when 'ack' then 'delivered' when 'receive' then 'in_flight'
+                                 when 'retry' then 'pending' else 'dead' end::delivery_status,
+            lease_token = null, lease_until = null,
+            due_at = case when o.move = 'retry' then now() + o.delay * interval '1 second' else d.due_at end,
+            received_at = case when o.move = 'receive' then now() end,
+            acked_at = case when o.move = 'ack' then now() end,
+            dead_at = case when o.move = 'bury' then now() end,
+            dead_reason = o.dead_reason::dead_reason,
+            last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
+            generation_attempts = d.generation_attempts - c.is_cut_short::integer,
+            internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
+            cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
+        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class)
+            as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class)
+        -- An attempt that Relay itself aborted does not count toward the endpoint's attempt limit.
+        cross join lateral (
+            select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short
+        ) c
+        where d.id = o.delivery and d.id = any (held) and d.lease_token = o.token
+        returning d.receipt_id, o.move
+    )
+    select array_agg(m.receipt_id) filter (where m.move = 'ack') into acked_receipts from moved m;
+
+    -- settled: deliveries that an explicit ack completed during the send. Their attempts are not late.
+    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+        select array_agg(s.id), array_agg(s.acked_token), array_agg(distinct s.endpoint),
+               array_agg(distinct s.endpoint) filter (where s.is_troubled)
+        into settled, settled_tokens, settled_lanes, settled_troubled
+        from (
+            select d.id, d.acked_token, o.endpoint,
+                   o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+                as o (delivery, token, endpoint, answered, hold, class)
+            join deliveries d on d.id = o.delivery and d.acked_token = o.token
+        ) s;
+        lanes := lanes || settled_lanes;
+        troubled := troubled || settled_troubled;
+    end if;
+
+    insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, reason,
+                                   status_code, error_class, snippet, wait_ms, connect_ms, send_ms, first_byte_ms,
+                                   total_ms, display_url, late, response_headers)
+    select o.delivery, o.claimed_at + o.wait_ms * interval '1 millisecond', o.token, o.attempt, o.generation,
+           o.class::outcome_class, o.reason, o.status_code, o.error_class, o.snippet, o.wait_ms, o.connect_ms,
+           o.send_ms, o.first_byte_ms, o.total_ms, o.display_url, h.id is null, o.headers
+    from unnest(o_delivery, o_claimed_at, o_token, o_attempt, o_generation, o_class, o_reason, o_status_code,
+                o_error_class, o_snippet, o_wait_ms, o_connect_ms, o_send_ms, o_first_byte_ms, o_total_ms,
+                o_display_url, o_headers)
+        as o (delivery, claimed_at, token, attempt, generation, class, reason, status_code, error_class, snippet,
+              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
+    left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+        on h.id = o.delivery and h.token = o.token
+    order by o.delivery, o.token
+    on conflict do nothing;
+
+    if acked_receipts is not null then
+        perform from receipts r where r.id = any (acked_receipts) order by r.id for no key update;
+        with progressed as (
+            update receipts r
+            set acked = r.acked + a.acks,
+                outcome = closing_outcome(r.expected, r.acked + a.acks, r.discarded, r.redriven),
+                -- Use the clock, so that this follows every ack, even one from a transaction that began later.
+                closed_at = case when r.acked + a.acks + r.discarded >= r.expected then clock_timestamp() end
+            from (select x.id, count(*)::integer as acks from unnest(acked_receipts) as x (id) group by x.id) a
+            where r.id = a.id
+            returning r.id, r.outcome
+        )
+        select array_agg(p.id), array_agg(p.outcome) into closed_receipts, closed_outcomes
+        from progressed p where p.outcome is not null;
+    end if;
+
+    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+        perform erase_late_attempts(array(select unnest(o_delivery) except select unnest(held)));
+    end if;
+
+    -- The remaining attempts are late or were recorded by an earlier call.
+    if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
+        select array_agg(a.delivery_id), array_agg(a.lease_token),
+               array_agg(a.delivery_id) filter (where o.move = 'ack')
+        into moved_before, moved_before_tokens, acked_before
+        from unnest(o_delivery, o_token, o_claimed_at, o_wait_ms, o_move)
+            as o (delivery, token, claimed_at, wait_ms, move)
+        join delivery_attempts a
+            on a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
+               and a.lease_token = o.token and not a.late
+        where not exists (
+            select from unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+            where h.id = o.delivery and h.token = o.token
+        );
+        select array_agg(r.id), array_agg(r.outcome) into receipts_before, closed_before
+        from (select distinct d.receipt_id, d.xmin as written_by from deliveries d
+              where d.id = any (acked_before) and d.status = 'delivered') b
+        join receipts r on r.id = b.receipt_id and r.xmin = b.written_by and r.outcome is not null;
+    end if;
+
+    select array_agg(s.endpoint_id) filter (where not h.is_healthy),
+           array_agg(s.endpoint_id) filter (where h.is_healthy and was_quiet(s, now()))
+    into lanes, quiet
+    from endpoint_state s
+    cross join lateral (select is_healthy(s) and s.endpoint_id <> all (coalesce(troubled, '{}')) as is_healthy) h
+    where s.endpoint_id = any (lanes);
+    if lanes is not null then
+        return query
+            select null::uuid, null::uuid, false, null::receipt_outcome, m.lane, m.breaker, m.trips
+            from teach_lanes(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token,
+                             o_claimed_at, o_endpoint, o_answered, o_hold, o_hold_reason, p_threshold, p_cooldown,
+                             p_max_cooldown) m;
+        events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
+                                 o_endpoint, o_class, o_error_class);
+    end if;
+    if quiet is not null then
+        perform note_responses(quiet);
+    end if;
+
+    if 'infinity' = any (o_hold) then
+        select array_agg(g.endpoint), array_agg(g.reason) into gone, gone_reasons from (
+            select o.endpoint, min(o.reason) as reason
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+                on h.id = o.delivery and h.token = o.token
+            where o.hold = 'infinity' group by o.endpoint
+        ) g;
+        events := events || disable_endpoints(gone, gone_reasons, 'gone');
+        return query
+            select null::uuid, null::uuid, false, null::receipt_outcome, g.id, null::breaker_status, null::integer
+            from unnest(gone) as g (id);
+    end if;
+
+    -- Svix reports a message whose fourth attempt fails, and reports it again if it then succeeds.
+    if 4 <= any (o_attempt) then
+        events := events || to_jsonb(array(
+            select jsonb_build_object(
+                'type', 'relay.svix.message.attempt.' || case when o.attempt = 4 then 'failing' else 'recovered' end,
+                'endpoint_id', o.endpoint, 'delivery_id', o.delivery)
+            from unnest(o_delivery, o_token, o_endpoint, o_attempt, o_class)
+                as o (delivery, token, endpoint, attempt, class)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where case when o.class = 'success' then o.attempt > 4 else o.attempt = 4 end));
+    end if;
+    if 'exhausted' = any (o_dead_reason) then
+        events := events || to_jsonb(array(
+            select exhausted_event(o.endpoint, o.delivery, o.reason)
+            from unnest(o_delivery, o_token, o_endpoint, o_dead_reason) as o (delivery, token, endpoint, reason)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where o.reason = 'exhausted'));
+    end if;
+    if events <> '[]' then
+        perform append_operational_events(events);
+    end if;
+
+    return query
+        select o.delivery, o.token, case when s.id is null then h.id is not null end, c.outcome, null::uuid,
+               null::breaker_status, null::integer
+        from unnest(o_delivery, o_token, o_receipt) as o (delivery, token, receipt)
+        left join unnest(held || moved_before, held_tokens || moved_before_tokens) as h (id, token)
+            on h.id = o.delivery and h.token = o.token
+        left join unnest(settled, settled_tokens) as s (id, token) on s.id = o.delivery and s.token = o.token
+        left join unnest(closed_receipts || receipts_before, closed_outcomes || closed_before) as c (receipt, outcome)
+            on c.receipt = o.receipt;
+end $$;
+
+-- Record acknowledged attempts as record_outcomes would, but without its special cases, at less than half the cost.
+--
+-- The o_* arrays hold one element per attempt and are sorted by delivery id, so `width_bucket` finds an id's index by
+-- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its delivery no longer has its lease
+-- token or its endpoint is not healthy. Return the indexes of the recorded attempts, and the receipts that closed with
+-- their outcomes.
+--
+-- Without bitmap scans, each update follows the primary key and so locks its rows in the standard order. Locking them
+-- beforehand would write another WAL record per row.
+create or replace function record_successes(
+    o_delivery uuid[], o_token uuid[], o_status_code smallint[], o_snippet text[], o_display_url text[],
+    o_headers text[], o_wait_ms real[], o_connect_ms real[], o_send_ms real[], o_first_byte_ms real[],
+    o_total_ms real[], p_endpoints uuid[], out recorded integer[], out closed uuid[], out outcomes text[]
+) language plpgsql set enable_bitmapscan = off as $$
+declare
+    unhealthy uuid[];
+    quiet uuid[];
+    acked_receipts uuid[];
+begin
+    select coalesce(array_agg(s.endpoint_id) filter (where not is_healthy(s)), '{}'),
+           array_agg(s.endpoint_id) filter (where is_healthy(s) and was_quiet(s, now()))
+    into unhealthy, quiet
+    from endpoint_state s where s.endpoint_id = any (p_endpoints);
+
+    with delivered as (
+        update deliveries d
+        set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null, received_at = null,
+            dead_at = null, internal_failures = null, cut_short_tries = null
+        where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
+          and d.endpoint_id <> all (unhealthy)
+        returning d.id, d.receipt_id, d.claimed_at, d.attempts, d.generation, width_bucket(d.id, o_delivery) as i
+    ), stored as (
+        insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code,
+                                       snippet, display_url, response_headers, wait_ms, connect_ms, send_ms,
+                                       first_byte_ms, total_ms)
+        select d.id, d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_token[i], d.attempts, d.generation,
+               'success', o_status_code[i], o_snippet[i], o_display_url[i], o_headers[i], o_wait_ms[i],
+               o_connect_ms[i], o_send_ms[i], o_first_byte_ms[i], o_total_ms[i]
+        from delivered d
+    )
+    select array_agg(d.i), array_agg(d.receipt_id) into recorded, acked_receipts from delivered d;
+
+    with progressed as (
+        update receipts r
+        set (acked, outcome, closed_at) = (
+            select a.acked, closing_outcome(r.expected, a.acked, r.discarded, r.redriven),
+                   -- Use the clock, so that this follows every ack, even one from a transaction that began later.
+                   case when a.acked + r.discarded >= r.expected then clock_timestamp() end
+            from (select r.acked + cardinality(array_positions(acked_receipts, r.id)) as acked offset 0) a)
+        where r.id = any (acked_receipts)
+        returning r.id, r.outcome
+    )
+    select array_agg(p.id), array_agg(p.outcome::text) into closed, outcomes from progressed p where p.outcome is not null;
+
+    if quiet is not null then
+        perform note_responses(quiet);
+    end if;
+end $$;
 
 -- Restore the void events among the given receipts, and return their ids.
 --
@@ -74,3 +598,8 @@ begin
     end loop;
     return histogram;
 end $$;
+
+-- Return whether an endpoint's `answered_at` needs refreshing. To limit writes, that happens at most once a minute.
+create or replace function was_quiet(s endpoint_state, p_now timestamptz) returns boolean language sql stable as $$
+    select s.answered_at is null or s.answered_at < p_now - interval '1 minute'
+$$;

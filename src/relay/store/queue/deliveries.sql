@@ -387,7 +387,7 @@ with expired as materialized (
     select d.id, d.lease_token from deliveries d
     where d.status = 'in_flight' and d.lease_until < now()
       and (select e.transport from endpoints e where e.id = d.endpoint_id) is distinct from 'pull'
-    order by d.lease_until limit $1
+    order by d.endpoint_id, d.id limit $1
     for no key update skip locked
 ), reaped as (
     update deliveries d
@@ -406,7 +406,7 @@ select r.id, r.endpoint_id from reaped r;
 
 -- name: dead_letter_removed
 -- parameters: batch integer
--- index: endpoints_removed, deliveries_pending, deliveries_of_endpoint or deliveries_received
+-- index: endpoints_removed, deliveries_pending, deliveries_leased or deliveries_received
 -- Dead-letter the deliveries to removed endpoints that are pending or waiting for an ack. The next call handles any
 -- append that ran concurrently with the removal.
 with backlog as materialized (

@@ -16,5 +16,5 @@ insert into order_changes (endpoint_id) select e.id from endpoints e where e.ten
 
 -- name: apply_order_change
 -- parameters: endpoint or null, batch integer
--- index: order_changes_pkey, deliveries_of_endpoint, deliveries_pkey
+-- index: order_changes_pkey, deliveries_to_pending, deliveries_pkey
 select apply_order_change($1, $2);

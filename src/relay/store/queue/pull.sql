@@ -69,7 +69,7 @@ select d.id, d.lease_token, d.receipt_id, d.endpoint_id, e.name, is_customer(e.t
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 where d.status = 'in_flight' and d.lease_until < now() and e.transport = 'pull'
-order by d.lease_until limit $1;
+order by d.endpoint_id, d.id limit $1;
 
 -- name: find_lapsed_leases
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
