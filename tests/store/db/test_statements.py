@@ -124,7 +124,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
     rollups = {"try_signal_days", "days_to_roll_up", "commits_between", "keep_commit_day", "forget_signals"}
     rollups |= {"lately_removed_tenants"}
-    global_statements |= {"lock_next_erasure", "advance_erasure"}
+    global_statements |= {"any_erasure_running", "lock_next_erasure", "advance_erasure"}
     global_statements |= journal_wide | rollups
     user_facing_files = (
         "auth/audit.sql",

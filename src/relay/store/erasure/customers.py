@@ -40,6 +40,9 @@ class CustomerDeletions:
 
     async def advance(self) -> bool:
         """Take one step of any deletion that is due. Return whether there was one."""
+        async with self._database.connection() as connection:  # An idle poll needs no transaction.
+            if not await connection.fetchval(statements.text("any_deletion_due")):
+                return False
         async with self._database.transaction() as connection:
             tenant = await connection.fetchval(statements.text("lock_next_deletion"))
             if tenant is None:

@@ -67,6 +67,9 @@ class ErasureStore:
 
     async def advance(self) -> int | None:
         """Take one step of any running erasure. Return the number of receipts that closed, or None if there is none."""
+        async with self._database.connection() as connection:  # An idle poll needs no transaction.
+            if not await connection.fetchval(statements.text("any_erasure_running")):
+                return None
         async with self._database.transaction() as connection:
             erasure_id = await connection.fetchval(statements.text("lock_next_erasure"))
             if erasure_id is None:

@@ -28,6 +28,11 @@ cross join lateral (
 -- index:
 select e.id, e.total, e.erased, e.created_at, e.finished_at from erasures e where e.tenant = $1 and e.id = $2;
 
+-- name: any_erasure_running
+-- parameters:
+-- index: erasures_running
+select true from erasures e where e.finished_at is null order by e.stepped_at limit 1;
+
 -- name: lock_next_erasure
 -- parameters:
 -- index: erasures_running

@@ -52,6 +52,9 @@ class ReplaySteps:
 
     async def take_step(self) -> Step | None:
         """Advance the replay that has waited longest. Return None if no replay is due."""
+        async with self._database.connection() as connection:  # An idle poll needs no transaction.
+            if not await connection.fetchval(statements.text("any_replay_due")):
+                return None
         async with self._database.transaction() as connection:
             row = await connection.fetchrow(statements.text("claim_replay"), self._page_size)
             if row is None:

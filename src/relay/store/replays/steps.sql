@@ -1,5 +1,10 @@
 -- One step of a replay. Locks are taken in this order: the replay, deliveries, receipts, then the endpoint's state.
 
+-- name: any_replay_due
+-- parameters:
+-- index: replays_running
+select true from replays p where p.status = 'running' and p.due_at <= now() order by p.due_at limit 1;
+
 -- name: claim_replay
 -- parameters: max backlog
 -- index: replays_running, endpoints_pkey, endpoint_state_pkey, deliveries_pending
