@@ -9,7 +9,10 @@ ON_FIRST_USE = {"cryptography.x509", "httpx", "jinja2", "jsonschema_rs", "opente
 
 # Each stage imports its modules after those of the stages before it, as a gateway's processes do.
 GATEWAY = [
-    (["relay.cli.main", "relay.cli.commands.server.gateway"], {"asyncpg", "cryptography", "pydantic", "starlette"}),
+    (
+        ["relay.cli.main", "relay.cli.commands.server.gateway"],
+        {"asyncpg", "cryptography", "prometheus_client", "pydantic"},
+    ),
     (["relay.app.gateway"], {"fastapi"}),
     (["relay.app.wiring.apis"], {"relay.console", "relay.portal"}),
 ]

@@ -56,3 +56,8 @@ def test_unrelated_directory_with_same_prefix_is_kept(temp_root: Path) -> None:
     unrelated.mkdir()
     with metrics_directory(PREFIX):
         assert unrelated.exists()
+
+
+def test_directory_is_private() -> None:
+    with metrics_directory("relay-private-") as directory:
+        assert directory.stat().st_mode & 0o777 == 0o700

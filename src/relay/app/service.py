@@ -12,11 +12,10 @@ from contextlib import ExitStack, asynccontextmanager, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from tempfile import gettempdir
+from typing import TYPE_CHECKING
 
 from relay.app.wiring.broker import broker_address
-from relay.app.wiring.embedded import embedded_dsn
-from relay.domain.telemetry.events import Process
-from relay.observability.metrics import MetricsSlot, prepare_metrics_dir, record_worker_lost
+from relay.portability.imports import LazyModule
 from relay.process.errors import CannotRun
 from relay.process.metrics_dir import metrics_directory
 from relay.process.prefork import ForkedWorkers
@@ -25,6 +24,12 @@ from relay.process.sockets import bound_address, listen, local_url
 from relay.process.worker_pool import OnWarning, OnWorkerExit, WorkerPool, WorkerSpec
 from relay.settings import Settings, check_database
 from relay.web.server.tls import tls_from_settings
+
+# The parent keeps its own copy of most of what it imports, and it rarely needs these modules.
+if TYPE_CHECKING:
+    from relay.app.wiring import embedded, metrics
+else:
+    embedded, metrics = LazyModule("relay.app.wiring.embedded"), LazyModule("relay.app.wiring.metrics")
 
 
 def bind_socket(role: Role, settings: Settings) -> socket.socket:
@@ -82,7 +87,7 @@ async def worker_pool(
             forked=forked,
         )
         if metrics_dir is not None:
-            spec = replace(spec, on_exit=_metrics_cleanup(Process(role), metrics_dir, settings.metric_consumers))
+            spec = replace(spec, on_exit=_metrics_cleanup(role, metrics_dir, settings.metric_consumers))
         async with WorkerPool(spec, warn=warn, force_stop=force_stop) as pool:
             yield pool
 
@@ -103,7 +108,7 @@ async def run_service(
     """
     broker_address(settings)
     if settings.database_url is None:
-        embedded_dsn(settings.data_dir.expanduser().absolute())
+        embedded.embedded_dsn(settings.data_dir.expanduser().absolute())
     else:
         check_database(settings)
     listener = bind_socket(role, settings)
@@ -119,12 +124,12 @@ def url_scheme(role: Role, settings: Settings) -> str:
     return "https" if role is Role.GATEWAY and settings.tls_cert is not None else "http"
 
 
-def _metrics_cleanup(process: Process, metrics_dir: Path, consumers: int) -> OnWorkerExit:
+def _metrics_cleanup(role: Role, metrics_dir: Path, consumers: int) -> OnWorkerExit:
     """Return a callback that resets a worker's gauges after the worker exits unexpectedly."""
 
     def clean_slot(slot: int) -> None:
-        with suppress(OSError):  # The replacement worker clears the gauges too, and reports any error.
-            record_worker_lost(process, MetricsSlot(metrics_dir, slot), consumers=consumers)
+        with suppress(OSError, ImportError):  # The replacement worker clears the gauges too, and reports any error.
+            metrics.record_exit(role, metrics_dir, slot, consumers)
 
     return clean_slot
 
@@ -138,7 +143,6 @@ def _shared_metrics_dir(role: Role) -> Iterator[Path | None]:
     with ExitStack() as stack:
         try:
             directory = stack.enter_context(metrics_directory(f"relay-{role}-"))
-            prepare_metrics_dir(directory)
         except OSError as error:
             raise CannotRun(
                 f"Cannot create the {role}'s metrics directory at {error.filename or gettempdir()}: "

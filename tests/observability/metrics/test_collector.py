@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from relay.domain.telemetry import events as t
-from relay.observability.metrics import Metrics, MetricsSlot, prepare_metrics_dir, record_worker_lost
+from relay.observability.metrics import Metrics, MetricsSlot, record_worker_lost
 from relay.observability.metrics.consumer_labels import FILE
 from relay.observability.metrics.layout import build_layout
 from relay.observability.metrics.registry import expose_directory
@@ -29,8 +29,7 @@ def expose(directory: Path, *, consumers: int = 1000) -> tuple[str, bytes]:
 
 @pytest.fixture
 def directory(tmp_path: Path) -> Path:
-    """Prepare a metrics directory as the parent process does."""
-    prepare_metrics_dir(tmp_path / "metrics")
+    (tmp_path / "metrics").mkdir()
     return tmp_path / "metrics"
 
 
@@ -200,19 +199,6 @@ def test_parent_serves_zeros_before_workers_start(directory: Path) -> None:
     alone = scrape(Metrics(DISPATCHER))
     assert read(directory).values.keys() == alone.values.keys()
     assert read(directory).value("relay_leases_reaped_total") == 0
-
-
-def test_new_instance_starts_at_zero(directory: Path) -> None:
-    (worker,) = open_slots(directory, 0)
-    worker.listener(t.LeasesReaped(1))
-    worker.register_consumers(["billing"])
-    worker.close()
-    prepare_metrics_dir(directory)
-    assert list(directory.iterdir()) == []
-
-
-def test_directory_is_private(directory: Path) -> None:
-    assert directory.stat().st_mode & 0o777 == 0o700
 
 
 def test_file_with_other_layout_is_ignored_and_replaced(directory: Path) -> None:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics import Metrics
+from relay.observability.metrics import Metrics, MetricsSlot, record_worker_lost
 from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
+from relay.process.roles import Role
 
 
 @contextmanager
@@ -22,3 +24,8 @@ def open_metrics(process: Process, context: WorkerContext) -> Iterator[Metrics]:
         yield metrics
     finally:
         metrics.close()
+
+
+def record_exit(role: Role, directory: Path, slot: int, consumers: int) -> None:
+    """Count a worker's unexpected exit, and reset its gauges. May raise `OSError`."""
+    record_worker_lost(Process(role), MetricsSlot(directory, slot), consumers=consumers)

@@ -4,6 +4,6 @@ Every label value comes from an enum or is an endpoint's name. Recording a metri
 """
 
 from relay.observability.metrics.registry import Metrics, record_worker_lost
-from relay.observability.metrics.slots import MetricsSlot, prepare_metrics_dir
+from relay.observability.metrics.slots import MetricsSlot
 
-__all__ = ["Metrics", "MetricsSlot", "prepare_metrics_dir", "record_worker_lost"]
+__all__ = ["Metrics", "MetricsSlot", "record_worker_lost"]

@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.observability.metrics import consumer_labels
 from relay.observability.metrics.layout import CELL_BYTES, CellLayout
 
 HEADER_BYTES = 32
@@ -29,13 +28,6 @@ class MetricsSlot:
     @property
     def path(self) -> Path:
         return self.directory / f"slot-{self.number}.cells"
-
-
-def prepare_metrics_dir(directory: Path) -> None:
-    """Create the directory, or clear an earlier instance's files from it. Call this before starting any worker."""
-    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for path in (*directory.glob(_PATTERN), directory / consumer_labels.FILE):
-        path.unlink(missing_ok=True)
 
 
 class Cells:
