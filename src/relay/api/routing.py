@@ -62,7 +62,7 @@ class Router:
 
     def __init__(self, tag: str) -> None:
         self._tag = tag
-        self.routes: list[LazyRoute] = []
+        self.routes: list[BaseRoute] = []
         self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
 
     def operation(

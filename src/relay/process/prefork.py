@@ -59,6 +59,7 @@ class ForkedWorkers:
     def __init__(self) -> None:
         self._sockets: list[tuple[Role, socket.socket]] = []
         self._loader: tuple[int, socket.socket] | None = None
+        self._report = b""
         self._waiting: list[ForkedWorker] = []
         self._lock = asyncio.Lock()
 
@@ -99,10 +100,9 @@ class ForkedWorkers:
 
     async def _adopt(self, loader: int, report: socket.socket) -> None:
         report.setblocking(False)
-        message = b""
         while chunk := await asyncio.get_running_loop().sock_recv(report, 65536):
-            message += chunk
-        result = json.loads(message) if message.endswith(b"\n") else "Cannot load the workers. See the log above."
+            self._report += chunk
+        result = json.loads(self._report) if self._report.endswith(b"\n") else "Cannot load workers. See the log above."
         if isinstance(result, str):
             raise CannotRun(result)
         os.waitpid(loader, 0)  # noqa: ASYNC222 - The loader is exiting. Its workers are then this process's children.

@@ -171,4 +171,7 @@ def _is_for_clients(certificate: x509.Certificate) -> bool:
         usages = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
     except x509.ExtensionNotFound:
         return True
-    return x509.ExtendedKeyUsageOID.CLIENT_AUTH in usages or x509.ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE in usages
+    return (
+        x509.oid.ExtendedKeyUsageOID.CLIENT_AUTH in usages
+        or x509.oid.ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE in usages
+    )
