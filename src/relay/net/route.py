@@ -19,7 +19,8 @@ from relay.net.connection_limiter import Origin
 from relay.net.proxy import ProxyAddress
 from relay.net.resolver import Resolution
 
-MAX_CACHED_ROUTES = 16_384
+MAX_CACHED_ROUTES = 4_096
+"""A cached route takes about 2 KB, and checking a URL again takes only about 10 µs."""
 
 
 @dataclass(frozen=True, slots=True)
