@@ -5,16 +5,19 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import sys
+from collections import Counter
 from collections.abc import AsyncIterator, Mapping
+from pathlib import Path
 from typing import Any
 
 import asyncpg
 import httpx
+import psutil
 
 from benchmarks.compare.versions import Version
 from relay.tools.loadtest.generator.client import encode_request
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
-from relay.tools.loadtest.measurement.cpu import tree_seconds
+from relay.tools.loadtest.measurement.cpu import tree, tree_seconds
 from relay.tools.loadtest.measurement.memory import tree_mib
 from relay.tools.loadtest.processes import ChildProcess
 from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
@@ -82,6 +85,18 @@ class Deployment:
     def memory_mib(self) -> dict[str, float]:
         """Return each service's proportional set size."""
         return {name: tree_mib(service.pid) for name, service in sorted(self.services.items(), reverse=True)}
+
+    def standalone_memory_mib(self) -> float:
+        """Return the proportional set size that the services would have if no other process shared their files.
+
+        The benchmark's own processes map the working tree's libraries, so plain PSS favors the working tree.
+        """
+        anonymous, files = 0, Counter[str]()
+        for pid in (process.pid for service in self.services.values() for process in tree(service.pid)):
+            rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
+            anonymous += 1024 * int(rollup.partition("Pss_Anon:")[2].split()[0])
+            files |= {each.path: each.rss - each.anonymous for each in psutil.Process(pid).memory_maps()}
+        return (anonymous + files.total()) / 2**20
 
     async def storage_bytes(self) -> dict[str, int]:
         """Return the amount of WAL written so far and the size of all tables and indexes."""

@@ -109,6 +109,11 @@ def with_total(name: str, unit: str, parts: Mapping[str, float]) -> Figures:
     return {f"{name}, {unit}": sum(parts.values()), **{f"{name}: {part}, {unit}": each for part, each in parts.items()}}
 
 
+def _memory(relay: Deployment, when: str) -> Figures:
+    standalone = {f"standalone PSS {when}, MiB": relay.standalone_memory_mib()}
+    return standalone | with_total(f"PSS {when}", "MiB", relay.memory_mib())
+
+
 async def _costs(
     relay: Deployment, traffic: Traffic, post: Callable[[float], Awaitable[list[Accepted]]], seconds: float
 ) -> tuple[list[Accepted], Figures]:
@@ -119,7 +124,7 @@ async def _costs(
     events = await post(seconds)
     await traffic.settle()
     figures = with_total("CPU per event", "µs", growth(cpu, relay.cpu_seconds(), 1e6 / len(events)))
-    figures |= with_total("memory after the load", "MiB", relay.memory_mib())
+    figures |= _memory(relay, "after the load")
     written = growth(storage, await relay.storage_bytes(), 1 / len(events))
     await relay.sql.execute("vacuum")
     vacuumed = growth(storage, await relay.storage_bytes(), 1 / len(events))
@@ -163,7 +168,7 @@ async def start(relay: Deployment, seconds: float) -> Figures:  # noqa: ARG001 -
     await relay.start()
     elapsed = time.monotonic() - launched
     await asyncio.sleep(WARM_UP_SECONDS)  # One dispatcher worker is enough for readiness, so the other may lag.
-    return {"start to ready, s": elapsed} | with_total("memory when ready", "MiB", relay.memory_mib())
+    return {"start to ready, s": elapsed} | _memory(relay, "when ready")
 
 
 async def idle(relay: Deployment, seconds: float) -> Figures:
