@@ -2,7 +2,6 @@
 
 import os
 import re
-import select
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -68,13 +67,6 @@ def test_lines_are_written_in_order(pipe: Pipe) -> None:
     for number in range(1000):
         pipe.writer.write(b"%d\n" % number)
     assert pipe.read_all().split() == [b"%d" % number for number in range(1000)]
-
-
-def test_lines_written_during_the_pause_arrive_without_a_flush(pipe: Pipe) -> None:
-    for line in (b"one\n", b"two\n", b"three\n"):
-        pipe.writer.write(line)
-        assert select.select([pipe.read_fd], [], [], TIMEOUT_SECONDS)[0]
-        assert os.read(pipe.read_fd, 100) == line
 
 
 def test_write_does_not_block_on_full_pipe(pipe: Pipe) -> None:

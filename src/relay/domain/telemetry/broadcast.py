@@ -15,14 +15,15 @@ class SelectiveListener(Protocol):
     def handles(self, kind: type[TelemetryEvent]) -> bool: ...
 
 
+def _handles(listener: object, kind: type[TelemetryEvent]) -> bool:
+    return not isinstance(listener, SelectiveListener) or listener.handles(kind)
+
+
 class Broadcast:
     """A listener that forwards each event to its listeners, in order, and skips those that would ignore the event."""
 
     def __init__(self, listeners: Sequence[Listener]) -> None:
-        self._listeners = {
-            kind: [each for each in listeners if not isinstance(each, SelectiveListener) or each.handles(kind)]
-            for kind in EVENT_TYPES
-        }
+        self._listeners = {kind: [each for each in listeners if _handles(each, kind)] for kind in EVENT_TYPES}
 
     def __call__(self, event: TelemetryEvent) -> None:
         for listener in self._listeners[type(event)]:

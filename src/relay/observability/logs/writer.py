@@ -25,9 +25,6 @@ ATOMIC_WRITE_BYTES = select.PIPE_BUF
 POLL_SECONDS = 1.0
 """Interval between retries while the stream is not writable."""
 
-PAUSE_SECONDS = 0.05
-"""Minimum interval between writes of routine lines. Waking the thread for each line costs more than formatting it."""
-
 
 class LineWriter:
     """A buffered background writer for a file descriptor. The caller must close the descriptor.
@@ -44,12 +41,11 @@ class LineWriter:
         self._unreported_drops = 0
         self._thread: threading.Thread | None = None
         self._closed = False
-        self._is_urgent = self._is_pausing = False
         self.dropped = 0
         """The number of lines dropped because the buffer was full or the stream failed."""
 
     def write(self, lines: bytes, count: int = 1, *, important: bool = False) -> None:
-        """Queue `count` complete lines, or drop them all if the buffer is full. Important lines end the pause."""
+        """Queue `count` complete lines, or drop them all if the buffer is full."""
         with self._changed:
             limit = MAX_BUFFER_BYTES + RESERVED_BYTES if important else MAX_BUFFER_BYTES
             if self._closed or (self._buffered_bytes and self._buffered_bytes + len(lines) > limit):
@@ -60,15 +56,11 @@ class LineWriter:
             if self._thread is None:
                 self._thread = threading.Thread(target=self._run, name="log lines", daemon=True)
                 self._thread.start()
-            self._is_urgent |= important or self._buffered_bytes > MAX_BUFFER_BYTES // 8
-            if self._is_urgent or not self._is_pausing:
-                self._changed.notify_all()
+            self._changed.notify_all()
 
     def flush(self, timeout: float) -> bool:
         """Wait up to `timeout` seconds for the buffer to empty, and return whether it did."""
         with self._changed:
-            self._is_urgent = True
-            self._changed.notify_all()
             return self._changed.wait_for(lambda: not self._buffered_bytes, timeout)
 
     def close(self, timeout: float) -> None:
@@ -101,16 +93,12 @@ class LineWriter:
                     return
                 batch = list(self._queue)
                 self._queue.clear()
-                self._is_urgent = False
             succeeded = self._write_all(b"".join(batch))
             with self._changed:
                 if succeeded and not self._queue:
                     # Report the dropped lines now, because the next line may not come for a long time.
                     self._report_drops()
                 self._changed.notify_all()
-                self._is_pausing = True
-                self._changed.wait_for(lambda: self._is_urgent or self._closed, PAUSE_SECONDS)
-                self._is_pausing = False
 
     def _write_all(self, lines: bytes) -> bool:
         """Write the lines in chunks, dropping any chunk that fails. Return whether the last chunk was written."""

@@ -40,7 +40,7 @@ def build_redactor(destination: Destination) -> Redactor:
 
 def _path_tokens(url: str) -> list[str]:
     """Return the tokens in a URL without a query. A token too short to redact alone includes the text before it."""
-    tokens = []
+    tokens: list[str] = []
     for token in url_credentials(url):
         missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))
         tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url) if missing else [token]
