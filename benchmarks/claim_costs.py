@@ -16,10 +16,11 @@ from dataclasses import dataclass
 from relay.store.db.database import CommitMode, Database
 from relay.store.db.migrate import migrate
 from relay.store.maintenance.health import HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.store.queue.claims import Claim
+from relay.store.queue.deliveries import Queue
 from relay.tools.embedded.server import EmbeddedServer
+from relay.tools.loadtest.scenarios.floors import claims_of
 from tests.store import bulk
-from tests.store.harness import new_id
 from tests.support.database import Server
 from tests.support.postgres import throwaway_server
 
@@ -73,12 +74,11 @@ async def filled_queue(server: EmbeddedServer, name: str, shape: QueueShape) -> 
 
 async def cost(queue: Queue, *, batch: int = BATCH, claims: int = CLAIMS) -> tuple[float, float]:
     """Return the median microseconds per claimed row, and the average rows per claim."""
-    after, costs, rows = FIRST_ENDPOINT, [], 0
+    turns, costs, rows = claims_of(queue, batch), [], 0
     for index in range(claims + WARM_UP):
         started = time.perf_counter()
-        claim = await queue.claim_due(after=after, batch=batch, token=new_id(), lease_seconds=600)
+        claim = await anext(turns, Claim())
         elapsed = time.perf_counter() - started
-        after = claim.resume_after
         if index >= WARM_UP and claim.deliveries:
             costs.append(1e6 * elapsed / len(claim.deliveries))
             rows += len(claim.deliveries)

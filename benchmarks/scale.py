@@ -29,8 +29,11 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.maintenance.health import LAG_SCAN_SIZE
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.store.queue.claims import Claim
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
+from relay.tools.loadtest.scenarios.floors import claims_of
 from tests.store import bulk
 
 TIMEOUT_SECONDS = 600.0
@@ -74,7 +77,7 @@ _PERIODIC_QUERIES: tuple[tuple[str, str, tuple[object, ...]], ...] = (
     ("measure_queue", "queue gauges, every 5 s", (1800.0, 259_200.0, 300.0)),
     ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_ENDPOINT, LAG_SCAN_SIZE)),
     ("dead_letter_removed", "the reaper, every 5 s", (500,)),
-    ("next_due", "next due time", ([], [], [], 4, True, 256)),
+    ("scan_queue", "a page of a scan, every poll", (FIRST_ENDPOINT, SCAN_SIZE, True)),
     ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
     ("detach_endpoint_secrets", "expired secrets, every hour", (200, 3600.0)),
 )
@@ -195,12 +198,11 @@ class ScaleBench:
     async def count_claims(self, title: str, claims: int) -> None:
         """Measure the database CPU time and row count of consecutive claims."""
         queue = Queue(self.claims, self.database)
-        after, rows = FIRST_ENDPOINT, 0
-        await queue.claim_due(after=after, batch=1, token=uuid.uuid4(), lease_seconds=600)
+        turns, rows = claims_of(queue, BATCH), 0
+        await anext(turns, None)
         started = self.env.postgres_seconds()
         for _ in range(claims):
-            claim = await queue.claim_due(after=after, batch=BATCH, token=uuid.uuid4(), lease_seconds=600)
-            after = claim.resume_after
+            claim = await anext(turns, Claim())
             rows += len(claim.deliveries)
         spent = self.env.postgres_seconds() - started
         cell = f"{rows / claims:.0f} rows, {1e3 * spent / claims:.1f} ms of database CPU"

@@ -55,7 +55,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.messages.attempts import AttemptStore
 from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
@@ -67,6 +67,7 @@ from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.middleware import route_by_path
 from tests.support.asgi import Reply, call
+from tests.support.claiming import claim_due
 from tests.support.credentials import CredentialFactory, make_authenticator
 from tests.support.runtime import EventRecorder, real_runtime
 
@@ -158,8 +159,8 @@ class CountingWakeups(WakeupSender):
         self.sent = 0
         self._changed = asyncio.Event()
 
-    async def send(self) -> None:
-        await super().send()
+    async def send(self, endpoints=()) -> None:
+        await super().send(endpoints)
         self.sent += 1
         self._changed.set()
 
@@ -416,7 +417,7 @@ class Harness:
 
     async def claim(self) -> ClaimedDelivery:
         """Claim the only due delivery."""
-        claim = await self.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
+        claim = await claim_due(self.queue, batch=10, token=new_id(), lease_seconds=60.0)
         (claimed,) = claim.deliveries
         return claimed
 

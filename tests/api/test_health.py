@@ -14,7 +14,7 @@ import pytest
 from relay.services import readiness
 from relay.store.db.database import Database
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HealthStore, LagSample
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import FSYNC_OFF
 from tests.api.harness import DEADLINE, Harness, new_id
 from tests.support.quorum import single_node_barrier

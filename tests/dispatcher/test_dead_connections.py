@@ -28,8 +28,8 @@ PERIOD = 0.2
 QUICK = replace(TUNING, heartbeat_seconds=PERIOD, quiet_seconds=PERIOD, condense_seconds=PERIOD)
 
 STATEMENTS = {
-    Loop.CLAIMER: b"with recursive announced",
     Loop.RECORDER: b"record_successes",
+    Loop.CLAIMER: b"), shares as (",
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",

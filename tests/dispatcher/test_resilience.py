@@ -36,10 +36,10 @@ from relay.net import transfer
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http.request import HttpDestination
 from tests.store.harness import single_connection
+from tests.support.claiming import claim_due
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.failing_inserts import reject_attempt_inserts
@@ -115,7 +115,7 @@ async def test_reaped_lease_cannot_record_outcome(harness: DispatchHarness) -> N
 async def test_dead_process_leases_are_reaped_without_traffic(harness: DispatchHarness, receiver: Receiver) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
     receipt = await harness.event(endpoint)
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=endpoint, lease_seconds=0.2)
+    claim = await claim_due(harness.queue, batch=10, token=endpoint, lease_seconds=0.2)
     assert len(claim.deliveries) == 1
     async with harness.dispatching(runtime=fast_runtime(0.1)):
         await harness.until(lambda: bool(harness.emitted(LeasesReaped)))
@@ -138,7 +138,7 @@ async def attempt_errors(harness: DispatchHarness, delivery_id: UUID) -> list[tu
 async def test_rejected_attempt_record_does_not_block_reaping(harness: DispatchHarness, receiver: Receiver) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
     await harness.events(2, endpoint)
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=endpoint, lease_seconds=-1.0)
+    claim = await claim_due(harness.queue, batch=10, token=endpoint, lease_seconds=-1.0)
     doomed, other = claim.deliveries
     await reject_attempt_inserts(
         harness.database, where=f"new.delivery_id = '{doomed.id}' and new.error_class is not null"
@@ -155,7 +155,7 @@ async def test_delivery_that_crashes_workers_is_dead_lettered(harness: DispatchH
     endpoint = await harness.endpoint(receiver.url("/ok"), retry={"max_attempts": 3})
     receipt = await harness.event(endpoint)
     for _ in range(3):
-        claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=new_id(), lease_seconds=-1.0)
+        claim = await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=-1.0)
         assert (len(claim.deliveries), await harness.queue.reap(batch=1)) == (1, 1)
     async with harness.dispatching():
         await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))

@@ -29,8 +29,11 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Appended, IdempotencyKey, Journal, NewEvent, Versions
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Claim, Queue
+from relay.store.queue.claims import Claim
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.limits import Allowance
 from relay.store.queue.outcomes import RecordResult
+from tests.support.claiming import claim_due
 
 TENANT = "acct_default"
 SOURCE = "anonymous"
@@ -222,20 +225,17 @@ class Harness:
     async def claim(
         self,
         *,
-        after: UUID = FIRST_ENDPOINT,
         batch: int = 100,
         lease: float = 60.0,
         busy: Mapping[UUID, int] | None = None,
-        announced: Sequence[UUID] | None = None,
     ) -> Claim:
         """Run one claim with a new lease token."""
-        return await self.queue.claim_due(
-            after=after,
+        return await claim_due(
+            self.queue,
             batch=batch,
             token=new_id(),
             lease_seconds=lease,
             allowance=allowance_for(busy or {}),
-            announced=announced,
         )
 
     async def claim_one(self, *, lease: float = 60.0) -> ClaimedDelivery:
@@ -264,7 +264,7 @@ class Harness:
 
 def allowance_for(busy: Mapping[UUID, int]) -> Allowance:
     """Return the allowance of a process with these in-flight counts and no concurrency windows."""
-    return Allowance(endpoints=list(busy), busy=list(busy.values()), windows=[UNBOUNDED] * len(busy))
+    return Allowance(busy=busy)
 
 
 def count_by_endpoint(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:

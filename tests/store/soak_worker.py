@@ -16,7 +16,6 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.store.db.database import CommitMode, Database
 from relay.store.journal.append import AppendResult
 from relay.store.maintenance.health import HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.store.harness import Harness, attempt, event, idempotency_key
 
 TENANTS = {"acct_default": 6, "acct_b": 0, "acct_c": 15}
@@ -59,15 +58,14 @@ async def deliver(harness: Harness, claims: Database, seconds: float) -> int:
     After the time is up, continue until the backlog is empty.
     """
     health = HealthStore(harness.database)
-    ends_at, recorded, after = time.monotonic() + seconds, 0, FIRST_ENDPOINT
+    ends_at, recorded = time.monotonic() + seconds, 0
     claiming = Harness.for_database(claims)
     while True:
         time_is_up = time.monotonic() >= ends_at
         if time_is_up and not await health.backlog():
             return recorded
         let_expire = not time_is_up and random.random() < 0.05
-        claim = await claiming.claim(after=after, batch=random.choice((10, 100)), lease=-1.0 if let_expire else 60.0)
-        after = claim.resume_after
+        claim = await claiming.claim(batch=random.choice((10, 100)), lease=-1.0 if let_expire else 60.0)
         if let_expire:
             await harness.queue.reap(batch=1_000)
         batch = list(claim.deliveries)

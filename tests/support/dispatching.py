@@ -48,8 +48,9 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
-from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
+from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.store.replays.steps import ReplaySteps
@@ -126,7 +127,7 @@ class DispatchHarness:
     async def events(self, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
         """Append several events in one transaction, wake the dispatchers, and return the receipt ids."""
         receipts = await self.append(self.database, count, *endpoints, payload=payload)
-        await WakeupSender(self.database).send()
+        await WakeupSender(self.database).send(endpoints)
         return receipts
 
     async def append(self, database: Database, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:

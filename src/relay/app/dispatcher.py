@@ -60,8 +60,9 @@ from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
-from relay.store.queue.deliveries import Queue, QueueLimits
+from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.limits import QueueLimits
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.replays.steps import ReplaySteps

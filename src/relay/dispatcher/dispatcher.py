@@ -158,12 +158,13 @@ class Dispatcher:
         self._stores = stores
         self._runtime = runtime
         self._emit = emit
-        publisher_wakeup = None if fleet is None else Wakeup(runtime.monotonic)
-        self._wakeup = Wakeup(runtime.monotonic, forward_to=publisher_wakeup)
+        self._publisher_wakeup = Wakeup(runtime.monotonic)
+        self._wakeup = Wakeup(runtime.monotonic, forward_to=self._publisher_wakeup)
+        self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._wakeup)
         self._in_flight = InFlightDeliveries(limit=config.concurrency, prefetch=config.claim.batch)
         self._sequencer = Sequencer(
             store=stores.ordering,
-            claimer_wakeup=self._wakeup,
+            claimer_wakeup=self._scan_requests,
             poll_seconds=config.claim.poll_seconds,
             runtime=runtime,
             emit=emit,
@@ -171,11 +172,12 @@ class Dispatcher:
         self._recorder = Recorder(
             queue=stores.queue,
             in_flight=self._in_flight,
-            wakeup=self._wakeup,
+            wakeup=self._scan_requests,
             runtime=runtime,
             emit=emit,
             quiet_seconds=config.quiet_seconds,
-            on_recorded=self._sequencer.notify,
+            on_recorded=self._on_recorded,
+            is_awaited=lambda: self._sequencer.is_used,
         )
         self._executor = Executor(
             in_flight=self._in_flight,
@@ -195,6 +197,7 @@ class Dispatcher:
             in_flight=self._in_flight,
             recorder=self._recorder,
             wakeup=self._wakeup,
+            scan_requests=self._scan_requests,
             config=config.claim,
             runtime=runtime,
             emit=emit,
@@ -202,9 +205,7 @@ class Dispatcher:
         self._mode = BrokerMode(
             wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
         )
-        self._broker_loops = (
-            None if fleet is None or publisher_wakeup is None else self._build_broker_loops(fleet, publisher_wakeup)
-        )
+        self._broker_loops = None if fleet is None else self._build_broker_loops(fleet)
         self._expirer = Expirer(
             store=stores.expiry, queue=stores.queue, destinations=stores.destinations, runtime=runtime, emit=emit
         )
@@ -272,8 +273,17 @@ class Dispatcher:
     async def _listen(self) -> None:
         await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive)
 
-    def _on_wakeup(self) -> None:
+    def _on_recorded(self) -> None:
+        # Unwritten outcomes count against the claimer's capacity.
         self._wakeup.notify()
+        self._sequencer.notify()
+
+    def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
+        if endpoints:
+            self._claimer.announce(endpoints, is_first_responder=self._stores.wakeups.is_first_responder)
+            self._publisher_wakeup.notify()
+        else:
+            self._scan_requests.notify()
         self._sequencer.notify()
         self._on_listener_alive()
 
@@ -319,7 +329,7 @@ class Dispatcher:
             self._idle.clear()
             await self._idle.wait()
 
-    def _build_broker_loops(self, fleet: BrokerDependencies, publisher_wakeup: Wakeup) -> _BrokerLoops:
+    def _build_broker_loops(self, fleet: BrokerDependencies) -> _BrokerLoops:
         consumer = BrokerConsumer(
             broker=fleet.broker,
             claimer=self._claimer,
@@ -336,7 +346,7 @@ class Dispatcher:
             broker=fleet.broker,
             mark_blocked=self._claimer.mark_blocked,
             mode=self._mode,
-            wakeup=publisher_wakeup,
+            wakeup=self._publisher_wakeup,
             config=PublisherConfig(self._config.claim.poll_seconds, self._config.sweep_seconds),
             runtime=self._runtime,
             emit=self._emit,
@@ -358,11 +368,11 @@ class Dispatcher:
         reconciler = AckReconciler(
             acks=self._stores.acks,
             deadline_seconds=self._config.deadlines.ack_seconds,
-            wakeup=self._wakeup,
+            wakeup=self._scan_requests,
             runtime=runtime,
             emit=emit,
         )
-        replayer = Replayer(steps=self._stores.replays, wakeup=self._wakeup, runtime=runtime, emit=emit)
+        replayer = Replayer(steps=self._stores.replays, wakeup=self._scan_requests, runtime=runtime, emit=emit)
         windows, retention = self._config.windows, self._stores.retention
         maintainer = PartitionMaintainer(
             store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit
@@ -376,7 +386,7 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        reaper = Reaper(queue=self._stores.queue, wakeup=self._wakeup, runtime=runtime, emit=emit)
+        reaper = Reaper(queue=self._stores.queue, wakeup=self._scan_requests, runtime=runtime, emit=emit)
         rollup = StatsRollup(
             days=self._stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=self._config.condense_seconds
         )

@@ -15,7 +15,7 @@ from pydantic import BaseModel, Field
 from relay.domain.runtime import Runtime
 from relay.store.db.errors import CannotWrite, StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.barrier import NO_CONFIRMATION, Barrier
 from relay.store.replication.commit_settings import FSYNC_OFF
 

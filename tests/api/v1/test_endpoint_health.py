@@ -9,8 +9,8 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.endpoints.health import DETAIL_SAMPLE_SIZE, MAX_COUNTED
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.api.harness import ENDPOINTS, Harness, attempt_record, new_id
+from tests.support.claiming import claim_due
 
 HEALTH = "/v1/endpoint-health"
 
@@ -88,7 +88,7 @@ async def attempt_many(
     """Post `count` events and record one attempt for each."""
     await harness.post_batch(count)
     while count:
-        claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=count, token=new_id(), lease_seconds=600.0)
+        claim = await claim_due(harness.queue, batch=count, token=new_id(), lease_seconds=600.0)
         assert claim.deliveries
         await harness.queue.record([attempt_record(each, move, outcome, **fields) for each in claim.deliveries])
         count -= len(claim.deliveries)

@@ -13,8 +13,8 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.fields import parse_timestamp
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.api.harness import ENDPOINTS, Harness, new_id
+from tests.support.claiming import claim_due
 
 RECEIPTS = "/v1/receipts"
 TIED = 150
@@ -26,7 +26,7 @@ def ids_of(items: list[Any], field: str = "receipt_id") -> list[str]:
 
 async def deliver_some(harness: Harness) -> None:
     """Claim up to 30 due deliveries and mark the first 10 as delivered."""
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=30, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(harness.queue, batch=30, token=new_id(), lease_seconds=60.0)
     await harness.sql(
         "update deliveries set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null"
         " where id = any($1::uuid[])",
@@ -72,7 +72,7 @@ async def test_paging_lists_unchanged_deliveries_once_during_claims(harness: Har
 
     async def between_pages() -> None:
         await harness.post_batch(20)
-        claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=30, token=new_id(), lease_seconds=60.0)
+        claim = await claim_due(harness.queue, batch=30, token=new_id(), lease_seconds=60.0)
         assert claim.deliveries
 
     listed = ids_of(await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?{status}", 50, between_pages), "id")

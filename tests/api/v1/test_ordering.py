@@ -9,11 +9,11 @@ import pytest
 from relay.store.backup.restores import record_restore
 from relay.store.db import statements
 from relay.store.erasure.customers import CustomerDeletions
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.queue.ordering import OrderingStore
 from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, JSON, new_id
 from tests.support.asgi import call
+from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.failing import exhaust, succeed, sweep
 
 BATCH = "/v1/events/batch"
@@ -35,7 +35,7 @@ async def claim(harness):
     """Release and claim every delivery that has its turn, and return them by event ID."""
     await OrderingStore(harness.database, harness.database).release(batch=100)
     await harness.sql("update endpoint_state set answered_at = now()")
-    claimed = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=100, token=new_id(), lease_seconds=60)
+    claimed = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60)
     return {each.event_id: each for each in claimed.deliveries}
 
 
@@ -87,7 +87,7 @@ async def test_blocked_key_is_shown_but_not_late(harness):
     assert (waiting["waiting_for"], waiting["next_attempt_at"]) == ("order", None)
     assert waiting["waiting_for_event"] == {name: blocked[name] for name in ("event_id", "receipt_id", "delivery_id")}
     assert (blocked["ordering_key"], blocked["event_id"], blocked["waiting"]) == ("k", "a", 1)
-    assert await harness.queue.seconds_to_next_due() is None
+    assert await seconds_to_next_due(harness.queue) is None
     async with harness.health.reporting() as reporter:
         assert not (await reporter.measure()).oldest_open_receipt_age > 0
 

@@ -9,10 +9,10 @@ from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
 from relay.domain import ids
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.queue.ordering import OrderingStore
 from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, new_id
+from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 from tests.support.failing import exhaust, fail, succeed
 from tests.support.models.ordering import PENDING, Delivery, OrderingModel
@@ -70,7 +70,7 @@ class Machine:
             self.model.deliveries.append(delivery)
 
     async def claim(self, _):
-        claim = await self.harness.queue.claim_due(after=FIRST_ENDPOINT, batch=100, token=new_id(), lease_seconds=600)
+        claim = await claim_due(self.harness.queue, batch=100, token=new_id(), lease_seconds=600)
         claimed = {str(each.id): each for each in claim.deliveries}
         assert claimed.keys() == set(map(self.id_of, self.model.in_state("ready")))
         for delivery in self.model.in_state("ready"):

@@ -9,9 +9,9 @@ import pytest
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.pull import expired_attempt
 from relay.services.pull.models import MAX_RESPONSE_BYTES
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
 from tests.support.asgi import call
+from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.consistency import assert_consistent
 from tests.support.pull import Consumer
 
@@ -58,9 +58,9 @@ async def test_an_ack_closes_the_receipt(harness):
 async def test_dispatchers_ignore_pull_endpoints(harness):
     consumer = await Consumer.create(harness)
     await harness.post_batch(2)
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60)
+    claim = await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60)
     assert (claim.deliveries, claim.newly_blocked) == ((), ())
-    assert await harness.queue.seconds_to_next_due() is None
+    assert await seconds_to_next_due(harness.queue) is None
     assert len(await consumer.receive(max=1)) == 1
     await expire_leases(harness, record=False)
     assert await harness.queue.reap(batch=10) == 0

@@ -8,10 +8,10 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.journal.matching import MAX_BYTES
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.replays.jobs import MAX_RUNNING
 from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, new_id
+from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 
 SINCE = "2020-01-01"
@@ -177,7 +177,7 @@ async def test_live_event_goes_first_and_replay_does_not_age_the_signal(harness)
     assert (await harness.get("/v1/signals")).json()["oldest_open_receipt"]["receipt_id"] is None
     live = await harness.post_event()
 
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=60.0)
 
     assert [str(each.id) for each in claim.deliveries] == [live["deliveries"][0]["id"]]
 

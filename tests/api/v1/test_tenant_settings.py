@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.api.harness import ENDPOINTS, URL, new_id
+from tests.support.claiming import claim_due
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 
@@ -67,7 +67,7 @@ async def test_backlog_of_one_tenant_does_not_delay_the_deliveries_of_another(ha
     harness.default_headers[:] = [("Relay-Tenant", await harness.credentials.tenant("acct_quiet"))]
     await harness.create()
     (quiet,) = (await harness.post_event())["deliveries"]
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60.0)
     assert quiet["id"] in {str(delivery.id) for delivery in claim.deliveries}
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from relay.dispatcher.broker.announced import AnnouncementTracker
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.support.variants import slow_after
 
 ENDPOINT, OTHER, LAST = UUID(int=10), UUID(int=20), UUID(int=30)

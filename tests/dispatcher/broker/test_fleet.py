@@ -19,6 +19,7 @@ import pytest
 from relay.broker import Broker, BrokerUnavailable, Message
 from relay.dispatcher.broker import consumer as consuming
 from relay.dispatcher.broker.consumer import ConsumerTuning
+from relay.dispatcher.pipeline.claimer import Claimer
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.telemetry.events import (
     AttemptsRecorded,
@@ -31,7 +32,7 @@ from relay.domain.telemetry.events import (
 from relay.domain.telemetry.maintenance import BrokerStrangersFound
 from relay.store.journal.append import Journal
 from relay.store.queue import announcements
-from relay.store.queue.deliveries import Claim, Queue
+from relay.store.queue.claims import Claim, ClaimStore
 from tests.store.harness import event
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
 from tests.support.installation import eventually
@@ -355,13 +356,13 @@ async def test_hanging_endpoint_causes_few_claims_and_blocks_no_other(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     claims: list[float] = []
-    claim_due = Queue.claim_due
+    claim = ClaimStore.claim
 
-    async def spy(queue: Queue, **kwargs: Any) -> Claim:
+    async def spy(*args: Any, **kwargs: Any) -> Claim:
         claims.append(time.monotonic())
-        return await claim_due(queue, **kwargs)
+        return await claim(*args, **kwargs)
 
-    monkeypatch.setattr(Queue, "claim_due", spy)
+    monkeypatch.setattr(ClaimStore, "claim", spy)
     async with ManualReceiver() as gate:
         hanging, healthy = (
             await harness.endpoint(gate.url, max_in_flight=2),
@@ -386,14 +387,14 @@ async def test_failed_claims_do_not_delay_leftover_deliveries(
 ) -> None:
     """Repeated claims of an in-flight delivery find nothing. Its completion must still trigger the next claim."""
     claims: list[Sequence[UUID]] = []
-    claim_due = Queue.claim_due
+    claim_announced = Claimer.claim_announced
 
-    async def spy(queue: Queue, **kwargs: Any) -> Claim:
-        claim = await claim_due(queue, **kwargs)
-        claims.extend([kwargs["announced"]] if kwargs.get("announced") else [])
-        return claim
+    async def spy(claimer: Claimer, announced: Sequence[UUID]):
+        result = await claim_announced(claimer, announced)
+        claims.append(announced)
+        return result
 
-    monkeypatch.setattr(Queue, "claim_due", spy)
+    monkeypatch.setattr(Claimer, "claim_announced", spy)
     async with ManualReceiver() as gate:
         endpoint = await harness.endpoint(gate.url, max_in_flight=1)
         async with harness.dispatching(config_with(retry_all_seconds=3_600.0), broker=consumer(harness, stream)):

@@ -19,11 +19,8 @@ CRM, ERP = new_id(), new_id()
 
 def window(queues: EndpointQueues, endpoint: UUID, now: float = 0.0) -> int:
     """Return the number of additional deliveries that a claim may take for the endpoint."""
-    allowance = queues.allowance(now)
-    if endpoint not in allowance.endpoints:
-        return allowance.others
-    index = list(allowance.endpoints).index(endpoint)
-    return allowance.windows[index] - allowance.busy[index]
+    allowance = queues.allowance([endpoint], now)
+    return max(0, allowance.windows.get(endpoint, allowance.others) - allowance.busy.get(endpoint, 0))
 
 
 def fill(queues: EndpointQueues, endpoint: UUID, now: float = 0.0) -> list[EndpointQueue]:
@@ -91,7 +88,7 @@ def test_suspect_endpoints_share_half_of_the_slots() -> None:
     queues = EndpointQueues(LIMIT)
     endpoints = [new_id() for _ in range(LIMIT)]
     acquired = 0
-    while remaining := queues.allowance(0.0).suspect:
+    while remaining := queues.suspect_slots(0.0):
         for endpoint in endpoints[:remaining]:
             queues.acquire(endpoint, 0.0)
             acquired += 1
@@ -104,18 +101,18 @@ def test_only_silent_endpoints_become_suspect() -> None:
     queues = EndpointQueues(LIMIT)
     hanging = fill(queues, CRM)
     slow = fill(queues, ERP)
-    assert queues.allowance(0.5).suspect == LIMIT // 2
+    assert queues.suspect_slots(0.5) == LIMIT // 2
     succeed(queues, slow[:1], now=1.0)
-    assert queues.allowance(1.5).suspect == LIMIT // 2 - len(hanging)
+    assert queues.suspect_slots(1.5) == LIMIT // 2 - len(hanging)
 
 
 def test_response_clears_suspect_state() -> None:
     queues = EndpointQueues(LIMIT)
     acquired = [queues.acquire(CRM, 0.0) for _ in range(2)]
     queues.mark_suspect({CRM})
-    assert queues.allowance(0.0).suspect == LIMIT // 2 - 2
+    assert queues.suspect_slots(0.0) == LIMIT // 2 - 2
     succeed(queues, acquired[:1])
-    assert queues.allowance(0.0).suspect == LIMIT // 2
+    assert queues.suspect_slots(0.0) == LIMIT // 2
 
 
 def test_failed_endpoint_gets_no_slot_while_suspect_share_is_used() -> None:
@@ -148,18 +145,19 @@ def test_window_resets_only_after_long_idle_period() -> None:
 
 def test_idle_queues_are_bounded() -> None:
     queues = EndpointQueues(LIMIT)
-    for _ in range(MAX_IDLE_QUEUES + 10):
-        succeed(queues, fill(queues, new_id()))
-    assert len(queues.allowance(0.0).endpoints) == MAX_IDLE_QUEUES
+    endpoints = [new_id() for _ in range(MAX_IDLE_QUEUES + 10)]
+    for endpoint in endpoints:
+        succeed(queues, fill(queues, endpoint))
+    assert len(queues.allowance(endpoints, 0.0).windows) == MAX_IDLE_QUEUES
 
 
 def test_queue_is_stuck_after_staying_full() -> None:
     queues = EndpointQueues(LIMIT)
     acquired = fill(queues, CRM)
-    assert list(queues.allowance(0.05).stuck) == []
-    assert list(queues.allowance(0.1).stuck) == [CRM]
+    assert list(queues.allowance([CRM], 0.05).stuck) == []
+    assert list(queues.allowance([CRM], 0.1).stuck) == [CRM]
     queues.release(acquired[0])
-    assert list(queues.allowance(0.2).stuck) == []
+    assert list(queues.allowance([CRM], 0.2).stuck) == []
 
 
 def test_delivery_claimed_before_block_is_not_sendable() -> None:

@@ -27,8 +27,7 @@ def make_delivery(**changes: Any) -> InFlightDelivery:
 
 
 def busy(in_flight: InFlightDeliveries) -> dict[UUID, int]:
-    allowance = in_flight.queues.allowance(0.0)
-    return {endpoint: count for endpoint, count in zip(allowance.endpoints, allowance.busy, strict=True) if count}
+    return {endpoint: count for endpoint in ENDPOINTS if (count := in_flight.queues.in_flight(endpoint))}
 
 
 def test_finishing_twice_frees_slot_once() -> None:

@@ -14,7 +14,7 @@ from relay.dispatcher import ClaimConfig
 from relay.domain.delivery.circuit_breaker import BreakerPolicy
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.telemetry.events import InFlightChanged, ProcessStopped
-from relay.store.queue.deliveries import QueueLimits
+from relay.store.queue.limits import QueueLimits
 from tests.support.consistency import assert_consistent
 from tests.support.dispatching import RETRY, TENANT, TUNING, DispatchHarness
 from tests.support.installation import WaitTimeout, eventually

@@ -25,9 +25,9 @@ from relay.domain.telemetry.events import (
 from relay.store.db.database import Database
 from relay.store.endpoints.config import Destinations
 from relay.store.journal.append import Journal, VoidResult
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.transports.http import request as http
+from tests.support.claiming import claim_due
 from tests.support.cluster import Cluster
 from tests.support.deliveries import new_id
 from tests.support.dispatching import RETRY, TUNING, DispatchHarness
@@ -269,7 +269,7 @@ async def test_cleared_endpoint_cache_reloads_endpoints(harness: DispatchHarness
         partial(http.prepare, user_agent="Relay/test", timeout_seconds=10.0),
     )
     await harness.event(endpoint)
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=60.0)
     first = (await cache.get_many(claim.deliveries))[endpoint]
     await harness.execute("update endpoints set url = $1 where id = $2", receiver.url("/ok/kept"), endpoint)
     assert (await cache.get_many(claim.deliveries))[endpoint] is first

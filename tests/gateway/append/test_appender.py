@@ -203,7 +203,7 @@ async def test_append_wakes_dispatchers(harness: Harness) -> None:
 async def test_unrouted_event_sends_no_wakeup(harness: Harness) -> None:
     notifications: asyncio.Queue[str] = asyncio.Queue()
     listening = asyncio.create_task(
-        WakeupListener(harness.dsn, name="relay-tests").listen(lambda: notifications.put_nowait("woken"))
+        WakeupListener(harness.dsn, name="relay-tests").listen(lambda _: notifications.put_nowait("woken"))
     )
     try:
         assert await asyncio.wait_for(notifications.get(), 10) == "woken", "a listener is woken once when it starts"
@@ -244,7 +244,7 @@ async def test_failed_wakeup_is_logged_and_next_one_is_sent(
     """PostgreSQL rejects the statement when its NOTIFY queue is full."""
     sent: list[int] = []
 
-    async def send(_sender: WakeupSender) -> None:
+    async def send(_sender: WakeupSender, _endpoints) -> None:
         sent.append(len(sent))
         if len(sent) == 1:
             raise error

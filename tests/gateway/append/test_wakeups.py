@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, field, replace
 from typing import cast
+from uuid import UUID
 
 import pytest
 
-from relay.gateway.append.wakeups import MIN_INTERVAL_SECONDS, DispatcherNotifier
+from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS, SECONDS_PER_ITEM
+from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.runtime import real_runtime
 
@@ -19,13 +21,15 @@ class Clock:
 
     now: float = 100.0
     sent_at: list[float] = field(default_factory=list)
+    sent: list[set[UUID]] = field(default_factory=list)
 
     async def sleep(self, seconds: float) -> None:
         """Yield to other tasks, then advance the clock."""
         await asyncio.sleep(0)
         self.now += seconds
 
-    async def send(self) -> None:
+    async def send(self, endpoints) -> None:
+        self.sent.append(set(endpoints))
         self.sent_at.append(self.now)
 
 
@@ -44,20 +48,20 @@ def wakeups(clock: Clock) -> DispatcherNotifier:
 async def test_idle_wakeup_is_sent_immediately(wakeups: DispatcherNotifier, clock: Clock) -> None:
     wakeups.notify()
     await wakeups.finish(10.0)
-    clock.now += MIN_INTERVAL_SECONDS
+    clock.now += SECONDS_PER_ITEM
     wakeups.notify()
     await wakeups.finish(10.0)
-    assert clock.sent_at == [100.0, 100.0 + MIN_INTERVAL_SECONDS]
+    assert clock.sent_at == [100.0, 100.0 + SECONDS_PER_ITEM]
 
 
 async def test_wakeups_within_interval_are_coalesced(wakeups: DispatcherNotifier, clock: Clock) -> None:
     wakeups.notify()
     await wakeups.finish(10.0)
     for _ in range(5):
-        clock.now += MIN_INTERVAL_SECONDS / 10
+        clock.now += SECONDS_PER_ITEM / 10
         wakeups.notify()
     await wakeups.finish(10.0)
-    assert clock.sent_at == [100.0, pytest.approx(100.0 + MIN_INTERVAL_SECONDS)]
+    assert clock.sent_at == [100.0, pytest.approx(100.0 + SECONDS_PER_ITEM)]
 
 
 async def test_pending_wakeup_absorbs_new_ones(wakeups: DispatcherNotifier, clock: Clock) -> None:
@@ -68,3 +72,19 @@ async def test_pending_wakeup_absorbs_new_ones(wakeups: DispatcherNotifier, cloc
     wakeups.notify()
     await wakeups.finish(10.0)
     assert len(clock.sent_at) == 2
+
+
+async def test_wakeup_lists_the_endpoints_since_the_last_one(wakeups: DispatcherNotifier, clock: Clock) -> None:
+    a, b, c = (UUID(int=number) for number in range(3))
+    for announcements in ([[a], [b, a]], [[c]], [[a], [], [b]]):
+        for endpoints in announcements:
+            wakeups.notify(endpoints)
+        await wakeups.finish(10.0)
+    assert clock.sent == [{a, b}, {c}, set()]
+
+
+async def test_many_deliveries_lengthen_the_interval(wakeups: DispatcherNotifier, clock: Clock) -> None:
+    for _ in range(2):
+        wakeups.notify([UUID(int=1)] * 100)
+        await wakeups.finish(10.0)
+    assert clock.sent_at == [100.0, pytest.approx(100.0 + MAX_PAUSE_SECONDS)]

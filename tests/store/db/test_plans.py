@@ -25,9 +25,10 @@ from relay.store.db import statements
 from relay.store.db.database import _SESSION_SETTINGS, Connection
 from relay.store.db.statements import Statement
 from relay.store.dead_letters.listing import MIN_TIME, DeadLetters
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, event, idempotency_key, new_id, single_connection, throttled_for
+from tests.support.claiming import claim_arguments
 from tests.support.database import TEMPLATE, Server
 from tests.support.run import once
 from tests.support.variants import slow_after
@@ -265,7 +266,7 @@ def test_journal_lookups_use_primary_key(
     plans: dict[str, PlanSummary],
 ) -> None:
     names = (
-        "claim_due",
+        "claim_deliveries",
         "get_receipt",
         "show_receipts",
         "read_payload",
@@ -416,16 +417,14 @@ def heap_fetches(node: dict[str, Any]) -> int:
 async def test_claim_cost_ignores_backlog_of_blocked_endpoint(profiled: tuple[Harness, list[str]]) -> None:
     """The last endpoint is paused with 50,000 rows. The claim must pass it without reading them."""
     harness, _ = profiled
-    near_the_end = await harness.value("select id from endpoints order by id desc offset 50 limit 1")
-    async with harness.database.connection() as connection, connection.transaction():
-        await connection.execute("select pg_stat_force_next_flush()")
+    last = await harness.value("select array(select id from endpoints order by id desc limit 50)")
+    async with harness.database.connection() as connection:
         plan_json = await connection.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
-            near_the_end, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
-            False,
-        )  # fmt: skip
+            f"explain (analyze, buffers, format json) {statements.text('claim_deliveries')}",
+            *claim_arguments(last, 300, new_id()),
+        )
     top = json.loads(plan_json)[0]["Plan"]
-    assert 49 * 5 <= top["Actual Rows"] <= 300
+    assert 49 * 5 <= top["Actual Rows"] <= 300 + 1  # The paused endpoint has a row without a delivery.
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 300 * 40
 
 

@@ -8,8 +8,8 @@ from uuid import UUID
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.store.db.database import Database
 from relay.store.history.receipts import ReceiptView
-from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.tools.loadtest.scenarios.floors import delivered
+from tests.support.claiming import claim_due
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DispatchHarness
 
@@ -23,7 +23,7 @@ async def test_receipt_is_consistent_with_its_deliveries(database_dsn: str, data
     house = DispatchHarness(database_dsn, database)
     endpoint = await house.endpoint("http://127.0.0.1:1/")
     receipts = await house.events(200, endpoint)
-    claim = await house.queue.claim_due(after=FIRST_ENDPOINT, batch=200, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(house.queue, batch=200, token=new_id(), lease_seconds=60.0)
     by_receipt = {delivery.receipt_id: delivery for delivery in claim.deliveries}
 
     async def read_until_closed(receipt: UUID) -> list[ReceiptView]:

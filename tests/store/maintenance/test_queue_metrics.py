@@ -15,7 +15,7 @@ from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
 from relay.store.db import statements
 from relay.store.maintenance.health import HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
 from tests.store.reuse import own_database, reuse_database

@@ -1,8 +1,8 @@
-"""A claim by ids follows the same rules as a full claim, but takes only announced deliveries."""
+"""Claiming for the endpoints of deliveries that a broker announced, and which deliveries are left over."""
 
 from __future__ import annotations
 
-import json
+from types import SimpleNamespace
 from typing import Any
 from uuid import UUID
 
@@ -10,9 +10,8 @@ import pytest
 
 from relay.domain.delivery.outcome import DeferralReason, OutcomeClass
 from relay.domain.endpoints.config import EndpointConfig
-from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance
+from relay.store.queue.limits import Allowance
 from tests.store.harness import UNLIMITED, Harness, count_by_endpoint, new_id
 from tests.store.reuse import own_database, reuse_database
 
@@ -27,15 +26,23 @@ async def pending(world: Harness, *endpoints: UUID) -> list[UUID]:
     return [row[0] for row in rows]
 
 
+async def claim_announced(world: Harness, announced: list[UUID], *, batch: int = 100, busy=None) -> SimpleNamespace:
+    due = await world.queue.scans.locate(announced)
+    claim = await world.queue.claims.claim(
+        list(due), batch=batch, token=new_id(), lease_seconds=60.0, allowance=Allowance(busy=busy or {})
+    )
+    return SimpleNamespace(deliveries=claim.deliveries, left_over=claim.left_over(due))
+
+
 async def claimed_ids(world: Harness, announced: list[UUID], **options: Any) -> set[UUID]:
     """Claim the announced deliveries and return the ids that were claimed."""
-    return {each.id for each in (await world.claim(announced=announced, **options)).deliveries}
+    return {each.id for each in (await claim_announced(world, announced, **options)).deliveries}
 
 
-async def test_claim_takes_only_announced_deliveries(harness: Harness) -> None:
+async def test_claim_visits_only_announced_endpoints(harness: Harness) -> None:
     endpoints = await harness.add_endpoints(3)
     await harness.enqueue(5, *endpoints)
-    announced = [each for endpoint in endpoints for each in (await pending(harness, endpoint))[1:4]]
+    announced = [each for endpoint in endpoints[:2] for each in await pending(harness, endpoint)]
     assert await claimed_ids(harness, announced) == set(announced)
 
 
@@ -58,7 +65,7 @@ async def test_already_claimed_delivery_is_not_left_over(harness: Harness) -> No
     await harness.enqueue(1, endpoint)
     announced = await pending(harness, endpoint)
     await harness.claim()
-    again = await harness.claim(announced=[*announced, new_id()])
+    again = await claim_announced(harness, [*announced, new_id()])
     assert (again.deliveries, again.left_over) == ((), {})
 
 
@@ -68,7 +75,7 @@ async def test_announced_delivery_is_not_claimed_before_due(harness: Harness) ->
     await harness.enqueue(1, endpoint)
     announced = await pending(harness, endpoint)
     await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
-    claim = await harness.claim(announced=announced)
+    claim = await claim_announced(harness, announced)
     assert (claim.deliveries, claim.left_over) == ((), {})
 
 
@@ -76,9 +83,9 @@ async def test_deliveries_beyond_concurrency_limit_are_left_over(harness: Harnes
     (endpoint,) = await harness.add_endpoints(1, max_in_flight=5)
     await harness.enqueue(6, endpoint)
     announced = await pending(harness, endpoint)
-    claim = await harness.claim(announced=announced, busy={endpoint: 3})
+    claim = await claim_announced(harness, announced, busy={endpoint: 3})
     assert len(claim.deliveries) == 2
-    assert claim.left_over == dict.fromkeys(announced[2:], endpoint)
+    assert claim.left_over == dict.fromkeys(await pending(harness, endpoint), endpoint)
 
 
 async def test_deliveries_beyond_rate_limit_are_left_over(harness: Harness) -> None:
@@ -87,18 +94,17 @@ async def test_deliveries_beyond_rate_limit_are_left_over(harness: Harness) -> N
     )
     await harness.enqueue(3, endpoint)
     announced = await pending(harness, endpoint)
-    first = await harness.claim(announced=announced)
-    again = await harness.claim(announced=list(first.left_over))
-    assert (len(first.deliveries), again.deliveries, list(again.left_over)) == (2, (), announced[2:])
+    first = await claim_announced(harness, announced)
+    again = await claim_announced(harness, list(first.left_over))
+    assert (len(first.deliveries), again.deliveries, list(again.left_over)) == (2, (), await pending(harness, endpoint))
 
 
-async def test_deliveries_of_unvisited_endpoints_are_left_over(harness: Harness) -> None:
-    """A claim visits at most 64 open endpoints, and its batch may fill up before that."""
+async def test_deliveries_beyond_the_batch_are_left_over(harness: Harness) -> None:
     endpoints = await harness.add_endpoints(70)
     await harness.enqueue(1, *endpoints)
     announced = await pending(harness, *endpoints)
-    claim = await harness.claim(announced=announced, batch=10)
-    assert count_by_endpoint(claim.deliveries) == dict.fromkeys(sorted(endpoints)[:10], 1)
+    claim = await claim_announced(harness, announced, batch=10)
+    assert len(count_by_endpoint(claim.deliveries)) == 10
     assert set(claim.left_over) == set(announced) - {each.id for each in claim.deliveries}
 
 
@@ -116,7 +122,7 @@ async def test_blocked_endpoint_has_no_claims_and_no_leftovers(harness: Harness,
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(2, endpoint)
     await harness.sql(block_sql)
-    claim = await harness.claim(announced=await pending(harness, endpoint))
+    claim = await claim_announced(harness, await pending(harness, endpoint))
     assert (claim.deliveries, claim.left_over) == ((), {})
 
 
@@ -124,7 +130,7 @@ async def test_one_announced_delivery_probes_after_cooldown(harness: Harness) ->
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(3, endpoint)
     await harness.sql("update endpoint_state set breaker = 'open', cooldown_until = now() - interval '1 second'")
-    claim = await harness.claim(announced=(await pending(harness, endpoint))[1:])
+    claim = await claim_announced(harness, (await pending(harness, endpoint))[1:])
     state = (await harness.sql("select breaker::text, probe_token from endpoint_state"))[0]
     assert len(claim.deliveries) == 1
     assert tuple(state) == ("half_open", claim.deliveries[0].lease_token)
@@ -140,7 +146,7 @@ async def test_claim_by_ids_records_deferral(harness: Harness) -> None:
     await harness.sql("update endpoint_state set found_closed_at = found_closed_at - interval '5 seconds'")
     await harness.sql("update deliveries set due_at = due_at - interval '9 seconds'")
     await harness.sql(hold, -1.0)
-    claim = await harness.claim(announced=announced)
+    claim = await claim_announced(harness, announced)
     classes = await harness.sql("select outcome_class::text from delivery_attempts")
     assert (len(claim.deliveries), [row[0] for row in classes]) == (1, [OutcomeClass.DEFERRED])
 
@@ -152,35 +158,6 @@ async def test_deliveries_of_locked_endpoint_are_left_over(harness: Harness, dat
     announced = await pending(harness, endpoint, other)
     async with database.transaction() as connection:
         await connection.execute("select from endpoint_state where endpoint_id = $1 for update", endpoint)
-        claim = await harness.claim(announced=announced)
+        claim = await claim_announced(harness, announced)
     assert [each.endpoint_id for each in claim.deliveries] == [other]
     assert list(claim.left_over.values()) == [endpoint]
-
-
-async def test_claim_by_ids_does_not_hide_earlier_rows_from_narrow_claim(harness: Harness) -> None:
-    """The announced row is due after an unannounced one. Narrow claims must still start before the unannounced one."""
-    (endpoint,) = await harness.add_endpoints(1)
-    await harness.enqueue(2, endpoint)
-    first, second = await pending(harness, endpoint)
-    await harness.sql("update deliveries set due_at = due_at - interval '1 hour' where id = $1", first)
-    assert await claimed_ids(harness, [second]) == {second}
-    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=9, token=new_id(), lease_seconds=60, narrow=True)
-    assert [each.id for each in claim.deliveries] == [first]
-
-
-@own_database
-async def test_claim_by_ids_cost_is_independent_of_backlog(harness: Harness) -> None:
-    (endpoint,) = await harness.add_endpoints(1)
-    for _ in range(5):
-        await harness.enqueue(400, endpoint)
-    announced = (await pending(harness, endpoint))[-20:]
-    allowance = Allowance()
-    async with harness.database.connection() as connection:
-        plan_json = await connection.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
-            FIRST_ENDPOINT, 100, new_id(), 60.0, allowance.endpoints, allowance.busy, allowance.windows, UNBOUNDED,
-            UNBOUNDED, [], True, 10.0, 5.0, False, announced, False,
-        )  # fmt: skip
-    top = json.loads(plan_json)[0]["Plan"]
-    assert top["Actual Rows"] == 20
-    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 20 * 80

@@ -14,7 +14,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue import announcements
 from relay.store.queue.announcements import PublisherElection, PublisherSession, ReadyScan
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store.harness import POLL_SECONDS, UNLIMITED, Harness
 from tests.store.reuse import reuse_database
 

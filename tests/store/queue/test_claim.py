@@ -12,11 +12,15 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryStatus, DeliveryTransition
+from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.store.db.database import CommitMode, Database
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Claim
-from tests.store.harness import TENANT, Harness, allowance_for, attempt, count_by_endpoint, event, new_id
+from relay.store.queue.claims import Claim
+from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
+from tests.store import bulk
+from tests.store.harness import TENANT, Harness, attempt, count_by_endpoint, event, new_id
 from tests.store.reuse import own_database, reuse_database
+from tests.support.claiming import claim_due, seconds_to_next_due
 
 pytestmark = reuse_database
 
@@ -27,9 +31,7 @@ async def test_claim_returns_full_envelope(harness: Harness) -> None:
     envelope = added.envelope._replace(forwarded=(("traceparent", "00-ab-cd-01"), ("ce-source", "é")), hops=2)
     (appended,) = await harness.append(replace(added, envelope=envelope))
     token = new_id()
-    (claimed,) = (
-        await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=token, lease_seconds=60)
-    ).deliveries
+    (claimed,) = (await claim_due(harness.queue, batch=1, token=token, lease_seconds=60)).deliveries
     assert appended.position is not None
     assert claimed == ClaimedDelivery(
         id=added.fan_out[0][0],
@@ -55,8 +57,9 @@ async def test_claim_returns_full_envelope(harness: Harness) -> None:
     )
 
 
-async def test_claim_on_empty_queue_wraps_around(harness: Harness) -> None:
-    assert await harness.claim() == Claim((), FIRST_ENDPOINT, wrapped_around=True)
+async def test_claim_on_empty_queue_returns_nothing(harness: Harness) -> None:
+    endpoints = [await harness.add_endpoint(), new_id()]
+    assert await harness.queue.claims.claim(endpoints, batch=1, token=new_id(), lease_seconds=60) == Claim()
 
 
 async def test_claim_sets_lease_token_and_expiry(harness: Harness) -> None:
@@ -183,14 +186,12 @@ async def claim_all(dsn: str, start: asyncio.Event, claimed_so_far: list[int], t
     database = await Database.connect(dsn, name="claimer", size=1, commits=CommitMode.LAZY)
     world = Harness.for_database(database)
     claimed: Counter[UUID] = Counter()
-    after = FIRST_ENDPOINT
     try:
         await start.wait()
         while claimed_so_far[0] < total:
-            claim = await world.claim(after=after, batch=7)
+            claim = await world.claim(batch=7)
             claimed.update(each.id for each in claim.deliveries)
             claimed_so_far[0] += len(claim.deliveries)
-            after = claim.resume_after
     finally:
         await database.close()
     return claimed
@@ -239,7 +240,7 @@ async def test_event_in_default_partition_is_claimed_with_payload(harness: Harne
 
 
 async def test_next_due_is_none_for_empty_queue(harness: Harness) -> None:
-    assert await harness.queue.seconds_to_next_due() is None
+    assert await seconds_to_next_due(harness.queue) is None
 
 
 async def test_next_due_is_earliest_among_open_endpoints(frozen: Harness) -> None:
@@ -249,7 +250,7 @@ async def test_next_due_is_earliest_among_open_endpoints(frozen: Harness) -> Non
         due = "update deliveries set due_at = now() + $2 * interval '1 second' where endpoint_id = $1"
         await frozen.sql(due, endpoint, due_in)
     await frozen.endpoints.set_state(TENANT, endpoints[2], EndpointState.PAUSED)
-    seconds = await frozen.queue.seconds_to_next_due()
+    seconds = await seconds_to_next_due(frozen.queue)
     assert seconds is not None
     assert 15 < seconds <= 20
 
@@ -259,34 +260,62 @@ async def test_held_endpoint_is_due_when_hold_ends(frozen: Harness) -> None:
     (endpoint,) = await frozen.add_endpoints(1)
     await frozen.enqueue(1, endpoint)
     await frozen.sql("update endpoint_state set held_until = now() + interval '30 seconds'")
-    seconds = await frozen.queue.seconds_to_next_due()
+    seconds = await seconds_to_next_due(frozen.queue)
     assert seconds is not None
     assert 25 < seconds <= 30
 
 
-async def test_endpoint_at_concurrency_limit_is_not_due(harness: Harness) -> None:
-    full, other = await harness.add_endpoints(2, max_in_flight=3)
-    await harness.enqueue(4, full)
-    assert await harness.queue.seconds_to_next_due(allowance_for({full: 3})) is None
-    overdue = await harness.queue.seconds_to_next_due(allowance_for({full: 2, other: 3}))
-    assert overdue is not None
-    assert overdue <= 0
-
-
-async def test_next_due_agrees_with_claim(harness: Harness) -> None:
-    """The next due time and the claim must apply the same rule."""
-    endpoints = await harness.add_endpoints(6, max_in_flight=2)
+async def test_scan_reports_only_endpoints_that_a_claim_can_use(harness: Harness) -> None:
+    """A blocked endpoint is reported until a claim has marked it."""
+    paused, removed, held, later, due = endpoints = await harness.add_endpoints(5)
     await harness.enqueue(3, *endpoints)
-    await harness.endpoints.set_state(TENANT, endpoints[0], EndpointState.PAUSED)
-    await harness.endpoints.remove(TENANT, endpoints[1])
-    await harness.sql(
-        "update endpoint_state set held_until = now() + interval '1 hour' where endpoint_id = $1", endpoints[2]
-    )
-    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where endpoint_id = $1", endpoints[3])
-    busy = {endpoints[4]: 2}
-    assert count_by_endpoint((await harness.claim(busy=busy)).deliveries) == {endpoints[5]: 2}
-    busy[endpoints[5]] = 2
-    assert (await harness.claim(busy=busy)).deliveries == ()
-    seconds = await harness.queue.seconds_to_next_due(allowance_for(busy))
-    assert seconds is not None
-    assert seconds > 3_500
+    await harness.endpoints.set_state(TENANT, paused, EndpointState.PAUSED)
+    await harness.endpoints.remove(TENANT, removed)
+    await harness.sql("update endpoint_state set held_until = now() + interval '1 hour' where endpoint_id = $1", held)
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where endpoint_id = $1", later)
+    assert set((await harness.queue.scans.page()).due) == {paused, held, due}
+    assert count_by_endpoint((await harness.claim()).deliveries) == {due: 3}
+    hour = pytest.approx(3_600, abs=100)
+    assert (await harness.queue.scans.page()).due_in == {held: hour, later: hour}
+
+
+async def test_claim_reports_what_it_left_at_each_endpoint(harness: Harness) -> None:
+    full, deep, later, finished = endpoints = await harness.add_endpoints(4, max_in_flight=5)
+    await harness.enqueue(1, *endpoints)
+    (second,) = await harness.enqueue(1, later)
+    await harness.enqueue(5, full, deep)
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where receipt_id = $1", second)
+    left = (await harness.claim(batch=12, busy={full: 3})).remainders
+    assert finished not in left
+    assert (left[full].seconds <= 0, *left[full][1:]) == (True, 2, DeferralReason.ENDPOINT_CONCURRENCY)
+    assert (left[deep].seconds <= 0, *left[deep][1:]) == (True, 3, None)
+    assert left[later] == (pytest.approx(3_600, abs=100), 1, None)
+
+
+@pytest.mark.parametrize(("batch", "shares"), [(12, [3, 3, 3, 3]), (10, [3, 3, 2, 2]), (2, [1, 1, 0, 0])])
+async def test_batch_is_shared_equally_among_unblocked_endpoints(harness: Harness, batch, shares) -> None:
+    blocked, *endpoints = await harness.add_endpoints(5)
+    await harness.enqueue(5, blocked, *endpoints)
+    await harness.endpoints.set_state(TENANT, blocked, EndpointState.PAUSED)
+    claim = await harness.queue.claims.claim([blocked, *endpoints], batch=batch, token=new_id(), lease_seconds=60)
+    assert [count_by_endpoint(claim.deliveries).get(each, 0) for each in endpoints] == shares
+
+
+async def test_scan_pages_cover_every_endpoint_once(harness: Harness) -> None:
+    async with harness.database.connection() as connection:
+        endpoints = await bulk.add_endpoints(connection, SCAN_SIZE + 3)
+        await bulk.enqueue(connection, len(endpoints), endpoints)
+    for narrow in (False, True):
+        first = await harness.queue.scans.page(narrow=narrow)
+        last = await harness.queue.scans.page(first.resume_after, narrow=narrow)
+        assert (first.due + last.due, last.resume_after) == (sorted(endpoints), FIRST_ENDPOINT)
+
+
+async def test_locate_groups_due_deliveries_by_endpoint(harness: Harness) -> None:
+    taken, later, due = endpoints = await harness.add_endpoints(3)
+    await harness.enqueue(2, *endpoints)
+    await harness.queue.claims.claim([taken], batch=2, token=new_id(), lease_seconds=60)
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where endpoint_id = $1", later)
+    rows = await harness.sql("select id, endpoint_id from deliveries order by due_at, id")
+    located = await harness.queue.scans.locate([*(row[0] for row in rows), new_id()])
+    assert {key: set(ids) for key, ids in located.items()} == {due: {row[0] for row in rows if row[1] == due}}

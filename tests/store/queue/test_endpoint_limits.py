@@ -18,7 +18,8 @@ from relay.domain.endpoints.config import EndpointState
 from relay.store.db.database import Database
 from relay.store.endpoints.config import Destinations
 from relay.store.maintenance.health import HealthStore
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Queue, QueueLimits
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.limits import UNBOUNDED, Allowance, QueueLimits
 from relay.store.queue.outcomes import BreakerTransition
 from tests.store.harness import (
     GONE,
@@ -32,6 +33,7 @@ from tests.store.harness import (
     throttled_for,
 )
 from tests.store.reuse import own_database, reuse_database
+from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, observe
 from tests.support.models.token_bucket import TokenBucket
 
@@ -178,7 +180,7 @@ async def test_clock_set_back_does_not_block_endpoint(frozen: Harness) -> None:
 async def test_next_due_is_when_next_token_arrives(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=0.5, burst=3, backlog=10)
     await frozen.claim()
-    seconds = await frozen.queue.seconds_to_next_due()
+    seconds = await seconds_to_next_due(frozen.queue)
     assert seconds == 2.0
 
 
@@ -340,7 +342,7 @@ async def test_disabled_breaker_counts_and_blocks_nothing(harness: Harness) -> N
     await trip_breaker(harness)
     await harness.sql("update endpoint_state set answered_at = now()")
     queue = Queue(harness.database, harness.database, QueueLimits(breaker=None))
-    claim = await queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
+    claim = await claim_due(queue, batch=10, token=new_id(), lease_seconds=60.0)
     assert len(claim.deliveries) == 10
     recorded = await queue.record(
         [attempt(each, DeliveryTransition.RETRY, feedback=FAILED) for each in claim.deliveries]
@@ -351,10 +353,10 @@ async def test_disabled_breaker_counts_and_blocks_nothing(harness: Harness) -> N
 
 async def test_next_due_waits_for_cooldown_and_polls_during_probe(frozen: Harness) -> None:
     await trip_breaker(frozen)
-    cooling = await frozen.queue.seconds_to_next_due()
+    cooling = await seconds_to_next_due(frozen.queue)
     await advance_time(frozen, 30.0)
     await frozen.claim()
-    probing = await frozen.queue.seconds_to_next_due()
+    probing = await seconds_to_next_due(frozen.queue)
     assert cooling is not None
     assert probing is not None
     assert 25.0 < cooling <= 30.0
@@ -410,8 +412,8 @@ async def test_suspect_endpoints_get_one_delivery_each_within_shared_limit(harne
     suspect = [await add_endpoint_with_backlog(harness, backlog=10) for _ in range(5)]
     healthy = await add_endpoint_with_backlog(harness, backlog=10)
     await harness.sql("update endpoint_state set answered_at = null where endpoint_id = any ($1)", suspect)
-    claim = await harness.queue.claim_due(
-        after=FIRST_ENDPOINT, batch=1_000, token=new_id(), lease_seconds=60.0, allowance=Allowance(suspect=3)
+    claim = await claim_due(
+        harness.queue, batch=1_000, token=new_id(), lease_seconds=60.0, allowance=Allowance(suspect=3)
     )
     counts = count_by_endpoint(claim.deliveries)
     assert counts.pop(healthy) == 10
@@ -421,10 +423,8 @@ async def test_suspect_endpoints_get_one_delivery_each_within_shared_limit(harne
 
 async def test_concurrency_window_limits_claim(harness: Harness) -> None:
     windowed, other = [await add_endpoint_with_backlog(harness, backlog=10) for _ in range(2)]
-    allowance = Allowance(endpoints=[windowed], busy=[2], windows=[5], others=4)
-    claim = await harness.queue.claim_due(
-        after=FIRST_ENDPOINT, batch=100, token=new_id(), lease_seconds=60.0, allowance=allowance
-    )
+    allowance = Allowance(busy={windowed: 2}, windows={windowed: 5}, others=4)
+    claim = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60.0, allowance=allowance)
     assert count_by_endpoint(claim.deliveries) == {windowed: 3, other: 4}
 
 
@@ -594,8 +594,8 @@ async def test_concurrency_deferral_is_recorded_only_when_stuck(frozen: Harness)
     endpoint = await add_endpoint_with_backlog(frozen, backlog=3)
     full = allowance_for({endpoint: UNBOUNDED})
     assert (await frozen.claim(busy={endpoint: UNBOUNDED})).newly_blocked == ()
-    claim = await frozen.queue.claim_due(
-        after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0, allowance=replace(full, stuck=[endpoint])
+    claim = await claim_due(
+        frozen.queue, batch=10, token=new_id(), lease_seconds=60.0, allowance=replace(full, stuck=[endpoint])
     )
     assert [limit for _, limit in claim.newly_blocked] == [DeferralReason.ENDPOINT_CONCURRENCY]
     await advance_time(frozen, 2.0)
@@ -776,10 +776,10 @@ async def test_suspect_status_is_tracked_without_breaker(harness: Harness) -> No
     queue = Queue(harness.database, harness.database, QueueLimits(breaker=None))
     claimed = (await harness.claim(batch=2)).deliveries
     await queue.record([attempt(claimed[0], DeliveryTransition.RETRY, delay=60.0, feedback=FAILED)])
-    suspect_claim = await queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
+    suspect_claim = await claim_due(queue, batch=10, token=new_id(), lease_seconds=60.0)
     assert (len(suspect_claim.deliveries), suspect_claim.suspect) == (1, frozenset({endpoint}))
     await queue.record([attempt(claimed[1], feedback=RESPONDED)])
-    healthy = await queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
+    healthy = await claim_due(queue, batch=10, token=new_id(), lease_seconds=60.0)
     assert (len(healthy.deliveries), healthy.suspect) == (10, frozenset())
 
 

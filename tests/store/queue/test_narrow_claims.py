@@ -1,27 +1,28 @@
-"""Narrow claims: which rows they take, and their cost when an old snapshot prevents vacuuming."""
+"""Claims and narrow scans skip the start of each queue. These tests cover what they miss and what they save."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import AsyncIterator
 from datetime import timedelta
-from uuid import UUID
 
 import asyncpg
 import pytest
 
 from relay.store.db import statements
 from relay.store.db.database import _SESSION_SETTINGS
-from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Claim
+from relay.store.queue.claims import Claim
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, new_id
 from tests.store.reuse import own_database, reuse_database
+from tests.support.claiming import claim_arguments, claim_due
 
 pytestmark = reuse_database
 
 
-async def narrow(world: Harness, *, after: UUID = FIRST_ENDPOINT, batch: int = 100) -> Claim:
-    return await world.queue.claim_due(after=after, batch=batch, token=new_id(), lease_seconds=60.0, narrow=True)
+async def narrow(world: Harness, *, batch: int = 100) -> Claim:
+    return await claim_due(world.queue, batch=batch, token=new_id(), lease_seconds=60.0, narrow=True)
 
 
 async def test_narrow_claim_covers_unscanned_endpoints(harness: Harness) -> None:
@@ -39,19 +40,6 @@ async def test_narrow_claim_takes_rows_added_since_last_scan(harness: Harness) -
     assert len((await narrow(harness)).deliveries) == 2
 
 
-async def test_narrow_claims_rotate_and_wrap_around(harness: Harness) -> None:
-    """Some of the endpoints have no deliveries."""
-    endpoints = await harness.add_endpoints(5)
-    await harness.enqueue(1, endpoints[1], endpoints[3])
-    first = await narrow(harness, batch=1)
-    assert [each.endpoint_id for each in first.deliveries] == [endpoints[1]]
-    second = await narrow(harness, after=first.resume_after, batch=1)
-    assert [each.endpoint_id for each in second.deliveries] == [endpoints[3]]
-    last = await narrow(harness, after=endpoints[2])
-    assert last.deliveries == ()
-    assert last.wrapped_around
-
-
 async def test_narrow_claim_sees_released_delivery(harness: Harness) -> None:
     """The released delivery was due long before the endpoint's last scan."""
     await harness.enqueue(2, await harness.add_endpoint())
@@ -66,7 +54,7 @@ async def test_narrow_claim_sees_released_delivery(harness: Harness) -> None:
     assert [each.id for each in (await narrow(harness)).deliveries] == [early.id]
 
 
-async def test_wide_claim_finds_missed_rows_and_resets_scan_start(
+async def test_wide_scan_finds_missed_rows_and_resets_scan_start(
     harness: Harness,
 ) -> None:
     endpoint = await harness.add_endpoint()
@@ -76,6 +64,15 @@ async def test_wide_claim_finds_missed_rows_and_resets_scan_start(
     assert (await narrow(harness)).deliveries == ()
     assert len((await harness.claim(batch=1)).deliveries) == 1
     assert len((await narrow(harness)).deliveries) == 1
+
+
+async def test_locating_a_missed_delivery_lets_claims_find_it(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    await harness.enqueue(1, endpoint)
+    delivery = await harness.value("update deliveries set due_at = now() - interval '1 hour' returning id")
+    await harness.sql("update endpoint_state set looked_from = now()")
+    assert await harness.queue.scans.locate([delivery]) == {endpoint: [delivery]}
+    assert [each.id for each in (await narrow(harness)).deliveries] == [delivery]
 
 
 @pytest.fixture
@@ -109,18 +106,17 @@ async def pinned_session(harness: Harness, database_dsn: str, delivered_rows: in
         await each.close()
 
 
-async def claim_blocks(session: asyncpg.Connection, *, narrow: bool) -> int:
-    """Return the blocks touched by a claim of 300 rows."""
-    async with session.transaction():
-        plan_json = await session.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
-            FIRST_ENDPOINT, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, narrow, None,
-            False,
-        )  # fmt: skip
-        top = json.loads(plan_json)[0]["Plan"]
-        assert top["Actual Rows"] == 300
-        await session.execute("update endpoint_state set looked_from = now()")
+async def blocks(session: asyncpg.Connection, name: str, *arguments: object, rows: int) -> int:
+    """Return the blocks that a statement touches to return the given number of rows."""
+    plan_json = await session.fetchval(f"explain (analyze, buffers, format json) {statements.text(name)}", *arguments)
+    top = json.loads(plan_json)[0]["Plan"]
+    assert top["Actual Rows"] == rows
     return int(top["Shared Hit Blocks"] + top["Shared Read Blocks"])
+
+
+async def claim_blocks(session: asyncpg.Connection) -> int:
+    endpoints = await session.fetchval("select array_agg(id) from endpoints")
+    return await blocks(session, "claim_deliveries", *claim_arguments(endpoints, 300, new_id()), rows=300)
 
 
 @own_database
@@ -128,13 +124,14 @@ async def claim_blocks(session: asyncpg.Connection, *, narrow: bool) -> int:
 async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     pinned_session: asyncpg.Connection, delivered_rows: int
 ) -> None:
-    """A wide claim scans all of the dead rows twice."""
-    wide = await claim_blocks(pinned_session, narrow=False)
+    """A wide scan reads all of the dead rows."""
+    wide = await blocks(pinned_session, "scan_queue", FIRST_ENDPOINT, 512, True, rows=10)
     first_pending = await pinned_session.fetchval("select min(due_at) from deliveries where status = 'pending'")
     await pinned_session.execute("update endpoint_state set looked_from = $1", first_pending)
-    narrow = await claim_blocks(pinned_session, narrow=True)
-    assert narrow < 300 * 25
-    assert wide - narrow > delivered_rows / 4
+    narrow = await blocks(pinned_session, "scan_queue_narrowly", FIRST_ENDPOINT, 512, True, rows=10)
+    assert narrow < 10 * 25
+    assert wide - narrow > delivered_rows / 8
+    assert await claim_blocks(pinned_session) < 300 * 25
 
 
 @own_database
@@ -147,7 +144,7 @@ async def test_claim_cost_ignores_old_endpoint_state_versions(
     """
     first_pending = await pinned_session.fetchval("select min(due_at) from deliveries where status = 'pending'")
     await pinned_session.execute("update endpoint_state set looked_from = $1", first_pending)
-    few = await claim_blocks(pinned_session, narrow=True)
+    few = await claim_blocks(pinned_session)
     await pinned_session.execute(
         "do $$ begin for version in 1..3000 loop"
         " update endpoint_state set tokens = version, looked_from = looked_from,"
@@ -156,7 +153,7 @@ async def test_claim_cost_ignores_old_endpoint_state_versions(
     )
     await pinned_session.execute("update endpoint_state set looked_from = $1", first_pending)
     assert await pinned_session.fetchval("select pg_relation_size('endpoint_state') / 8192") > 300
-    assert await claim_blocks(pinned_session, narrow=True) - few < 500
+    assert await claim_blocks(pinned_session) - few < 500
 
 
 async def test_scan_start_allows_for_late_commits(harness: Harness) -> None:

@@ -10,10 +10,12 @@ from relay.store.db import statements
 from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.redrive import RedriveTransaction
 from relay.store.queue.announcements import PublisherSession
-from relay.store.queue.deliveries import DEFAULT_LIMITS, FIRST_ENDPOINT, UNBOUNDED
+from relay.store.queue.limits import DEFAULT_LIMITS
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, new_id
 from tests.store.reuse import own_database, reuse_database
+from tests.support.claiming import claim_arguments, claim_due
 
 pytestmark = reuse_database
 
@@ -35,31 +37,22 @@ async def redrive(harness, limit=1000):
 
 
 async def claim(harness, mode, batch):
-    announced = None
+    options = {"batch": batch, "token": new_id(), "lease_seconds": 60.0}
     if mode == "broker":
         async with harness.database.connection() as connection:
             scan = await PublisherSession(connection, DEFAULT_LIMITS).scan(
                 after=FIRST_ENDPOINT, max_per_endpoint=2 * batch
             )
-        announced = [delivery for queue in scan.queues for delivery, _ in queue.rows]
-    claimed = await harness.queue.claim_due(
-        after=FIRST_ENDPOINT,
-        batch=batch,
-        token=new_id(),
-        lease_seconds=60.0,
-        narrow=mode == "narrow",
-        announced=announced,
-    )
+        due = await harness.queue.scans.locate([delivery for queue in scan.queues for delivery, _ in queue.rows])
+        claimed = await harness.queue.claims.claim(list(due), **options)
+    else:
+        claimed = await claim_due(harness.queue, narrow=mode == "narrow", **options)
     return [each.receipt_id for each in claimed.deliveries]
 
 
-async def claim_with(harness, statement):
+async def claim_with(harness, statement, endpoint):
     async with harness.database.connection() as connection:
-        return await connection.fetch(
-            statement,
-            FIRST_ENDPOINT, 10, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
-            False,
-        )  # fmt: skip
+        return await connection.fetch(statement, *claim_arguments([endpoint], 10, new_id()))
 
 
 @pytest.fixture(params=["wide", "narrow", "broker"])
@@ -129,10 +122,12 @@ async def test_redrive_that_commits_during_a_claim_is_kept(harness):
     endpoint, _ = await endpoint_with_dead_letters(harness, 2)
     live = await harness.enqueue(1, endpoint)
     # Stop the claim after it takes its snapshot and before it locks the endpoint's state.
-    stalled = statements.text("claim_due").replace("$14", "(select $14::boolean from pg_advisory_xact_lock(1))")
+    stalled = statements.text("claim_deliveries").replace(
+        "$1::uuid[]", "(select $1::uuid[] from pg_advisory_xact_lock(1))"
+    )
     async with harness.database.transaction() as blocker:
         await blocker.execute("select pg_advisory_xact_lock(1)")
-        claiming = asyncio.create_task(claim_with(harness, stalled))
+        claiming = asyncio.create_task(claim_with(harness, stalled, endpoint))
         async with asyncio.timeout(10):
             while not await blocker.fetchval(IS_BLOCKING):
                 assert not claiming.done()
@@ -153,7 +148,7 @@ async def test_claim_cost_ignores_size_of_redrive(harness):
         await harness.enqueue(5, endpoint)
         await harness.sql("vacuum analyze deliveries")
         ((plan,),) = await claim_with(
-            harness, f"explain (analyze, buffers, format json) {statements.text('claim_due')}"
+            harness, f"explain (analyze, buffers, format json) {statements.text('claim_deliveries')}", endpoint
         )
         top = json.loads(plan)[0]["Plan"]
         assert top["Actual Rows"] == 10

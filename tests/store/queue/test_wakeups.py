@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
+from uuid import uuid4
 
 import pytest
 
 from relay.store.db.errors import StoreUnavailable
-from relay.store.queue.wakeups import WakeupListener, WakeupSender
+from relay.store.queue.wakeups import CHANNEL, MAX_ENDPOINTS, WakeupListener, WakeupSender
 from tests.store.harness import POLL_SECONDS, Harness
 from tests.support.faulty_proxy import FaultyProxy
 
@@ -23,7 +24,8 @@ class WakeupCounter:
         self.count = 0
         self._changed = asyncio.Event()
 
-    def __call__(self) -> None:
+    def __call__(self, endpoints=()) -> None:
+        self.endpoints = list(endpoints)
         self.count += 1
         self._changed.set()
 
@@ -66,7 +68,7 @@ async def test_listener_detects_silently_dead_connection(database_dsn: str) -> N
     async with FaultyProxy(database_dsn) as link, asyncio.timeout(TIMEOUT_SECONDS):
         with pytest.raises(StoreUnavailable):
             await WakeupListener(link.dsn, name="listener", quiet_seconds=0.05, ping_timeout_seconds=0.3).listen(
-                link.freeze
+                lambda _: link.freeze()
             )
 
 
@@ -103,3 +105,40 @@ async def test_canceled_listener_closes_its_connection(harness: Harness, databas
     async with asyncio.timeout(TIMEOUT_SECONDS):
         while await harness.value(count_sessions):  # noqa: ASYNC110 - polls the server
             await asyncio.sleep(POLL_SECONDS)
+
+
+@pytest.mark.parametrize("count", [1, MAX_ENDPOINTS, MAX_ENDPOINTS + 1])
+async def test_wakeup_lists_its_endpoints_if_they_fit(harness: Harness, database_dsn: str, count: int) -> None:
+    counter, endpoints = WakeupCounter(), [uuid4() for _ in range(count)]
+    async with listening(database_dsn, counter):
+        await WakeupSender(harness.database).send(endpoints)
+        await counter.wait_for(2)
+    assert counter.endpoints == (endpoints if count <= MAX_ENDPOINTS else [])
+
+
+async def test_unreadable_wakeup_stands_for_any_endpoint(harness: Harness, database_dsn: str) -> None:
+    counter = WakeupCounter()
+    async with listening(database_dsn, counter):
+        await harness.sql("select pg_notify($1, 'hello')", CHANNEL)
+        await counter.wait_for(2)
+    assert counter.endpoints == []
+
+
+async def test_one_listener_is_first_responder_until_it_stops(database_dsn: str) -> None:
+    listeners = [WakeupListener(database_dsn, name="listener", quiet_seconds=0.01) for _ in range(2)]
+    pinged, tasks = asyncio.Event(), []
+    for listener in listeners:
+        counter = WakeupCounter()
+        tasks.append(asyncio.create_task(listener.listen(counter, pinged.set)))
+        await counter.wait_for(1)
+    try:
+        assert [each.is_first_responder for each in listeners] == [True, False]
+        tasks[0].cancel()
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            while not listeners[1].is_first_responder:
+                pinged.clear()
+                await pinged.wait()
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks)

@@ -15,7 +15,7 @@ from uuid import UUID
 
 from relay.broker import MAX_IDS_PER_MESSAGE
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 
 MAX_ANNOUNCED = 10_000
 """Maximum number of delivery ids that are published to the broker but not yet claimed, across all dispatchers.

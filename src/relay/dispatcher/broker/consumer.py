@@ -1,7 +1,7 @@
 """Read delivery ids from the broker and claim those deliveries. Poll the database if the broker is down or silent.
 
-A message does not give this process ownership of a delivery; only a lease does. Each delivery is claimed by id, subject
-to the usual limits, and is skipped if another dispatcher claimed it first. A message is acknowledged once the claims
+A message does not give this process ownership of a delivery; only a lease does. Its deliveries tell the process which
+endpoints to claim from, subject to the usual limits. A message is acknowledged once the claims
 for all its deliveries have been committed.
 
 If an endpoint has no free concurrency slot in this process, its delivery ids stay in memory ("held") and the claim is
@@ -20,9 +20,9 @@ from uuid import UUID
 
 from relay.broker import MAX_IDS_PER_MESSAGE, Broker, BrokerUnavailable, Message
 from relay.dispatcher.broker.announced import split_into_messages
-from relay.dispatcher.broker.mode import BrokerMode
+from relay.dispatcher.broker.mode import PACE_SECONDS, BrokerMode
 from relay.dispatcher.broker.rebalancer import Rebalancer
-from relay.dispatcher.pipeline.claimer import PACE_SECONDS, Claimer
+from relay.dispatcher.pipeline.claimer import Claimer
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
@@ -326,8 +326,8 @@ class BrokerConsumer:
     async def _claim(self, requested: Sequence[UUID], requested_at: float) -> None:
         limit = self._claimer.batch
         self._requested_at, self._finished_count = requested_at, self._in_flight.finished_count
-        claim = await self._claimer.claim_batch(requested)
-        done = self._held.settle(requested, dict(claim.left_over))
+        claim, left_over = await self._claimer.claim_announced(requested)
+        done = self._held.settle(requested, left_over)
         # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
         self._is_saturated = 2 * len(self._held) >= self._tuning.max_held and 2 * len(claim.deliveries) >= limit
         self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.retry_all_seconds)
@@ -337,7 +337,7 @@ class BrokerConsumer:
             done += self._held.settle(surplus, {})
         if done:
             await self._broker.acknowledge(done)
-        if not claim.deliveries and not claim.left_over:
+        if not claim.deliveries and not left_over:
             await self._check_unknown_ids(requested, requested_at)
         await self._claimer.pace(requested_at, claim)
 
@@ -355,7 +355,7 @@ class BrokerConsumer:
         If there is work, keep polling until a message arrives.
         """
         requested_at = self._runtime.monotonic()
-        claim = await self._claimer.claim_batch()
+        claim = await self._claimer.poll()
         if not claim.deliveries and not self._in_flight.held:
             self._last_message_at = requested_at
             return

@@ -15,6 +15,9 @@ from collections.abc import Callable
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
+PACE_SECONDS = 0.010
+"""Minimum time before the publisher scans again, or a consumer retries deliveries that it could not claim."""
+
 MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
 """Bounds of the cooldown after a broker failure, and how long the broker must work to reset the cooldown."""
 

@@ -15,13 +15,12 @@ from uuid import UUID
 
 from relay.broker import Broker, BrokerUnavailable
 from relay.dispatcher.broker.announced import MAX_ANNOUNCED, AnnouncementTracker, split_into_messages
-from relay.dispatcher.broker.mode import BrokerMode
-from relay.dispatcher.pipeline.claimer import PACE_SECONDS
+from relay.dispatcher.broker.mode import PACE_SECONDS, BrokerMode
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.queue.announcements import PublisherElection, PublisherSession
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
 """One scan returns at most this many of an endpoint's deliveries for each running dispatcher.

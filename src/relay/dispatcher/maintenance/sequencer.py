@@ -31,11 +31,11 @@ class Sequencer:
         self._runtime = runtime
         self._emit = emit
         self._wakeup = Wakeup(runtime.monotonic)
-        self._is_used = False
+        self.is_used = False
 
     def notify(self) -> None:
         """Report that a delivery was queued or has finished."""
-        if self._is_used:
+        if self.is_used:
             self._wakeup.notify()
 
     async def run(self) -> None:
@@ -43,7 +43,7 @@ class Sequencer:
         while True:
             self._wakeup.reset()
             release = await self._store.release()
-            self._is_used = release.is_used
+            self.is_used = release.is_used
             self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
             if release.released:
                 released_at = self._runtime.monotonic()

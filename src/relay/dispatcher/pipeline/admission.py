@@ -17,7 +17,7 @@ from relay.domain.delivery.internal_failure import EVENT_MISSING
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.runtime import Runtime
-from relay.store.queue.deliveries import Claim
+from relay.store.queue.claims import Claim
 
 UNCONFIRMED_DELAY_SECONDS = 0.5
 """Seconds before retrying a delivery whose event is not replicated to enough servers yet."""

@@ -1,22 +1,26 @@
-"""Claim due deliveries shortly before send slots become free.
+"""Claim due deliveries as soon as there are send slots for them.
 
-The claimer visits endpoints in round-robin order and limits how often claims run. It wakes up when a notification
-arrives, a slot is freed, a delivery becomes due or the poll interval passes. An idle dispatcher therefore runs one
-claim per poll interval.
+Each claim visits the next endpoints in the `Rotation`. Endpoints join it when a gateway announces new deliveries for
+them, or when the `Scanner` finds them. At light load, each announcement gets its own claim at once. As the load rises,
+claims are spaced further apart, so that each takes more deliveries.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+import math
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.recorder import Recorder
+from relay.dispatcher.pipeline.rotation import CONTENDED_SECONDS, Rotation
+from relay.dispatcher.pipeline.scanner import NARROW_SECONDS, SLOW_SECONDS, Scanner
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain import ids
+from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS, pause_after
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     DeferralsRecorded,
@@ -27,34 +31,21 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     PermitsAwaited,
 )
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Allowance, Claim, Queue
+from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM, Claim
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.limits import Allowance
+from relay.store.queue.scans import SCAN_SIZE
 
-PACE_SECONDS = 0.010
-"""Minimum time between a claim that did not fill its batch and the next claim.
+LARGE_CLAIM = 32
+"""A claim of this many deliveries is worth its fixed cost, so the next one needs no pause if deliveries remain."""
 
-Under load, this pause lets one large claim serve many notifications. It does not delay an event in an idle system.
-"""
-
-
-CONTENDED_SECONDS = 0.003
-"""Pause before claiming again when another dispatcher had locked an endpoint. Such locks last milliseconds."""
-
-
-SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
-"""A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row."""
-NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
-
-MAX_ENDPOINTS_PER_CLAIM = 64
-"""The number of endpoints that `claim_due` takes deliveries from."""
+BACKUP_SECONDS = 0.1
+"""Interval at which a dispatcher that is not the first responder visits the endpoints announced in the meantime."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClaimConfig:
-    """The maximum rows per claim, the lease duration, and the poll interval when idle.
-
-    If a claim takes longer than `slow_seconds`, the claimer switches to a cheaper query for at least `narrow_seconds`.
-    That query reads only the recent part of each endpoint's queue.
-    """
+    """The maximum rows per claim, the lease duration, and the settings of the `Scanner`."""
 
     batch: int
     lease_seconds: float
@@ -64,9 +55,14 @@ class ClaimConfig:
 
 
 class Claimer:
-    """The loop that claims deliveries for one process."""
+    """The loop that claims deliveries for one process.
 
-    def __init__(
+    `wakeup` signals that a slot is free. `scan_requests` signals that deliveries may be due at any endpoint, and must
+    be forwarded to `wakeup`. The methods that claim raise `StoreUnavailable`, which does not affect deliveries in
+    flight.
+    """
+
+    def __init__(  # noqa: PLR0913 - all are keyword-only collaborators
         self,
         *,
         queue: Queue,
@@ -74,6 +70,7 @@ class Claimer:
         in_flight: InFlightDeliveries,
         recorder: Recorder,
         wakeup: Wakeup,
+        scan_requests: Wakeup,
         config: ClaimConfig,
         runtime: Runtime,
         emit: Listener,
@@ -83,48 +80,71 @@ class Claimer:
         self._in_flight = in_flight
         self._recorder = recorder
         self._wakeup = wakeup
+        self._scan_requests = scan_requests
         self._config = config
         self._runtime = runtime
         self._emit = emit
-        self._after = self._after_announced = FIRST_ENDPOINT
-        self._empty_rounds = 0
-        self._narrow_until = self._last_wide_seconds = self._idle_scan_seconds = 0.0
+        self._rotation = Rotation(in_flight.queues, horizon_seconds=2 * config.poll_seconds)
+        self._scanner = Scanner(
+            queue.scans,
+            runtime.monotonic,
+            poll_seconds=config.poll_seconds,
+            slow_seconds=config.slow_seconds,
+            narrow_seconds=config.narrow_seconds,
+        )
+        self._backup_at = -math.inf
+
+    def announce(self, endpoints: Collection[UUID], *, is_first_responder: bool) -> None:
+        """Report that these endpoints have new deliveries.
+
+        The first responder claims them at once. The other dispatchers check later, and find deliveries only if the
+        first responder is short of slots, slow or gone.
+        """
+        if is_first_responder:
+            self._rotation.add(endpoints)
+            self._wakeup.notify()
+            return
+        now = self._runtime.monotonic()
+        if self._backup_at <= now:
+            self._backup_at = now + BACKUP_SECONDS
+            self._wakeup.notify()
+        self._rotation.add_at(endpoints, self._backup_at)
 
     async def run(self, should_continue: Callable[[], bool] = lambda: True) -> None:
-        """Claim due deliveries until canceled or `should_continue` returns false.
-
-        Raises `StoreUnavailable`, which does not affect deliveries in flight.
-        """
+        """Claim due deliveries until canceled or `should_continue` returns false."""
+        self._scanner.request()
+        paused_until = 0.0
         while should_continue():
             await self.wait_for_capacity()
+            if self._rotation.is_active:
+                await self._sleep_until(paused_until)
             self._wakeup.reset()
-            requested_at = self._runtime.monotonic()
-            claim = await self.claim_batch()
-            if self._all_queues_empty(claim):
-                await self._wait_for_work()
-            elif len(claim.deliveries) < self._config.batch:
-                await self.pace(requested_at, claim)
+            if self._is_page_due():
+                await self._scan()
+            started = self._runtime.monotonic()
+            if endpoints := self._rotation.take(min(MAX_ENDPOINTS_PER_CLAIM, self.batch), started):
+                is_behind = self._rotation.has_ready
+                claim = await self._take_turns(endpoints)
+                paused_until = started + (
+                    0 if is_behind or self._is_large(claim) else pause_after(len(claim.deliveries))
+                )
+            else:
+                next_at = min(self._rotation.next_timer, self._scanner.next_page_at, self._scan_requests.scheduled_at)
+                await self._wakeup.wait(next_at - started)
 
-    async def claim_batch(self, announced: Sequence[UUID] | None = None) -> Claim:
-        """Claim one batch of deliveries and start sending them. `announced` limits it to ids read from the broker."""
-        requested_at = self._runtime.monotonic()
-        claim = await self._shielded_claim(announced)
-        self._admission.dead_letter_missing(claim)
-        if announced is None:
-            self._after = claim.resume_after
-            self._update_scan_mode(claim, requested_at)
-        else:
-            self._after_announced = claim.resume_after
-        self._emit(LoopSucceeded(Loop.CLAIMER, len(claim.deliveries)))
-        self._emit_blocked(claim)
-        if claim.deliveries:
-            duration = self._runtime.monotonic() - requested_at
-            endpoints = len({delivery.endpoint_id for delivery in claim.deliveries})
-            self._emit(DeliveriesClaimed(len(claim.deliveries), endpoints, duration))
-            await self._admission.admit(claim, requested_at)
-        else:
-            await self._admission.refresh_quorum()
-        return claim
+    async def poll(self) -> Claim:
+        """Scan the next page of the queue, and run one claim."""
+        await self._scan()
+        return await self._take_turns(self._rotation.take(SCAN_SIZE, self._runtime.monotonic()))
+
+    async def claim_announced(self, announced: Sequence[UUID]) -> tuple[Claim, dict[UUID, UUID]]:
+        """Claim from the endpoints of deliveries that were read from the broker.
+
+        Also return the announced deliveries that are still due and worth retrying soon, mapped to their endpoints.
+        """
+        due = await self._queue.scans.locate(announced)
+        claim = await self._claim(list(due), self._in_flight.queues.allowance(due, self._runtime.monotonic()))
+        return claim, claim.left_over(due)
 
     async def count_unknown(self, announced: Sequence[UUID]) -> int:
         """Count the given delivery ids that do not exist in this database."""
@@ -133,83 +153,65 @@ class Claimer:
     async def mark_blocked(self, after: UUID) -> None:
         """Record which endpoints have due deliveries but are blocked, for example by an open circuit breaker.
 
-        Nothing is claimed. Only endpoints with an id greater than `after` are checked. Raises `StoreUnavailable`.
+        Nothing is claimed. Only the next page of endpoints with an id greater than `after` is checked.
         """
-        self._emit_blocked(
-            await self._queue.claim_due(
-                after=after,
-                batch=1,
-                token=self._new_lease_token(),
-                lease_seconds=self._config.lease_seconds,
-                allowance=Allowance(others=0),
+        page = await self._queue.scans.page(after)
+        self._emit_blocked(await self._lease(page.due, Allowance(others=0)))
+
+    def _is_page_due(self) -> bool:
+        if self._scan_requests.take() or self._rotation.has_overflowed:
+            self._rotation.has_overflowed = False
+            self._scanner.request()
+        return self._rotation.wants_page and self._scanner.next_page_at <= self._runtime.monotonic()
+
+    async def _scan(self) -> None:
+        page = await self._scanner.next_page()
+        self._rotation.add_page(page.due_in, self._runtime.monotonic())
+        self._emit(LoopSucceeded(Loop.CLAIMER))
+        await self._admission.refresh_quorum()
+
+    async def _take_turns(self, endpoints: list[UUID]) -> Claim:
+        allowance = self._in_flight.queues.allowance(endpoints, self._runtime.monotonic())
+        claim = await self._claim(endpoints, allowance)
+        self._rotation.put_back(claim.remainders, allowance.busy, self._runtime.monotonic(), contended=claim.contended)
+        return claim
+
+    async def _claim(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+        """Claim one batch of deliveries and start sending them."""
+        requested_at = self._runtime.monotonic()
+        claim = await self._shielded_lease(endpoints, allowance) if endpoints else Claim()
+        duration = self._runtime.monotonic() - requested_at
+        self._admission.dead_letter_missing(claim)
+        self._emit_blocked(claim)
+        if claim.deliveries:
+            self._emit(
+                DeliveriesClaimed(len(claim.deliveries), len({each.endpoint_id for each in claim.deliveries}), duration)
             )
-        )
+            await self._admission.admit(claim, requested_at)
+        elif claim.remainders:
+            await self._admission.refresh_quorum()
+        self._emit(LoopSucceeded(Loop.CLAIMER, len(claim.deliveries)))
+        return claim
 
-    def _all_queues_empty(self, claim: Claim) -> bool:
-        """Return whether the latest claims have visited every endpoint and found nothing to deliver.
-
-        An endpoint that another dispatcher had locked does not count as visited.
-        """
-        if claim.deliveries or claim.missing_events or claim.contended:
-            self._empty_rounds = 0
-            return False
-        if claim.resume_after != FIRST_ENDPOINT:
-            # With hundreds of endpoints, one claim covers only some. Two wraparounds guarantee a full pass.
-            self._empty_rounds += claim.wrapped_around
-            if self._empty_rounds < 2:
-                return False
-        self._empty_rounds = 0
-        return True
-
-    async def _shielded_claim(self, announced: Sequence[UUID] | None) -> Claim:
-        """Claim deliveries. If the caller is canceled, finish the claim and release its leases."""
-        task = asyncio.ensure_future(self._claim(announced))
+    async def _shielded_lease(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+        """Lease deliveries. If the caller is canceled, finish the claim and release its leases."""
+        task = asyncio.ensure_future(self._lease(endpoints, allowance))
         try:
             return await asyncio.shield(task)
         except asyncio.CancelledError:
             self._admission.release_claim(await task)
             raise
 
-    async def _claim(self, announced: Sequence[UUID] | None) -> Claim:
-        return await self._queue.claim_due(
-            after=self._after if announced is None else self._after_announced,
+    async def _lease(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+        runtime = self._runtime
+        return await self._queue.claims.claim(
+            endpoints,
             batch=self.batch,
-            token=self._new_lease_token(),
+            token=ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES)),
             lease_seconds=self._config.lease_seconds,
-            allowance=self._in_flight.queues.allowance(self._runtime.monotonic()),
-            narrow=announced is None and self._use_narrow_scan,
-            announced=announced,
+            allowance=allowance,
             quorum=self._admission.needs_quorum,
         )
-
-    def _new_lease_token(self) -> UUID:
-        runtime = self._runtime
-        return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
-
-    @property
-    def _use_narrow_scan(self) -> bool:
-        return self._runtime.monotonic() < self._narrow_until
-
-    def _update_scan_mode(self, claim: Claim, requested_at: float) -> None:
-        now = self._runtime.monotonic()
-        if requested_at < self._narrow_until:
-            # A narrow scan also visits idle endpoints. With very many of them, one round costs more than a full scan.
-            if claim.wrapped_around:
-                self._idle_scan_seconds = 0.0
-            elif len(claim.deliveries) < min(MAX_ENDPOINTS_PER_CLAIM, self._config.batch):
-                self._idle_scan_seconds += now - requested_at
-                if self._idle_scan_seconds > self._last_wide_seconds:
-                    self._narrow_until = self._idle_scan_seconds = 0.0
-            return
-        previous, duration = self._last_wide_seconds, now - requested_at
-        self._last_wide_seconds = duration
-        # Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The claimer
-        # then switches to a "narrow" scan, which reads only the recent part of each endpoint's queue. A full ("wide")
-        # scan locks other processes out of its endpoints, so full scans may use only a fortieth of the time.
-        if duration > self._config.slow_seconds + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
-            # Use the faster of the last two full scans. A single slow scan usually means a stall, after which rows
-            # arrive late and need another full scan soon.
-            self._narrow_until = now + max(self._config.narrow_seconds, NARROW_TO_WIDE_RATIO * min(duration, previous))
 
     def _emit_blocked(self, claim: Claim) -> None:
         for consumer, reason in claim.newly_blocked:
@@ -217,21 +219,16 @@ class Claimer:
         if claim.deferrals:
             self._emit(DeferralsRecorded(claim.deferrals))
 
-    async def _wait_for_work(self) -> None:
-        """Sleep until a delivery may be due."""
-        if self._use_narrow_scan:
-            # A narrow scan may keep missing a due delivery, so quick retries would be wasted.
-            await self._wakeup.wait(self._config.poll_seconds)
-            return
-        seconds = await self._queue.seconds_to_next_due(self._in_flight.queues.allowance(self._runtime.monotonic()))
-        poll = self._config.poll_seconds
-        # A due delivery may be unclaimable, for example because its row is locked, so always wait a little.
-        await self._wakeup.wait(poll if seconds is None else min(max(seconds, PACE_SECONDS), poll))
+    def _is_large(self, claim: Claim) -> bool:
+        is_unfinished = any(each.seconds <= 0 for each in claim.remainders.values())
+        return is_unfinished and len(claim.deliveries) >= min(LARGE_CLAIM, self._config.batch)
 
     async def pace(self, requested_at: float, claim: Claim) -> None:
-        """Wait for the minimum interval after a claim that did not fill its batch."""
-        seconds = CONTENDED_SECONDS if claim.contended else PACE_SECONDS
-        remaining = requested_at + seconds - self._runtime.monotonic()
+        """Wait for the minimum interval after a claim of announced deliveries."""
+        await self._sleep_until(requested_at + (CONTENDED_SECONDS if claim.contended else MAX_PAUSE_SECONDS))
+
+    async def _sleep_until(self, at: float) -> None:
+        remaining = at - self._runtime.monotonic()
         if remaining > 0:
             await self._runtime.sleep(remaining)
 

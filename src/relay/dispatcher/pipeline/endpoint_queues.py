@@ -14,7 +14,7 @@ from collections import OrderedDict
 from collections.abc import Collection
 from uuid import UUID
 
-from relay.store.queue.deliveries import Allowance
+from relay.store.queue.limits import Allowance
 
 INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
@@ -150,22 +150,27 @@ class EndpointQueues:
         queue = self._active.get(endpoint) or self._idle.get(endpoint)
         return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 
-    def allowance(self, now: float) -> Allowance:
-        """Return how many more deliveries this process may claim for each endpoint."""
+    def in_flight(self, endpoint: UUID) -> int:
+        queue = self._active.get(endpoint)
+        return 0 if queue is None else queue.in_flight
+
+    def suspect_slots(self, now: float) -> int:
+        """Return the number of free slots among those that unresponsive endpoints share."""
+        used = sum([each.in_flight for each in self._active.values() if each.suspect or _is_silent(each, now)])
+        return max(0, self._suspect_limit - used)
+
+    def allowance(self, endpoints: Collection[UUID], now: float) -> Allowance:
+        """Return how many more deliveries this process may claim for the given endpoints."""
         self._forget_idle(now)
-        # An idle endpoint with the initial limit is like an unknown one, so the claim does not need to hear about it.
-        idle = [each for each in self._idle.values() if each.window != INITIAL_WINDOW or each.suspect]
-        queues = [each for each in (*self._active.values(), *idle) if each.endpoint not in self._paused]
-        suspect_in_flight = sum(each.in_flight for each in queues if each.suspect or _is_silent(each, now))
-        suspect_slots = max(0, self._suspect_limit - suspect_in_flight)
-        zeros = [0] * len(self._paused)
+        suspect_slots = self.suspect_slots(now)
+        queues = [queue for each in endpoints if (queue := self._active.get(each) or self._idle.get(each))]
+        windows = {each.endpoint: _window(each, now, suspect_slots) for each in queues}
         return Allowance(
-            endpoints=[*(each.endpoint for each in queues), *self._paused],
-            busy=[*(each.in_flight for each in queues), *zeros],
-            windows=[*(_window(each, now, suspect_slots) for each in queues), *zeros],
+            busy={each.endpoint: each.in_flight for each in queues},
+            windows=windows | dict.fromkeys(self._paused, 0),
             others=INITIAL_WINDOW,
             suspect=suspect_slots,
-            stuck=[each.endpoint for each in queues if _is_stuck(each, now)],
+            stuck=[each.endpoint for each in queues if _is_stuck(each, now) and each.endpoint not in self._paused],
         )
 
     def _forget_idle(self, now: float) -> None:

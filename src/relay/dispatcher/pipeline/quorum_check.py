@@ -14,7 +14,8 @@ from collections.abc import Sequence
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumLost, QuorumRegained
-from relay.store.queue.deliveries import NO_XID_EPOCH, Claim, Queue
+from relay.store.queue.claims import NO_XID_EPOCH, Claim
+from relay.store.queue.deliveries import Queue
 from relay.store.replication.quorum import VOID_AFTER_SECONDS, ReplicatedSnapshot, ReplicationStatus
 
 MIN_PAUSE_SECONDS = 0.001

@@ -65,8 +65,11 @@ QUIET_SECONDS = 30.0
 PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
+RELAXED_PACE_SECONDS = 0.050
+"""The same, if every outcome is a success that nothing is waiting for."""
+
 SMALL_BATCH = 100
-"""A batch with fewer outcomes than this is delayed by up to `PACE_SECONDS`."""
+"""A batch with at least this many outcomes is not delayed."""
 
 MAX_DETAIL_LENGTH = 500
 
@@ -132,7 +135,11 @@ class Recorder:
         emit: Listener,
         quiet_seconds: float = QUIET_SECONDS,
         on_recorded: Callable[[], None] = lambda: None,
+        is_awaited: Callable[[], bool] = lambda: False,
     ) -> None:
+        """`is_awaited` returns whether deliveries may be waiting for successes to be recorded, as ordered ones do."""
+        self._is_awaited = is_awaited
+        self._urgent = Wakeup(runtime.monotonic)
         self._on_recorded = on_recorded
         self._queue = queue
         self._quiet_seconds = quiet_seconds
@@ -153,7 +160,7 @@ class Recorder:
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
         self._outcomes.append(_build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
-        self._signal_work()
+        self._signal_work(is_urgent=not isinstance(decision.verdict, Acked) or self._is_awaited())
 
     def release(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
         """Buffer leases for release. Their deliveries become due again after the delay."""
@@ -177,6 +184,7 @@ class Recorder:
                 async with asyncio.timeout(self._quiet_seconds):
                     await self._has_work.wait()
             started = self._runtime.monotonic()
+            self._urgent.reset()
             # Write outcomes first, so that a pause requested by an endpoint (429) is stored before its deliveries are
             # released.
             await self._write_outcomes()
@@ -185,15 +193,23 @@ class Recorder:
             if not self.unwritten:
                 self._has_work.clear()
                 self._drained.set()
-            remaining = started + PACE_SECONDS - self._runtime.monotonic()
-            if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
-                await self._runtime.sleep(remaining)
+            await self._collect(started)
+
+    async def _collect(self, started: float) -> None:
+        """Wait for more outcomes to join the next batch."""
+        if len(self._outcomes) < SMALL_BATCH:
+            await self._urgent.wait(started + RELAXED_PACE_SECONDS - self._runtime.monotonic())
+        remaining = started + PACE_SECONDS - self._runtime.monotonic()
+        if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
+            await self._runtime.sleep(remaining)
 
     async def drain(self) -> None:
         """Wait until the buffer is empty. `run` must be running."""
         await self._drained.wait()
 
-    def _signal_work(self) -> None:
+    def _signal_work(self, *, is_urgent: bool = True) -> None:
+        if is_urgent or len(self._outcomes) >= SMALL_BATCH:
+            self._urgent.notify()
         self._has_work.set()
         self._drained.clear()
 
@@ -222,14 +238,10 @@ class Recorder:
         batch = self._outcomes[:BATCH]
         if not batch:
             return
-        is_backlogged = len(self._outcomes) >= SMALL_BATCH
         try:
             await self._write(await self._retry_if_reconfigured(batch), batch)
         except WriteRejected:
             await self._write_alone(batch[0])
-        if is_backlogged:
-            # Unwritten outcomes count against the claimer's capacity.
-            self._wakeup.notify()
 
     async def _write_alone(self, outcome: PendingOutcome) -> None:
         """Write one outcome of a rejected batch. If it is also rejected, retry without the response details."""

@@ -6,7 +6,7 @@ A notification that arrives while the claimer is not waiting is kept for its nex
 from __future__ import annotations
 
 import asyncio
-import contextlib
+import math
 from collections.abc import Callable
 
 
@@ -20,40 +20,56 @@ class Wakeup:
         self._monotonic = monotonic
         self._forward_to = forward_to
         self._notified = False
-        self._scheduled_at: float | None = None
-        self._changed = asyncio.Event()
+        self.scheduled_at = math.inf
+        self._waiter: asyncio.Future[None] | None = None
 
     def notify(self) -> None:
         """End the current wait, or make the next one return immediately."""
         self._notified = True
-        self._changed.set()
+        self._interrupt()
         if self._forward_to is not None:
             self._forward_to.notify()
 
     def notify_after(self, seconds: float) -> None:
         """Schedule a wakeup in `seconds`. The wakeup also ends a wait that is already in progress."""
-        at = self._monotonic() + seconds
-        if self._scheduled_at is None or at < self._scheduled_at:
-            self._scheduled_at = at
-            self._changed.set()
+        self._notify_at(self._monotonic() + seconds)
+
+    def _notify_at(self, at: float) -> None:
+        if at < self.scheduled_at:
+            self.scheduled_at = at
+            self._interrupt()
         if self._forward_to is not None:
-            self._forward_to.notify_after(seconds)
+            self._forward_to._notify_at(at)
 
     def reset(self) -> None:
         """Clear earlier notifications. Call this just before checking for work."""
         self._notified = False
 
-    async def wait(self, timeout: float) -> None:
-        """Wait for a notification, the scheduled time, or `timeout` seconds."""
-        deadline = self._monotonic() + timeout
-        while not self._notified and (remaining := self._seconds_until(deadline)) > 0:
-            self._changed.clear()
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(remaining):
-                    await self._changed.wait()
-        if self._scheduled_at is not None and self._scheduled_at <= self._monotonic():
-            self._scheduled_at = None
+    def take(self) -> bool:
+        """Return whether a wait would end immediately, and reset."""
+        is_set, self._notified = self._notified, False
+        return self._take_scheduled() or is_set
 
-    def _seconds_until(self, deadline: float) -> float:
-        first = deadline if self._scheduled_at is None else min(deadline, self._scheduled_at)
-        return first - self._monotonic()
+    async def wait(self, timeout: float) -> None:
+        """Wait for a notification, the scheduled time, or `timeout` seconds. Only one task may wait at a time."""
+        loop = asyncio.get_running_loop()
+        deadline = self._monotonic() + timeout
+        while not self._notified and (remaining := min(deadline, self.scheduled_at) - self._monotonic()) > 0:
+            self._waiter = loop.create_future()
+            # uvloop rounds a shorter delay to zero, which would make this loop spin.
+            timer = loop.call_later(max(remaining, 0.001), self._interrupt)
+            try:
+                await self._waiter
+            finally:
+                timer.cancel()
+        self._take_scheduled()
+
+    def _take_scheduled(self) -> bool:
+        is_due = self.scheduled_at <= self._monotonic()
+        if is_due:
+            self.scheduled_at = math.inf
+        return is_due
+
+    def _interrupt(self) -> None:
+        if self._waiter is not None and not self._waiter.done():
+            self._waiter.set_result(None)

@@ -427,7 +427,7 @@ class Appender:
         fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         if deliveries:
-            self._wakeups.notify()
+            self._wakeups.notify([endpoint for fan_out in fan_outs for _, endpoint in fan_out])
         now = self._runtime.monotonic()
         unrouted = fan_outs.count(()) - closed
         self._emit(

@@ -22,7 +22,7 @@ from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
-from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import CommitSettings
 
 DISPATCHER = "dispatcher"

@@ -136,6 +136,24 @@ begin
     delete from order_changes c where c.id = change.id;
 end $$;
 
+-- Return when a claim should next visit an endpoint whose first pending delivery is due at `p_due`, or null for never.
+--
+-- That is when the delivery is due and the endpoint's timed blocks have ended. A blocked endpoint is also visited once
+-- when it has a due delivery, so that the claim can mark the block. A circuit breaker's probe can finish well before
+-- its deadline, so its endpoint is checked again soon. Concurrency limits are not considered.
+create or replace function claimable_at(e endpoints, s endpoint_state, p_due timestamptz, p_breaker boolean)
+returns timestamptz language sql stable as $$
+    select case
+        when e.removed_at is not null or e.transport = 'pull' or p_due is null or p_due >= parked_at() then null
+        when closed_by(e, s, p_breaker, now()) is null then p_due
+        when p_due <= now() and closed_by(e, s, p_breaker, now()) is distinct from s.found_closed_reason then p_due
+        when e.status <> 'active' then null
+        when p_breaker and s.breaker = 'half_open' then
+            greatest(p_due, least(opens_at(e, s, true), greatest(s.held_until, now() + interval '0.3 seconds')))
+        else greatest(p_due, opens_at(e, s, p_breaker))
+    end
+$$;
+
 -- Return a receipt's outcome for the given counters, or null if it is still open.
 --
 -- A receipt closes when all of its deliveries are acknowledged or discarded. An unrouted event counts as one delivery.
@@ -201,6 +219,19 @@ $$;
 create or replace function is_healthy(s endpoint_state) returns boolean language sql immutable as $$
     select s.breaker = 'closed' and s.failures = 0 and s.failing_since is null and s.failing_reported_at is null
 $$;
+
+-- Return whether the endpoint's bulk re-drive, whose deliveries are due in [`p_from`, `p_before`), may have any left.
+--
+-- If the range changed after the caller's snapshot was taken, the deliveries that were added to it are not visible yet.
+create or replace function is_redriving(p_endpoint uuid, p_from timestamptz, p_before timestamptz) returns boolean
+language plpgsql stable as $$
+begin
+    return p_before is distinct from (select s.redrive_before from state_of(p_endpoint) s)
+        or coalesce((select true from deliveries d
+                     where d.status = 'pending' and d.endpoint_id = p_endpoint
+                       and d.due_at >= p_from and d.due_at < p_before
+                     order by d.due_at desc limit 1), false);
+end $$;
 
 -- Return the leased deliveries in a range of ids, which deliveries_owed omits.
 --
@@ -268,6 +299,35 @@ language sql stable as $$
     where r.shard = get_byte(uuid_send(p_endpoint), 15) and r.at >= p_since and p_endpoint = any (r.endpoints)
     offset 0
 $$;
+
+-- Add a `deferred` attempt for each limit that each of these deliveries waited for, and return the number added.
+--
+-- `p_blocks` is their endpoint's `past_blocks`. Call this just before the deliveries are leased. A released delivery's
+-- earlier wait is already recorded.
+create or replace function record_deferrals(p_deliveries uuid[], p_blocks blocked_period[]) returns integer
+language plpgsql as $$
+declare
+    added integer;
+begin
+    insert into delivery_attempts
+        (delivery_id, at, lease_token, attempt, generation, outcome_class, reason, deferred_for_ms)
+    -- A row is dated when its limit last ended, but within the last day, because older partitions may have been dropped.
+    select d.id, greatest(w.until, now() - interval '23 hours' + w.ordinal * interval '1 microsecond'),
+           '00000000-0000-0000-0000-000000000000', d.attempts, d.generation, 'deferred', w.reason,
+           least(extract(epoch from w.waited) * 1000, 2147483647)::integer
+    from deliveries d
+    cross join lateral (
+        select b.reason, max(b.ordinal) as ordinal, max(b.until) as until,
+               sum(b.until - greatest(b.since, d.due_at, d.claimed_at, d.redriven_at)) as waited
+        from unnest(p_blocks) with ordinality as b (reason, since, until, ordinal)
+        where b.until > greatest(d.due_at, d.claimed_at, d.redriven_at)
+        group by b.reason
+    ) w
+    where d.id = any (p_deliveries) and w.waited >= interval '1 millisecond'
+    on conflict do nothing;
+    get diagnostics added = row_count;
+    return added;
+end $$;
 
 -- Store a batch of attempts and update their deliveries, receipts and endpoint states.
 --

@@ -15,7 +15,8 @@ from uuid import UUID
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection
 from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
-from relay.store.queue.deliveries import DEFAULT_LIMITS, FIRST_ENDPOINT, FULL_ALLOWANCE, QueueLimits, read_next_due
+from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
+from relay.store.queue.scans import FIRST_ENDPOINT, scan_page
 
 PUBLISHING_LOCK = 0x52454C50
 
@@ -104,8 +105,12 @@ class PublisherSession:
         )
 
     async def seconds_to_next_due(self) -> float | None:
-        """Return the seconds until a delivery can be claimed, ignoring concurrency limits."""
-        return await read_next_due(self._connection, self._limits, FULL_ALLOWANCE)
+        """Return the seconds until a delivery can be claimed, ignoring concurrency limits.
+
+        This checks only the first page of endpoints. Polling covers the others.
+        """
+        page = await scan_page(self._connection, self._limits, FIRST_ENDPOINT)
+        return min(page.due_in.values(), default=None)
 
 
 class PublisherElection:

@@ -6,7 +6,7 @@
 -- Lease an active endpoint's due deliveries, in due order. The first is always taken, and the others while the payloads
 -- fit in `max bytes`. The event's columns are null if it is not in the journal.
 --
--- The update compares the status as text to force a lookup by id, as in claim_due.
+-- The update compares the status as text to force a lookup by id, as in claim_deliveries.
 with due as materialized (
     select d.id, d.due_at, d.journal_day, d.receipt_id from deliveries d
     where d.status = 'pending' and d.endpoint_id = $1 and d.due_at <= now()

@@ -13,7 +13,7 @@ import argparse
 import asyncio
 import os
 import time
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
 
 import uvloop
@@ -25,7 +25,9 @@ from relay.domain.delivery.request import OutboundRequest, PhaseTimings, SendRes
 from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, SendLimits
 from relay.store.db.database import CommitMode, Database
-from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM, Claim
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.tools.loadtest.backlog import new_id, payload
 from relay.tools.loadtest.processes import print_json
 
@@ -77,12 +79,8 @@ async def queue(dsn: str, batch: int) -> None:
     claims = await Database.connect(dsn, name="relay-floor", size=1, commits=CommitMode.LAZY)
     records = await Database.connect(dsn, name="relay-floor", size=1)
     store = Queue(claims, records)
-    done, closed, after, started = 0, 0, FIRST_ENDPOINT, _StartTime()
-    while True:
-        claim = await store.claim_due(after=after, batch=batch, token=new_id(), lease_seconds=60)
-        if not claim.deliveries and after == claim.resume_after == FIRST_ENDPOINT:
-            break
-        after = claim.resume_after
+    done, closed, started = 0, 0, _StartTime()
+    async for claim in claims_of(store, batch):
         if claim.deliveries:
             recorded = await store.record([delivered(each) for each in claim.deliveries])
             done += len(claim.deliveries)
@@ -90,6 +88,26 @@ async def queue(dsn: str, batch: int) -> None:
     _report(done, started, closed)
     await claims.close()
     await records.close()
+
+
+async def claims_of(store: Queue, batch: int) -> AsyncIterator[Claim]:
+    """Claim from the endpoints in turn, as a dispatcher does, until a whole scan finds nothing due."""
+    count = min(MAX_ENDPOINTS_PER_CLAIM, batch)
+    after, is_idle = FIRST_ENDPOINT, True
+    while True:
+        page = await store.scans.page(after)
+        due, is_only_page = page.due, after == page.resume_after
+        after, is_idle = page.resume_after, is_idle and not due
+        while due:
+            claim = await store.claims.claim(due[:count], batch=batch, token=new_id(), lease_seconds=600)
+            due = due[count:]
+            if is_only_page:
+                due += [each for each, left in claim.remainders.items() if left.seconds <= 0]
+            yield claim
+        if after == FIRST_ENDPOINT:
+            if is_idle:
+                return
+            is_idle = True
 
 
 def delivered(claimed: ClaimedDelivery) -> AttemptRecord:

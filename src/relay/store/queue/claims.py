@@ -1,0 +1,195 @@
+"""Lease due deliveries. A claim issues a lease token, and every later write checks that the token is still current."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from operator import itemgetter
+from typing import NamedTuple
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.outcome import DeferralReason
+from relay.domain.events.envelope import JournalPosition
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
+from relay.store.replication.quorum import XidEpoch
+
+NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
+"""The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
+
+MAX_ENDPOINTS_PER_CLAIM = 64
+"""The number of endpoints to visit at once. With more, each would get too small a share of the batch."""
+
+PROBE_GRACE_SECONDS = 5.0
+"""How long to wait after a circuit breaker's trial request times out before allowing another one."""
+
+_BRIEF_BLOCKS = (None, DeferralReason.ENDPOINT_CONCURRENCY, DeferralReason.RATE_LIMIT)
+
+_PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
+
+
+class Remainder(NamedTuple):
+    """The pending deliveries that a claim left at one endpoint.
+
+    Attributes:
+        seconds: The time until the next one can be claimed, ignoring concurrency limits. Zero or less means now.
+        claimed: The number of deliveries that the claim took from the endpoint.
+        blocked_by: The limit that blocks the endpoint now, if the claim knows of one.
+    """
+
+    seconds: float
+    claimed: int
+    blocked_by: DeferralReason | None
+
+
+@dataclass(slots=True)
+class Claim:
+    """The result of one attempt to lease a batch of due deliveries.
+
+    Attributes:
+        remainders: The endpoints that still have pending deliveries, unless they are paused or disabled.
+        contended: Whether an eligible endpoint was skipped because another process had locked it.
+        newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
+        suspect: Endpoints that did not respond to their last request or have not responded recently.
+        deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
+        missing_events: The (delivery id, lease token) pairs of claimed deliveries whose event is not in the journal.
+            They are not in `deliveries`.
+        written_by: The low 32 bits of the transaction id that queued each delivery.
+        event_ages: The seconds since each delivery's event was appended.
+        before_xid: An upper bound on the transaction ids in `written_by`.
+        numbering: The timeline and session within which those transaction ids can be compared.
+    """
+
+    deliveries: Sequence[ClaimedDelivery] = ()
+    remainders: Mapping[UUID, Remainder] = field(default_factory=dict)
+    contended: bool = False
+    newly_blocked: Sequence[tuple[str, DeferralReason]] = ()
+    suspect: frozenset[UUID] = frozenset()
+    deferrals: int = 0
+    missing_events: Sequence[tuple[UUID, UUID]] = ()
+    written_by: Sequence[int] = ()
+    event_ages: Sequence[float] = ()
+    before_xid: int = 0
+    numbering: XidEpoch = NO_XID_EPOCH
+
+    def left_over(self, due: Mapping[UUID, Sequence[UUID]]) -> dict[UUID, UUID]:
+        """Map the deliveries that were not claimed, but are worth retrying soon, to their endpoints.
+
+        `due` lists the deliveries of interest for each endpoint that the claim visited.
+        """
+        claimed = {each.id for each in self.deliveries}
+        return {
+            delivery: endpoint
+            for endpoint, remainder in self.remainders.items()
+            if remainder.blocked_by in _BRIEF_BLOCKS
+            for delivery in due[endpoint]
+            if delivery not in claimed
+        }
+
+
+class ClaimStore:
+    """Claims from the delivery queue. `database` may commit asynchronously."""
+
+    def __init__(self, database: Database, limits: QueueLimits) -> None:
+        self._database = database
+        self._limits = limits
+
+    async def claim(
+        self,
+        endpoints: Sequence[UUID],
+        *,
+        batch: int,
+        token: UUID,
+        lease_seconds: float,
+        allowance: Allowance = FULL_ALLOWANCE,
+        quorum: bool = False,
+    ) -> Claim:
+        """Lease up to `batch` due deliveries, shared equally among the given distinct endpoints.
+
+        Each endpoint spends one rate limit token per delivery. An endpoint whose circuit breaker has cooled down, or
+        whose probe is overdue, yields one delivery as a probe. A blocked endpoint is marked once with the limit that
+        blocks it. When the block ends, each delivery gets a `deferred` attempt for every limit that it waited for.
+
+        Args:
+            allowance: This process's limits, which apply in addition to each endpoint's own.
+            quorum: Also read the server's timeline, which a quorum check needs.
+        """
+        async with self._database.connection() as connection:
+            session = connection.get_server_pid()
+            rows = await connection.fetch(
+                statements.text("claim_deliveries"),
+                endpoints,
+                [allowance.busy.get(each, 0) for each in endpoints],
+                [allowance.windows.get(each, allowance.others) for each in endpoints],
+                allowance.stuck,
+                allowance.suspect,
+                batch,
+                token,
+                lease_seconds,
+                self._limits.breaker is not None,
+                self._limits.timeout_seconds,
+                PROBE_GRACE_SECONDS,
+                quorum,
+            )
+        return _claim(rows, token, session) if rows else Claim()
+
+
+def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
+    # Each endpoint's columns are repeated in all of its rows.
+    endpoints = {row["endpoint_id"]: row for row in rows}.values()
+    leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
+    found = [row for row in leased if row["event_id"] is not None]
+    return Claim(
+        deliveries=tuple([_claimed(row, token) for row in found]),
+        remainders={row["endpoint_id"]: _remainder(row) for row in endpoints if row["seconds"] is not None},
+        contended=any(row["is_contended"] for row in endpoints),
+        newly_blocked=tuple(
+            [(row["newly_blocked"], DeferralReason(row["blocked_by"])) for row in endpoints if row["newly_blocked"]]
+        ),
+        suspect=frozenset([row["endpoint_id"] for row in endpoints if row["is_suspect"] and row["rows"]]),
+        deferrals=sum([row["deferrals"] for row in endpoints]),
+        missing_events=tuple([(row["id"], token) for row in leased if row["event_id"] is None]),
+        written_by=[row["written_by"] for row in found],
+        event_ages=[row["event_age"] for row in found],
+        before_xid=rows[0]["before_xid"],
+        numbering=XidEpoch(rows[0]["timeline"], session) if leased else NO_XID_EPOCH,
+    )
+
+
+def _remainder(row: asyncpg.Record) -> Remainder:
+    reason = DeferralReason.ENDPOINT_CONCURRENCY if row["is_full"] else row["blocked_by"]
+    return Remainder(row["seconds"], row["rows"], reason and DeferralReason(reason))
+
+
+def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
+    # Keyword arguments would make this call several times slower, and it runs for every delivery.
+    forwarded = row["forwarded"]
+    return ClaimedDelivery(
+        row["id"],
+        token,
+        row["receipt_id"],
+        row["endpoint_id"],
+        row["revision"],
+        row["sign_with_previous"],
+        row["attempts"],
+        row["generation"],
+        row["generation_attempts"],
+        row["generation_age"],
+        row["claimed_at"],
+        row["event_id"],
+        row["type"],
+        row["received_at"],
+        JournalPosition(row["partition"], row["number"]),
+        row["content_type"],
+        row["payload"],
+        row["payload_sha256"],
+        _PAIRS.decode(forwarded) if forwarded else (),
+        row["hops"],
+        row["internal_failures"],
+        row["cut_short_tries"],
+    )

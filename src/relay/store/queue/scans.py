@@ -1,0 +1,77 @@
+"""Find the endpoints that have deliveries to claim."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from uuid import UUID
+
+import asyncpg
+
+from relay.store.db import statements
+from relay.store.db.database import Connection, Database
+from relay.store.queue.limits import QueueLimits
+
+FIRST_ENDPOINT = UUID(int=0)
+"""The cursor that precedes every endpoint."""
+
+SCAN_SIZE = 512
+"""The number of endpoints on one page of a scan."""
+
+
+@dataclass(frozen=True, slots=True)
+class ScanPage:
+    """One page of a scan of the queue.
+
+    Attributes:
+        due_in: The seconds until a claim should visit each endpoint, in id order. Zero or less means now. This accounts
+            for rate limits, holds and circuit breakers, but not for concurrency limits.
+        resume_after: The cursor for the next page, or `FIRST_ENDPOINT` if this is the last.
+    """
+
+    due_in: Mapping[UUID, float]
+    resume_after: UUID
+
+    @property
+    def due(self) -> list[UUID]:
+        """The endpoints to visit now."""
+        return [endpoint for endpoint, seconds in self.due_in.items() if seconds <= 0]
+
+
+class ScanStore:
+    """Scans of the delivery queue. They also make deliveries that were committed late visible to claims."""
+
+    def __init__(self, database: Database, limits: QueueLimits) -> None:
+        self._database = database
+        self._limits = limits
+
+    async def page(self, after: UUID = FIRST_ENDPOINT, *, narrow: bool = False) -> ScanPage:
+        """Scan the next endpoints that have pending deliveries.
+
+        A `narrow` scan reads only the recent part of each endpoint's queue. It stays fast when vacuum cannot remove old
+        rows, but it can miss deliveries, and its pages include idle endpoints.
+        """
+        async with self._database.connection() as connection:
+            return await scan_page(connection, self._limits, after, narrow=narrow)
+
+    async def locate(self, deliveries: Sequence[UUID]) -> dict[UUID, list[UUID]]:
+        """Return those of the deliveries that are due, grouped by endpoint. The endpoints are in random order."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("locate_deliveries"), deliveries)
+            await _rewind(connection, rows)
+        return {row["endpoint_id"]: row["deliveries"] for row in rows}
+
+
+async def scan_page(connection: Connection, limits: QueueLimits, after: UUID, *, narrow: bool = False) -> ScanPage:
+    statement = statements.text("scan_queue_narrowly" if narrow else "scan_queue")
+    rows = await connection.fetch(statement, after, SCAN_SIZE, limits.breaker is not None)
+    await _rewind(connection, rows)
+    return ScanPage(
+        {endpoint: seconds for endpoint, seconds, _ in rows if seconds is not None},
+        rows[-1]["endpoint_id"] if len(rows) == SCAN_SIZE else FIRST_ENDPOINT,
+    )
+
+
+async def _rewind(connection: Connection, rows: Sequence[asyncpg.Record]) -> None:
+    if missed := {row["endpoint_id"]: row["missed_from"] for row in rows if row["missed_from"] is not None}:
+        await connection.execute(statements.text("rewind_queues"), list(missed), list(missed.values()))

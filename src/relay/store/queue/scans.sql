@@ -1,0 +1,78 @@
+-- Find the endpoints that have deliveries to claim. These statements lock nothing.
+--
+-- A claim reads an endpoint's queue only from `endpoint_state.looked_from`, which skips the index entries of earlier
+-- claims. A delivery that commits late can be due before that time. Its due time is then reported as `missed_from`, and
+-- `rewind_queues` lets the next claim see it.
+
+-- name: scan_queue
+-- parameters: after_endpoint uuid, limit integer, breaker boolean
+-- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
+-- Return the next endpoints that have pending deliveries, with the seconds until a claim should visit each one.
+with recursive pending as (
+    select $1::uuid as endpoint_id, null::timestamptz as due_at, 0 as visits
+    union all
+    select n.endpoint_id, n.due_at, p.visits + 1
+    from pending p cross join lateral (
+        select d.endpoint_id, d.due_at from deliveries d
+        where d.status = 'pending' and d.endpoint_id > p.endpoint_id
+        order by d.endpoint_id, d.due_at limit 1
+    ) n
+    where p.visits < $2
+)
+select p.endpoint_id, extract(epoch from q.claimable_at - now())::double precision as seconds, q.missed_from
+from pending p
+left join lateral (
+    select claimable_at(e, s, p.due_at, $3) as claimable_at,
+           case when p.due_at < s.looked_from then p.due_at end as missed_from
+    from endpoints e cross join lateral state_of(e.id) s
+    where e.id = p.endpoint_id offset 0
+) q on true
+where p.visits > 0
+order by p.visits;
+
+-- name: scan_queue_narrowly
+-- parameters: after_endpoint uuid, limit integer, breaker boolean
+-- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
+-- Like `scan_queue`, but return the next endpoints with or without deliveries, and read each queue from `looked_from`.
+-- This stays fast while an old snapshot prevents vacuuming, but does not find missed deliveries.
+select e.id as endpoint_id, extract(epoch from claimable_at(e, s, d.due_at, $3) - now())::double precision as seconds,
+       null::timestamptz as missed_from
+from endpoints e
+cross join lateral state_of(e.id) s
+left join lateral (
+    select p.due_at from deliveries p
+    where p.status = 'pending' and p.endpoint_id = e.id and p.due_at >= coalesce(s.looked_from, '-infinity')
+    order by p.due_at limit 1
+) d on true
+where e.id > $1
+order by e.id limit $2;
+
+-- name: locate_deliveries
+-- parameters: deliveries uuid[]
+-- index: deliveries_pkey, endpoint_state_pkey
+-- Group those of the deliveries that are due by endpoint. The order is random, so that no endpoint is always last.
+select q.endpoint_id, q.deliveries,
+       (select q.due_at from state_of(q.endpoint_id) s where q.due_at < s.looked_from) as missed_from
+from (
+    select d.endpoint_id, array_agg(d.id order by d.due_at) as deliveries, min(d.due_at) as due_at
+    from unnest($1::uuid[]) as a (id)
+    -- Force lookups by key, regardless of the planner's row estimate.
+    cross join lateral (select d0.id, d0.endpoint_id, d0.due_at, d0.status from deliveries d0 where d0.id = a.id offset 0) d
+    where d.status = 'pending' and d.due_at <= now()
+    group by d.endpoint_id
+) q
+order by random();
+
+-- name: rewind_queues
+-- parameters: endpoints uuid[], missed_from timestamptz[]
+-- index: endpoint_state_pkey
+-- Make claims read these endpoints' queues from the given times. The next scan repeats this for a locked endpoint.
+with locked as materialized (
+    select s.endpoint_id, m.missed_from
+    from unnest($1::uuid[], $2::timestamptz[]) as m (endpoint_id, missed_from)
+    cross join lateral (
+        select s0.endpoint_id from endpoint_state s0 where s0.endpoint_id = m.endpoint_id for no key update skip locked
+    ) s
+)
+update endpoint_state s set looked_from = least(s.looked_from, l.missed_from)
+from locked l where s.endpoint_id = l.endpoint_id;
