@@ -19,6 +19,8 @@ from relay.tools.loadtest.measurement.machine import this_machine
 from relay.tools.loadtest.reports.plot import LineSeries, load_chart
 
 RATES = (100, 200, 500, 1_000, 2_000)
+COLORS = (0, 2)
+"""Blue for the working tree, and orange for the earlier commit."""
 
 
 def figure_name(rate: int, percentile: str) -> str:
@@ -50,7 +52,7 @@ def draw(results: Mapping[str, Rounds], rates: Sequence[int]) -> str:
             color=color,
             dashed=percentile == "p99",
         )
-        for color, (version, rounds) in enumerate(reversed(results.items()))
+        for color, (version, rounds) in zip(COLORS, reversed(results.items()), strict=False)
         for percentile in ("p99", "p50")
     ]
     return load_chart("Time from post to arrival, in milliseconds", "Events per second", lines)
