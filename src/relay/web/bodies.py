@@ -27,7 +27,12 @@ MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 """The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
 
 ARRIVED_BODY = "relay.body"
-"""The key in the ASGI scope that holds the request's body, if all of it arrived before the application was called."""
+WHOLE_RESPONSE = "relay.response"
+"""An ASGI extension of Relay's server, which saves the ingest routes most of the protocol's overhead.
+
+If a request's body arrived before the application was called, the scope has it under `ARRIVED_BODY`. The application
+may then send one `WHOLE_RESPONSE` message, whose `response` is an `HttpResponse`.
+"""
 
 
 class Disconnected(Exception):
@@ -206,13 +211,10 @@ async def send_response(
     Closing a socket with unread data resets it, and the client could lose the response. The rest of the body is
     therefore discarded for a moment before closing.
     """
-    headers = [
-        (b"content-type", response.media_type),
-        (b"content-length", b"%d" % len(response.body)),
-        *response.headers,
-    ]
-    if response.status == 204:
-        del headers[:2]
+    if request_body.arrived is not None and request_body.ended:
+        await send({"type": WHOLE_RESPONSE, "response": response})
+        return
+    headers = [*response.all_headers()]
     if request_body.ended:
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         await send({"type": "http.response.body", "body": response.body})

@@ -6,7 +6,7 @@ An unexpected exception is logged and returned as `internal`, without any of its
 from __future__ import annotations
 
 import logging
-from collections.abc import Mapping
+from collections.abc import Awaitable, Mapping
 
 from starlette.datastructures import Headers
 from starlette.responses import RedirectResponse
@@ -23,9 +23,9 @@ INTERNAL_ERROR = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Re
 def route_by_path(exact: Mapping[str, ASGIApp], fallback: ASGIApp) -> ASGIApp:
     """Return an app that routes the paths in `exact` to their apps, and all others to `fallback`."""
 
-    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+    def dispatch(scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
         app = exact.get(scope["path"], fallback) if scope["type"] == "http" else fallback
-        await app(scope, receive, send)
+        return app(scope, receive, send)
 
     return dispatch
 

@@ -16,3 +16,8 @@ class HttpResponse(Struct, frozen=True):
     media_type: bytes
     body: bytes
     headers: Headers = ()
+
+    def all_headers(self) -> Headers:
+        if self.status == 204:
+            return self.headers
+        return ((b"content-type", self.media_type), (b"content-length", b"%d" % len(self.body)), *self.headers)

@@ -6,10 +6,11 @@ The payload is hashed, stored, signed and sent as the exact bytes that were rece
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
 from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID
+
+from msgspec import Struct
 
 PARTITIONS = 16
 """Number of journal partitions. All of a tenant's events go to the same partition."""
@@ -19,8 +20,7 @@ MAX_SEQUENCE_NUMBER = (1 << 63) - 1
 _POSITION = re.compile(r"p([0-9]{2}):([1-9][0-9]{0,18})")
 
 
-@dataclass(frozen=True, slots=True)
-class JournalPosition:
+class JournalPosition(Struct, frozen=True):
     """An event's position in the journal: a partition (0–15) and a gapless sequence number that starts at 1.
 
     The position is assigned at commit.

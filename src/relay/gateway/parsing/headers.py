@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
+from msgspec import Struct
+
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
@@ -77,6 +79,20 @@ Headers = Mapping[bytes, bytes]
 Forwarded = tuple[tuple[str, str], ...]
 
 
+class EventOptions(Struct, frozen=True):
+    """The values of the headers that most events do not have."""
+
+    hops: int = 0
+    schema: SchemaName | None = None
+    subject_digest: bytes | None = None
+    ordering_key: str | None = None
+    trace_context: Forwarded = ()
+
+
+_OPTION_HEADERS = frozenset({HOPS, SCHEMA, SUBJECT, ORDERING_KEY, TRACEPARENT})
+_NO_OPTIONS = EventOptions()
+
+
 def read_headers(raw: RawHeaders) -> Headers:
     """Return the ingest and CloudEvents headers, keyed by lowercase name."""
     found: dict[bytes, bytes] = {}
@@ -118,6 +134,18 @@ def read_any_content_type(headers: Headers) -> str:
     if value and not _PRINTABLE.fullmatch(value.decode("latin-1")):
         raise reject(ErrorCode.CONTENT_TYPE, "Content-Type must contain only printable ASCII characters.")
     return value.decode("ascii").strip() or DEFAULT_CONTENT_TYPE
+
+
+def read_options(headers: Headers) -> EventOptions:
+    if _OPTION_HEADERS.isdisjoint(headers):
+        return _NO_OPTIONS
+    return EventOptions(
+        read_hops(headers),
+        read_schema(headers),
+        read_subject(headers),
+        read_ordering_key(headers),
+        read_trace_context(headers),
+    )
 
 
 def read_hops(headers: Headers) -> int:

@@ -28,11 +28,8 @@ from relay.gateway.parsing.headers import (
     SCHEMA,
     Forwarded,
     Headers,
-    read_hops,
     read_json_content_type,
-    read_ordering_key,
-    read_subject,
-    read_trace_context,
+    read_options,
 )
 from relay.gateway.routes.handler import IngestHandler
 from relay.gateway.routes.senders import effective_key
@@ -74,20 +71,20 @@ class BatchHandler(IngestHandler):
         authenticated = await self._authenticate(scope, headers, request_body)
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
-        hops, subject, ordering_key = read_hops(headers), read_subject(headers), read_ordering_key(headers)
+        options = read_options(headers)
         body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
         parse = parse_cloudevents_batch if is_cloudevents else parse_batch
         elements = parse(body, self._max_payload_bytes)
         del body
-        context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
+        context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
         posted = [
-            _posted_event(authenticated, each, index, context, subject, ordering_key)
+            _posted_event(authenticated, each, index, context, options.subject_digest, options.ordering_key)
             for index, each in enumerate(elements)
         ]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
         authenticated = structs.replace(authenticated, caller=selected)
         validated = await self._validate(callers, posted)
-        request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), hops)
+        request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), options.hops)
         prepared = self._build_submissions(request, callers, posted, validated)
         submissions = [each for each in prepared if isinstance(each, Submission)]
         if submissions:

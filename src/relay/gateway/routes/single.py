@@ -24,12 +24,8 @@ from relay.gateway.parsing.headers import (
     Headers,
     RawHeaders,
     read_content_type,
-    read_hops,
     read_idempotency_key,
-    read_ordering_key,
-    read_schema,
-    read_subject,
-    read_trace_context,
+    read_options,
 )
 from relay.gateway.parsing.payload import read_event_type, read_source_type
 from relay.gateway.routes.handler import IngestDeps, IngestHandler
@@ -101,13 +97,12 @@ class EventHandler(IngestHandler):
         content_type = (
             read_content_type(headers, type_from) if mode is None else read_cloudevents_content_type(mode, headers)
         )
-        hops = read_hops(headers)
+        options = read_options(headers)
         key = event_id = read_idempotency_key(headers)
-        schema = read_schema(headers)
         if request.payload is None:
             request.payload = await self._body_reader.read(request.body)
         payload = request.payload
-        forwarded = read_trace_context(headers)
+        forwarded = options.trace_context
         if request.trace is not None:
             forwarded = request.trace.forwarded_context(forwarded)
         if mode is not None:
@@ -119,9 +114,11 @@ class EventHandler(IngestHandler):
             event_type = read_event_type(headers, payload)
         else:
             event_type = read_source_type(type_from, request.raw_headers, payload)
-        key, subject = effective_key(authenticated, key), read_subject(headers)
-        forwarded = with_ordering_key(forwarded, read_ordering_key(headers))
-        return PostedEvent(event_type, event_id, key, content_type, payload, forwarded, schema, subject), hops
+        key, forwarded = effective_key(authenticated, key), with_ordering_key(forwarded, options.ordering_key)
+        posted = PostedEvent(
+            event_type, event_id, key, content_type, payload, forwarded, options.schema, options.subject_digest
+        )
+        return posted, options.hops
 
     async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
         caller, arrived, trace = authenticated.caller, request.arrived, request.trace

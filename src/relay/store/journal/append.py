@@ -23,7 +23,7 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class IdempotencyKey:
     """A sender's idempotency key and the response to replay for it.
 
@@ -39,7 +39,7 @@ class IdempotencyKey:
     """Whether the request has a signature, which could be replayed."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)  # A frozen dataclass takes three times as long to create.
 class NewEvent:
     """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs.
 
@@ -171,7 +171,7 @@ class Journal:
             position = JournalPosition(group[ordinal - 1].partition, number)
             response = None if head is None or tail is None else head + str(position).encode() + tail
             results[ordinal - 1] = Appended(
-                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0, bool(is_closed)
+                _RESULTS[result], position, response, earlier, lsn_before or 0, timeline or 0, bool(is_closed)
             )
         return results
 
@@ -216,6 +216,7 @@ class Journal:
             return {row[0] for row in await connection.fetch(statements.text("lock_not_voided"), list(receipts))}
 
 
+_RESULTS = {result.value: result for result in AppendResult}
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 

@@ -13,7 +13,7 @@ from typing import NamedTuple, Protocol
 
 from starlette.types import ASGIApp, Message, Scope
 
-from relay.web.bodies import ARRIVED_BODY
+from relay.web.bodies import ARRIVED_BODY, WHOLE_RESPONSE
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import Problem
 from relay.web.responses import Headers
@@ -117,7 +117,11 @@ class Exchange:
             await self._channel.writable.wait()
         if self._disconnected:
             return
-        if message["type"] == "http.response.start" and not self.response_started:
+        if message["type"] == WHOLE_RESPONSE and not self.response_started:
+            response = message["response"]
+            self._start_response(response.status, response.all_headers())
+            self._write_body(response.body, more_body=False)
+        elif message["type"] == "http.response.start" and not self.response_started:
             self._start_response(message["status"], tuple(message.get("headers", ())))
         elif message["type"] == "http.response.body" and self.response_started and not self.response_complete:
             self._write_body(message.get("body", b""), message.get("more_body", False))
@@ -160,8 +164,7 @@ class Exchange:
 def encode_closing(problem: Problem) -> bytes:
     """Return a complete response that reports `problem` and announces that the connection will close."""
     response = problem.to_response()
-    headers = ((b"content-type", response.media_type), (b"content-length", b"%d" % len(response.body)))
-    head = _encode_head(response.status, headers, keep_alive=False, is_head=False, now=int(time.time()))
+    head = _encode_head(response.status, response.all_headers(), keep_alive=False, is_head=False, now=int(time.time()))
     return head.data + response.body
 
 
