@@ -126,7 +126,9 @@ class HttpConnection(asyncio.Protocol):
     def _start_request(self, request: Scope, keep_alive: bool, expects_continue: bool) -> Exchange:
         """Queue a request whose head has arrived. `request` has the request's own part of the ASGI scope."""
         self._cancel_head_timer()
-        exchange = Exchange(self, self._scope | request, keep_alive and not self._is_shutting_down, expects_continue)
+        exchange = Exchange(
+            self, {**self._scope, **request}, keep_alive and not self._is_shutting_down, expects_continue
+        )
         if self._exchanges:
             self.pause_reading()
         self._exchanges.append(exchange)
