@@ -1,0 +1,94 @@
+"""The statement for one event, the function for a batch and the function for 0.1.0 gateways store the same rows."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from relay.domain import ids
+from relay.store.db.filters import ReceiptFilter
+from relay.store.history.listing import History
+from relay.store.journal.append import AppendResult
+from tests.store.harness import KEY_RETENTION_SECONDS, TENANT, event, idempotency_key
+from tests.store.reuse import reuse_database
+
+pytestmark = reuse_database
+
+STORED = """
+select (select to_jsonb(j) - 'number' - 'committed_at' from journal j where j.receipt_id = $1),
+       (select to_jsonb(r) from receipts r where r.id = $1),
+       (select jsonb_agg(to_jsonb(d) - 'due_at' order by d.id) from deliveries d where d.receipt_id = $1),
+       (select to_jsonb(k) - 'expires_at' || jsonb_build_object('hours', round(extract(epoch from k.expires_at - now()) / 3600))
+        from idempotency_keys k where k.receipt_id = $1)
+"""
+RELEASED_APPEND = f"select * from append_events({', '.join(f'${n}' for n in range(1, 30))})"
+
+
+async def detailed_event(harness, key):
+    added = event(to=await harness.add_endpoints(2), key=key, payload=b"\x00\xff")
+    details = {"schema": "invoice.paid/v3", "forwarded": (("ce-é", '"'),), "hops": 3, "checked_us": 11, "assigned_us": 12}
+    return replace(added, envelope=added.envelope._replace(**details))
+
+
+async def take_rows(harness, added):
+    """Return what is stored for the event, and delete it."""
+    receipt = added.envelope.receipt_id
+    (rows,) = await harness.sql(STORED, receipt)
+    await harness.sql("delete from idempotency_keys where receipt_id = $1", receipt)
+    await harness.sql("select delete_events($1)", [receipt])
+    assert None not in tuple(rows)[:3]
+    return tuple(rows)
+
+
+async def append_as_released(harness, added):
+    versions, e, key = await harness.versions(), added.envelope, added.key
+    columns = (
+        e.receipt_id, ids.day_of(e.receipt_id), added.partition, e.tenant, e.source, e.event_id, e.type, e.schema,
+        e.received_at, e.content_type, e.payload, e.payload_sha256, json.dumps(e.forwarded), e.hops, e.checked_us,
+        e.assigned_us, len(added.fan_out), key.key, key.fingerprint, key.response_head, key.response_tail,
+    )  # fmt: skip
+    deliveries = [(1, delivery, e.receipt_id, endpoint) for delivery, endpoint in added.fan_out]
+    arrays = [*([each] for each in columns), *zip(*deliveries, strict=True)]
+    (row,) = await harness.sql(
+        RELEASED_APPEND, versions.rules, versions.credentials, versions.schemas, KEY_RETENTION_SECONDS, *arrays
+    )
+    return row
+
+
+@pytest.mark.parametrize("key", [None, idempotency_key("order-7")], ids=["plain", "keyed"])
+async def test_event_is_stored_alike_alone_and_in_a_batch(harness, key):
+    added = await detailed_event(harness, key)
+    added = replace(added, envelope=added.envelope._replace(channels=("eu", "us")))
+    await harness.append(added)
+    alone = await take_rows(harness, added)
+    await harness.append(event(), added)
+    assert await take_rows(harness, added) == alone
+
+
+async def test_released_gateway_appends_and_replays(harness):
+    added = await detailed_event(harness, idempotency_key("order-7"))
+    first, again = await append_as_released(harness, added), await append_as_released(harness, added)
+    assert [(row["result"], row["number"]) for row in (first, again)] == [("appended", 1), ("replayed", 1)]
+    assert 0 < first["log_from"] < again["log_from"]
+    released = await take_rows(harness, added)
+    await harness.append(added)
+    assert await take_rows(harness, added) == released
+
+
+async def test_replay_does_not_leak_into_later_results_of_the_batch(harness):
+    await harness.append(event(key=idempotency_key("order-7")))
+    replayed, appended = await harness.append(event(key=idempotency_key("order-7")), event())
+    assert (replayed.result, appended.result) == (AppendResult.REPLAYED, AppendResult.APPENDED)
+    assert (appended.response, appended.earlier) == (None, None)
+
+
+async def test_generated_event_id_is_derived_from_the_receipt_id(harness):
+    endpoint = await harness.add_endpoint()
+    added = event(to=[endpoint])
+    await harness.append(added)
+    history, event_id = History(harness.database), added.envelope.event_id
+    assert await harness.value("select event_id is null from receipts")
+    assert [each.event_id for each in (await history.deliveries(TENANT, endpoint, limit=5)).items] == [event_id]
+    assert len((await history.receipts(TENANT, ReceiptFilter(event_id=event_id), limit=5)).items) == 1
