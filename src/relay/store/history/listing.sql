@@ -21,13 +21,17 @@ select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1
 -- name: walk_receipts_of_type
 -- parameters: tenant, before id, from id, window, wanted, open boolean, exact type
 -- index: receipts_type
+-- The index orders receipts only by time slot, so each slot's receipts are sorted as they are read.
 with seen as materialized (
-    select r.id, r.outcome is null as open, r.void_at from receipts r
-    where r.tenant = $1 and (r.type, r.id) < ($7::text, $2::uuid) and (r.type, r.id) >= ($7, $3::uuid)
-    order by r.type desc, r.id desc limit $4
+    select r.id, r.tenant, r.type, r.outcome is null as open, r.void_at from receipts r
+    where type_key(r.tenant, r.type) = type_key($1, $7)
+      and time_slot(r.id) between time_slot($3) and time_slot($2)
+      and uuid_cmp(r.id, $2) < 0 and uuid_cmp(r.id, $3) >= 0  -- Operators would let the planner use the primary key.
+    order by time_slot(r.id) desc, r.id desc limit $4
 )
 select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1) as floor,
-       array(select s.id from seen s where s.void_at is null and ($6::boolean is null or s.open = $6)
+       array(select s.id from seen s
+             where s.tenant = $1 and s.type = $7 and s.void_at is null and ($6::boolean is null or s.open = $6)
              order by s.id desc limit $5) as found;
 
 -- name: walk_receipts_of_event

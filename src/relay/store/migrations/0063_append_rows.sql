@@ -43,6 +43,16 @@ drop function append_events, changed_customers, duplicate_events, note_unrouted,
 
 -- Running gateways need these functions as soon as this migration commits.
 
+-- Return the hash under which receipts_type indexes a tenant's events of one type.
+create or replace function type_key(p_tenant text, p_type text) returns bigint language sql immutable as $$
+    select hashtextextended(p_type, hashtext(p_tenant))
+$$;
+
+-- Return the first five bytes of a version 7 UUID, which identify the 256 ms in which it was generated.
+create or replace function time_slot(p_id uuid) returns bytea language sql immutable as $$
+    select substr(uuid_send(p_id), 1, 5)
+$$;
+
 -- Return a receipt's event id. `receipts.event_id` can be null if Relay generated the event id from the receipt id.
 create or replace function event_id_of(p_receipt uuid, p_stored text) returns text language sql immutable as $$
     select coalesce(p_stored, 'evt_' || encode(uuid_send(p_receipt), 'hex'))
@@ -401,3 +411,7 @@ begin
             p_key_seconds
         ) a;
 end $$;
+
+-- Entries are short whatever the names' lengths, and PostgreSQL stores the key once for all receipts in a time slot.
+drop index receipts_type;
+create index receipts_type on receipts (type_key(tenant, type), time_slot(id));
