@@ -1138,7 +1138,7 @@ CREATE INDEX receipts_event ON public.receipts USING btree (tenant, event_id, id
 
 CREATE INDEX receipts_page ON public.receipts USING btree (tenant, id);
 
-CREATE INDEX receipts_type ON public.receipts USING btree (tenant, type, id);
+CREATE INDEX receipts_type ON public.receipts USING btree (public.type_key(tenant, type), public.time_slot(id));
 
 CREATE INDEX receipts_unrouted ON public.receipts USING btree (tenant, unrouted_at, id) INCLUDE (type) WHERE (unrouted_at IS NOT NULL);
 

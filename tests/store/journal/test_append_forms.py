@@ -28,7 +28,13 @@ RELEASED_APPEND = f"select * from append_events({', '.join(f'${n}' for n in rang
 
 async def detailed_event(harness, key):
     added = event(to=await harness.add_endpoints(2), key=key, payload=b"\x00\xff")
-    details = {"schema": "invoice.paid/v3", "forwarded": (("ce-é", '"'),), "hops": 3, "checked_us": 11, "assigned_us": 12}
+    details = {
+        "schema": "invoice.paid/v3",
+        "forwarded": (("ce-é", '"'),),
+        "hops": 3,
+        "checked_us": 11,
+        "assigned_us": 12,
+    }
     return replace(added, envelope=added.envelope._replace(**details))
 
 
