@@ -20,10 +20,14 @@ STORED = """
 select (select to_jsonb(j) - 'number' - 'committed_at' from journal j where j.receipt_id = $1),
        (select to_jsonb(r) from receipts r where r.id = $1),
        (select jsonb_agg(to_jsonb(d) - 'due_at' order by d.id) from deliveries d where d.receipt_id = $1),
-       (select to_jsonb(k) - 'expires_at' || jsonb_build_object('hours', round(extract(epoch from k.expires_at - now()) / 3600))
+       (select to_jsonb(k) - 'expires_at'
+               || jsonb_build_object('hours', round(extract(epoch from k.expires_at - now()) / 3600))
         from idempotency_keys k where k.receipt_id = $1)
 """
-RELEASED_APPEND = f"select * from append_events({', '.join(f'${n}' for n in range(1, 30))})"
+RELEASED_APPEND = """
+select * from append_events($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20,
+                            $21, $22, $23, $24, $25, $26, $27, $28, $29)
+"""
 
 
 async def detailed_event(harness, key):
