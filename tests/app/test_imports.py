@@ -5,18 +5,27 @@ import sys
 
 import pytest
 
-ON_FIRST_USE = {"cryptography.x509", "httpx", "jinja2", "jsonschema_rs", "opentelemetry.sdk", "redis", "rich"}
+ON_FIRST_USE = {
+    "cryptography.x509",
+    "httpx",
+    "jinja2",
+    "jsonschema_rs",
+    "opentelemetry.sdk",
+    "prometheus_client",
+    "redis",
+    "rich",
+}
 
 # Each stage imports its modules after those of the stages before it, as a gateway's processes do.
 GATEWAY = [
     (
         ["relay.cli.main", "relay.cli.commands.server.gateway"],
-        {"asyncpg", "cryptography", "prometheus_client", "pydantic"},
+        {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
     (["relay.app.gateway"], {"fastapi"}),
     (["relay.app.wiring.apis"], {"relay.console", "relay.portal"}),
 ]
-DISPATCHER = [(["relay.cli.commands.server.dispatcher", "relay.app.dispatcher"], {"fastapi", "pydantic"})]
+DISPATCHER = [(["relay.cli.commands.server.dispatcher", "relay.app.dispatcher"], {"anyio", "fastapi", "pydantic"})]
 
 
 @pytest.mark.parametrize(

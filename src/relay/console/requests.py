@@ -40,8 +40,8 @@ from relay.store.auth.signed_requests import SignedRequest
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope
 from relay.web.bodies import BodyReader, Disconnected, RequestBody
-from relay.web.middleware import INTERNAL_ERROR, ErrorMiddleware
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
 from relay.web.queries import check_query_names
 
 T = TypeVar("T")

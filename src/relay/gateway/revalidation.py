@@ -14,8 +14,7 @@ from itertools import groupby
 from relay.domain.runtime import Runtime
 from relay.gateway.append.submission import DRAINING, Submission, Validated, resolve_all
 from relay.gateway.validation import PayloadValidator, ValidationRequest
-from relay.web.middleware import INTERNAL_ERROR
-from relay.web.problems import ErrorCode, Problem
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 
 RETRY_WINDOW_SECONDS = 5.0
 """How long to keep revalidating an event while its schemas keep changing."""

@@ -25,8 +25,8 @@ from relay.services.parsing import not_found, parse_id
 from relay.services.portal.sessions import load_portal, portal_client
 from relay.web.auth.caller import Permission, require_permission
 from relay.web.bodies import BodyReader, Disconnected
-from relay.web.middleware import INTERNAL_ERROR, ErrorMiddleware
-from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
 
 logger = logging.getLogger(__name__)
 

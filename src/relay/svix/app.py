@@ -24,8 +24,7 @@ from relay.web.auth import origin
 from relay.web.auth.authenticator import AUTHORIZATION, TENANT
 from relay.web.auth.caller import Caller, require_permission
 from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
-from relay.web.middleware import INTERNAL_ERROR
-from relay.web.problems import Problem, ProblemError
+from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
 from relay.web.responses import HttpResponse
 
 PREFIX = "/api/v1"

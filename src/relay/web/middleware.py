@@ -13,11 +13,9 @@ from starlette.responses import RedirectResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from relay.web.bodies import Disconnected, RequestBody, send_response
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import INTERNAL_ERROR, ProblemError
 
 logger = logging.getLogger(__name__)
-
-INTERNAL_ERROR = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Relay's log for details.")
 
 
 def route_by_path(exact: Mapping[str, ASGIApp], fallback: ASGIApp) -> ASGIApp:

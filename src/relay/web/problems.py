@@ -335,3 +335,6 @@ def invalid(errors: Iterable[FieldError]) -> ProblemError:
 def pointer(*parts: str | int) -> str:
     """Return the RFC 6901 JSON Pointer for a path."""
     return "".join(f"/{str(part).replace('~', '~0').replace('/', '~1')}" for part in parts)
+
+
+INTERNAL_ERROR = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Relay's log for details.")

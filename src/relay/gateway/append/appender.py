@@ -42,8 +42,7 @@ from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUna
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
-from relay.web.middleware import INTERNAL_ERROR
-from relay.web.problems import ErrorCode, Problem
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 
 MAX_WAITING = 10_000
 MAX_WAITING_BYTES = 128 * 1024 * 1024

@@ -26,8 +26,7 @@ from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.validation import PayloadValidator
 from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
-from relay.web.middleware import INTERNAL_ERROR
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
 
 NOT_POST = Problem(

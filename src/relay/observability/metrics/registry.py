@@ -10,14 +10,21 @@ import time
 from array import array
 from collections.abc import Callable, Iterable
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from relay.domain.telemetry.events import Listener, Process
 from relay.observability.metrics.collector import MetricsListener, reset_live_gauges
 from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import WORKERS_LOST
-from relay.observability.metrics.exposition import InstanceCollector, render
 from relay.observability.metrics.layout import CellLayout, build_layout
 from relay.observability.metrics.slots import Cells, MetricsSlot, matches_layout, read_all
+from relay.portability.imports import LazyModule, require_module
+
+if TYPE_CHECKING:
+    from relay.observability.metrics import exposition
+else:
+    require_module("prometheus_client")
+    exposition = LazyModule("relay.observability.metrics.exposition")
 
 
 class Metrics:
@@ -58,7 +65,9 @@ class Metrics:
         if self._directory is not None:
             return expose_directory(self._layout, self._directory, accept)
         workers = [array("d", self._cells.values)]
-        return render(InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept)
+        return exposition.render(
+            exposition.InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept
+        )
 
     def close(self) -> None:
         """Stop recording and close the metrics file. The values stay in the file for other workers to read."""
@@ -84,4 +93,4 @@ def expose_directory(layout: CellLayout, directory: Path, accept: str) -> tuple[
     # Read the endpoint names before the values, so that every listed endpoint has a value.
     labels = ConsumerLabels(layout.consumers, directory)
     workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]
-    return render(InstanceCollector(layout, workers, list(labels.indexes)), accept)
+    return exposition.render(exposition.InstanceCollector(layout, workers, list(labels.indexes)), accept)

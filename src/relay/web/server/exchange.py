@@ -14,8 +14,7 @@ from typing import NamedTuple, Protocol
 from starlette.types import ASGIApp, Message, Scope
 
 from relay.web.bodies import ARRIVED_BODY, WHOLE_RESPONSE
-from relay.web.middleware import INTERNAL_ERROR
-from relay.web.problems import Problem
+from relay.web.problems import INTERNAL_ERROR, Problem
 from relay.web.responses import Headers
 
 UNREAD_BODY_BYTES = 64 * 1024
