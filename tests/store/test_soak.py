@@ -79,4 +79,4 @@ async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn:
     assert (report.faults, report.tally.events) == ((), appended)
     assert set(await harness.statuses()) == {"delivered"}
     assert await harness.count_rows("idempotency_keys") <= SHARED_KEYS * len(TENANTS)
-    assert await harness.count_rows("delivery_attempts") >= await harness.count_rows("deliveries")
+    assert await harness.count_rows("all_attempts") >= await harness.count_rows("deliveries")

@@ -202,7 +202,7 @@ _OWN_ROWS = """
     with receipts as (select * from receipts where id > '{after}'),
          journal as (select * from journal where receipt_id > '{after}'),
          deliveries as (select * from deliveries where receipt_id > '{after}'),
-         delivery_attempts as (select * from delivery_attempts where delivery_id in (select id from deliveries))
+         all_attempts as (select * from all_attempts where delivery_id in (select id from deliveries))
 """
 
 

@@ -183,9 +183,7 @@ async def test_explicit_ack_closes_the_receipt(running: SharedRelay) -> None:
         add_endpoint(gateway, receiver.url("/ack-later?ms=300"), name="slow-worker", ack="explicit")
         post(gateway, EVENT)
         await running.wait_until_delivered(1, DEADLINE)
-    attempts = await eventually(
-        lambda: running.fetch("select status_code from delivery_attempts"), DEADLINE, "an attempt"
-    )
+    attempts = await eventually(lambda: running.fetch("select status_code from all_attempts"), DEADLINE, "an attempt")
     assert [attempt["status_code"] for attempt in attempts] == [202]
     assert len(receiver.received()) == 1
 

@@ -60,7 +60,7 @@ def publish(running, key):
 
 async def wait_for_attempts(running, expected):
     async def recorded():
-        rows = await running.fetch("select status_code from delivery_attempts where status_code is not null")
+        rows = await running.fetch("select status_code from all_attempts where status_code is not null")
         return [row["status_code"] for row in rows] == expected
 
     await eventually(recorded, WAIT_SECONDS, f"the receiver has returned {expected}")

@@ -219,6 +219,140 @@ CREATE TABLE public.acks_counted (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.deliveries (
+    id uuid NOT NULL,
+    receipt_id uuid NOT NULL,
+    endpoint_id uuid NOT NULL,
+    tenant text NOT NULL,
+    journal_day date NOT NULL,
+    status public.delivery_status DEFAULT 'pending'::public.delivery_status NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    attempts integer DEFAULT 0 NOT NULL,
+    generation integer DEFAULT 0 NOT NULL,
+    generation_attempts integer DEFAULT 0 NOT NULL,
+    generation_started_at timestamp with time zone,
+    lease_token uuid,
+    lease_until timestamp with time zone,
+    claimed_at timestamp with time zone,
+    received_at timestamp with time zone,
+    acked_at timestamp with time zone,
+    dead_at timestamp with time zone,
+    dead_reason public.dead_reason,
+    last_error text,
+    announced_at timestamp with time zone,
+    redriven_at timestamp with time zone,
+    discarded_at timestamp with time zone,
+    owed_by xid8,
+    acked_token uuid,
+    internal_failures integer,
+    cut_short_tries integer,
+    is_replayed boolean,
+    order_key bigint,
+    order_no bigint,
+    success_at timestamp with time zone,
+    success_wait_ms real,
+    success_connect_ms real,
+    success_send_ms real,
+    success_first_byte_ms real,
+    success_total_ms real,
+    success_status_code smallint,
+    success_snippet text,
+    success_url text,
+    success_headers text,
+    CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
+    CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
+    CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
+    CONSTRAINT deliveries_check3 CHECK (((status = 'dead'::public.delivery_status) = (dead_reason IS NOT NULL))),
+    CONSTRAINT deliveries_check4 CHECK (((discarded_at IS NULL) OR (status = 'dead'::public.delivery_status)))
+)
+WITH (fillfactor='90', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='20000', autovacuum_vacuum_insert_scale_factor='0.2', autovacuum_vacuum_cost_delay='0', autovacuum_analyze_scale_factor='0.1', autovacuum_analyze_threshold='5000');
+
+CREATE TABLE public.delivery_attempts (
+    delivery_id uuid NOT NULL,
+    at timestamp with time zone NOT NULL,
+    lease_token uuid NOT NULL,
+    attempt integer NOT NULL,
+    generation integer NOT NULL,
+    outcome_class public.outcome_class NOT NULL,
+    reason text,
+    deferred_for_ms integer,
+    status_code smallint,
+    error_class text,
+    snippet text,
+    wait_ms real,
+    connect_ms real,
+    send_ms real,
+    first_byte_ms real,
+    total_ms real,
+    display_url text,
+    late boolean DEFAULT false NOT NULL,
+    response_headers text
+)
+PARTITION BY RANGE (at);
+
+CREATE VIEW public.all_attempts AS
+ SELECT delivery_id,
+    at,
+    lease_token,
+    attempt,
+    generation,
+    outcome_class,
+    reason,
+    deferred_for_ms,
+    status_code,
+    error_class,
+    snippet,
+    wait_ms,
+    connect_ms,
+    send_ms,
+    first_byte_ms,
+    total_ms,
+    display_url,
+    late,
+    response_headers
+   FROM ( SELECT delivery_attempts.delivery_id,
+            delivery_attempts.at,
+            delivery_attempts.lease_token,
+            delivery_attempts.attempt,
+            delivery_attempts.generation,
+            delivery_attempts.outcome_class,
+            delivery_attempts.reason,
+            delivery_attempts.deferred_for_ms,
+            delivery_attempts.status_code,
+            delivery_attempts.error_class,
+            delivery_attempts.snippet,
+            delivery_attempts.wait_ms,
+            delivery_attempts.connect_ms,
+            delivery_attempts.send_ms,
+            delivery_attempts.first_byte_ms,
+            delivery_attempts.total_ms,
+            delivery_attempts.display_url,
+            delivery_attempts.late,
+            delivery_attempts.response_headers
+           FROM public.delivery_attempts
+        UNION ALL
+         SELECT deliveries.id,
+            deliveries.success_at,
+            NULL::uuid AS uuid,
+            1,
+            0,
+            'success'::public.outcome_class AS outcome_class,
+            NULL::text AS text,
+            NULL::integer AS int4,
+            deliveries.success_status_code,
+            NULL::text AS text,
+            deliveries.success_snippet,
+            deliveries.success_wait_ms,
+            deliveries.success_connect_ms,
+            deliveries.success_send_ms,
+            deliveries.success_first_byte_ms,
+            deliveries.success_total_ms,
+            deliveries.success_url,
+            false,
+            deliveries.success_headers
+           FROM public.deliveries) a
+  WHERE (at IS NOT NULL);
+
 CREATE TABLE public.attempt_stats (
     endpoint_id uuid NOT NULL,
     at timestamp with time zone NOT NULL,
@@ -296,67 +430,6 @@ CREATE TABLE public.dead_letters_noted (
     reason public.dead_reason NOT NULL,
     letters smallint DEFAULT 1 NOT NULL
 );
-
-CREATE TABLE public.deliveries (
-    id uuid NOT NULL,
-    receipt_id uuid NOT NULL,
-    endpoint_id uuid NOT NULL,
-    tenant text NOT NULL,
-    journal_day date NOT NULL,
-    status public.delivery_status DEFAULT 'pending'::public.delivery_status NOT NULL,
-    due_at timestamp with time zone NOT NULL,
-    attempts integer DEFAULT 0 NOT NULL,
-    generation integer DEFAULT 0 NOT NULL,
-    generation_attempts integer DEFAULT 0 NOT NULL,
-    generation_started_at timestamp with time zone,
-    lease_token uuid,
-    lease_until timestamp with time zone,
-    claimed_at timestamp with time zone,
-    received_at timestamp with time zone,
-    acked_at timestamp with time zone,
-    dead_at timestamp with time zone,
-    dead_reason public.dead_reason,
-    last_error text,
-    announced_at timestamp with time zone,
-    redriven_at timestamp with time zone,
-    discarded_at timestamp with time zone,
-    owed_by xid8,
-    acked_token uuid,
-    internal_failures integer,
-    cut_short_tries integer,
-    is_replayed boolean,
-    order_key bigint,
-    order_no bigint,
-    CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
-    CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
-    CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
-    CONSTRAINT deliveries_check3 CHECK (((status = 'dead'::public.delivery_status) = (dead_reason IS NOT NULL))),
-    CONSTRAINT deliveries_check4 CHECK (((discarded_at IS NULL) OR (status = 'dead'::public.delivery_status)))
-)
-WITH (fillfactor='90', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='20000', autovacuum_vacuum_insert_scale_factor='0.2', autovacuum_vacuum_cost_delay='0', autovacuum_analyze_scale_factor='0.1', autovacuum_analyze_threshold='5000');
-
-CREATE TABLE public.delivery_attempts (
-    delivery_id uuid NOT NULL,
-    at timestamp with time zone NOT NULL,
-    lease_token uuid NOT NULL,
-    attempt integer NOT NULL,
-    generation integer NOT NULL,
-    outcome_class public.outcome_class NOT NULL,
-    reason text,
-    deferred_for_ms integer,
-    status_code smallint,
-    error_class text,
-    snippet text,
-    wait_ms real,
-    connect_ms real,
-    send_ms real,
-    first_byte_ms real,
-    total_ms real,
-    display_url text,
-    late boolean DEFAULT false NOT NULL,
-    response_headers text
-)
-PARTITION BY RANGE (at);
 
 CREATE TABLE public.delivery_attempts_default (
     delivery_id uuid NOT NULL,
@@ -826,6 +899,10 @@ CREATE TABLE public.subject_key (
     singleton boolean DEFAULT true NOT NULL,
     key bytea NOT NULL,
     CONSTRAINT subject_key_singleton_check CHECK (singleton)
+);
+
+CREATE TABLE public.success_expiry (
+    reached uuid NOT NULL
 );
 
 CREATE TABLE public.tenants (

@@ -38,7 +38,7 @@ UNFENCED_WRITES = {
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",
     "sweep_pruned_day": "skips outstanding deliveries",
-    "erase_response": "only clears the last error",
+    "erase_response": "only clears the last error and a stored response",
     "reap_expired": "changes only leases that have expired by the database's clock",
 }
 

@@ -77,7 +77,7 @@ async def test_response_recorded_during_erasure_is_erased(harness, lease_was_los
         recording = asyncio.create_task(harness.record(attempt(claimed, DeliveryTransition.RETRY, reason="secret")))
         await harness.until_blocked(recording)
     await recording
-    assert list(map(tuple, await harness.sql("select snippet, reason from delivery_attempts"))) == [(None, None)]
+    assert list(map(tuple, await harness.sql("select snippet, reason from all_attempts"))) == [(None, None)]
     delivery = await harness.delivery(claimed.id)
     assert (delivery["dead_reason"], delivery["last_error"]) == ("erased", None)
 

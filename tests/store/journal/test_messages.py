@@ -71,6 +71,8 @@ async def test_endpoints_attempts_continue_beyond_one_requests_deliveries(harnes
     await harness.append(*(event(to=[endpoint], receipt=receipt) for receipt in receipts))
     claimed = (await harness.claim()).deliveries
     sent_at = {each: datetime.fromtimestamp(ids.unix_ms(each) / 1000, UTC) for each in receipts}
+    for receipt, at in sent_at.items():
+        await harness.sql("update deliveries set claimed_at = $2 where receipt_id = $1", receipt, at)
     await harness.record(*(attempt(each)._replace(claimed_at=sent_at[each.receipt_id]) for each in claimed))
 
     store, selection, found = AttemptStore(harness.database, max_deliveries=4), Selection(limit=2), []

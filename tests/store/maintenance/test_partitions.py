@@ -8,6 +8,7 @@ from contextlib import suppress
 import asyncpg
 import pytest
 
+from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.store.db.errors import StoreBusy
 from relay.store.maintenance.health import HealthStore
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
@@ -61,7 +62,7 @@ async def test_rows_move_from_default_partition_to_their_day(harness: Harness, h
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     await harness.append(event(receipt=new_id(unix_ms=1_000_000_000_000)))
     claimed = await harness.claim_one()
-    await harness.record(attempt(claimed))
+    await harness.record(attempt(claimed, DeliveryTransition.RECEIVE))
     assert [await harness.count_rows(f"{parent}_default") for parent in ("journal", "delivery_attempts")] == [2, 1]
     await health.ensure_partitions(2)
     assert [await harness.count_rows(f"{parent}_default") for parent in ("journal", "delivery_attempts")] == [0, 0]
@@ -144,7 +145,7 @@ async def test_partition_maintenance_behind_long_read_does_not_block_work(
         await reader.close()
     assert completed > 0
     assert sum(await asyncio.gather(*(each.ensure_partitions(2) for each in (health, other_health)))) == 2
-    assert await harness.count_rows("journal") == await harness.count_rows("delivery_attempts") == completed
+    assert await harness.count_rows("journal") == await harness.count_rows("all_attempts") == completed
 
 
 async def test_ensure_partitions_gives_up_on_lock_timeout(harness: Harness, health: HealthStore) -> None:

@@ -191,7 +191,7 @@ async def test_oldest_open_age_ignores_overdue_acks(harness: Harness, health: He
 async def test_attempts_in_default_partition_are_counted(harness: Harness, health: HealthStore) -> None:
     await harness.enqueue(1, await harness.add_endpoint())
     long_ago = (await harness.claim_one())._replace(claimed_at=datetime(2001, 9, 9, tzinfo=UTC))
-    await harness.record(attempt(long_ago))
+    await harness.record(attempt(long_ago, DeliveryTransition.RETRY))
     assert (await measure(health)).default_partition_rows == 1
 
 

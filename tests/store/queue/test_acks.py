@@ -160,7 +160,7 @@ async def test_attempt_is_recorded_after_concurrent_ack(harness: Harness, acks: 
     recorded = await harness.record(attempt(claimed, DeliveryTransition.RECEIVE))
     assert recorded == RecordResult(frozenset(), {}, acked_concurrently=frozenset({(claimed.id, claimed.lease_token)}))
     assert await harness.value("select acked from receipts") == 1
-    assert await harness.sql("select late from delivery_attempts") == [(False,)]
+    assert await harness.sql("select late from all_attempts") == [(False,)]
 
 
 @pytest.mark.parametrize(
@@ -193,7 +193,7 @@ async def test_concurrently_acked_attempt_is_recorded_once(harness: Harness, ack
     await ack(acks, claimed.receipt_id, claimed.id)
     first = await harness.record(attempt(claimed, DeliveryTransition.RECEIVE))
     assert await harness.record(attempt(claimed, DeliveryTransition.RECEIVE)) == first
-    assert await harness.count_rows("delivery_attempts") == 1
+    assert await harness.count_rows("all_attempts") == 1
 
 
 async def test_ack_of_discarded_delivery_completes_receipt(harness: Harness, acks: AckStore) -> None:

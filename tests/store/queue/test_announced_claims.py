@@ -147,7 +147,7 @@ async def test_claim_by_ids_records_deferral(harness: Harness) -> None:
     await harness.sql("update deliveries set due_at = due_at - interval '9 seconds'")
     await harness.sql(hold, -1.0)
     claim = await claim_announced(harness, announced)
-    classes = await harness.sql("select outcome_class::text from delivery_attempts")
+    classes = await harness.sql("select outcome_class::text from all_attempts")
     assert (len(claim.deliveries), [row[0] for row in classes]) == (1, [OutcomeClass.DEFERRED])
 
 

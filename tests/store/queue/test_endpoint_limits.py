@@ -91,7 +91,7 @@ async def trip_breaker(world: Harness, *, backlog: int = 20) -> UUID:
 async def deferrals(world: Harness) -> list[tuple[str, int]]:
     """Return the recorded deferrals as (reason, milliseconds)."""
     rows = await world.sql(
-        "select reason, deferred_for_ms from delivery_attempts where outcome_class = 'deferred' order by at"
+        "select reason, deferred_for_ms from all_attempts where outcome_class = 'deferred' order by at"
     )
     return [tuple(row) for row in rows]
 
@@ -460,7 +460,7 @@ async def test_deferral_records_reason_and_duration_without_using_attempt(
     claimed = (await frozen.claim()).deliveries
     assert await deferrals(frozen) == [(reason, 9_000)] * len(claimed)
     assert {each.attempt for each in claimed} == {1}
-    assert await frozen.value("select attempt from delivery_attempts") == 0
+    assert await frozen.value("select attempt from all_attempts") == 0
 
 
 async def test_pause_is_recorded_as_deferral_on_resume(frozen: Harness) -> None:
@@ -489,7 +489,7 @@ async def test_consecutive_limits_each_record_deferral(frozen: Harness) -> None:
 async def waits_of(world: Harness, claimed: ClaimedDelivery) -> list[tuple[str, int]]:
     """Return one delivery's deferrals as (reason, milliseconds), sorted by reason."""
     rows = await world.sql(
-        "select reason, deferred_for_ms from delivery_attempts"
+        "select reason, deferred_for_ms from all_attempts"
         " where outcome_class = 'deferred' and delivery_id = $1 order by reason",
         claimed.id,
     )
@@ -576,7 +576,7 @@ async def test_limits_that_ended_days_ago_are_dated_within_the_last_day(frozen: 
     await advance_time(frozen, 40 * 86_400.0)
     await frozen.claim_one()
     assert await deferrals(frozen) == [("retry_after", 3_000), ("rate_limit", 7_000)]
-    assert await frozen.value("select min(at) > now() - interval '1 day' from delivery_attempts")
+    assert await frozen.value("select min(at) > now() - interval '1 day' from all_attempts")
 
 
 async def test_delivery_added_after_unblocking_has_no_deferral(harness: Harness) -> None:

@@ -211,7 +211,7 @@ async def test_recording_batch_twice_changes_nothing(harness: Harness) -> None:
     assert await harness.record(*batch) == first
     assert await harness.sql("select * from deliveries order by id") == before
     assert await harness.sql("select * from receipts order by id") == receipts
-    assert await harness.count_rows("delivery_attempts") == 4
+    assert await harness.count_rows("all_attempts") == 4
 
 
 async def test_duplicate_attempt_in_batch_counts_once(harness: Harness) -> None:
@@ -220,7 +220,7 @@ async def test_duplicate_attempt_in_batch_counts_once(harness: Harness) -> None:
     recorded = await harness.record(attempt(claimed), attempt(claimed))
     assert recorded == RecordResult(NOTHING_LOST, {})
     assert await harness.value("select acked from receipts where id = $1", receipt) == 1
-    assert await harness.count_rows("delivery_attempts") == 1
+    assert await harness.count_rows("all_attempts") == 1
 
 
 async def test_empty_batch_records_nothing(harness: Harness) -> None:
@@ -234,12 +234,12 @@ async def test_one_invalid_attempt_rolls_back_batch(harness: Harness) -> None:
     with pytest.raises(WriteRejected):
         await harness.record(attempt(first), bad, attempt(third))
     assert await harness.statuses() == {"in_flight": 3}
-    assert await harness.count_rows("delivery_attempts") == 0
+    assert await harness.count_rows("all_attempts") == 0
 
 
 async def test_attempt_is_stored_in_its_days_partition(harness: Harness) -> None:
     await harness.enqueue(1, await harness.add_endpoint())
-    await harness.record(attempt(await harness.claim_one()))
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.RETRY))
     day = await harness.value("select 'delivery_attempts_' || to_char(now() at time zone 'UTC', 'YYYYMMDD')")
     assert await harness.value("select tableoid::regclass::text from delivery_attempts") == day
 
@@ -247,8 +247,8 @@ async def test_attempt_is_stored_in_its_days_partition(harness: Harness) -> None
 async def test_attempt_without_day_partition_goes_to_default_partition(harness: Harness) -> None:
     await harness.enqueue(1, await harness.add_endpoint())
     long_ago = (await harness.claim_one())._replace(claimed_at=datetime(2001, 9, 9, tzinfo=UTC))
-    await harness.record(attempt(long_ago))
-    await harness.record(attempt(long_ago))
+    await harness.record(attempt(long_ago, DeliveryTransition.RETRY))
+    await harness.record(attempt(long_ago, DeliveryTransition.RETRY))
     assert await harness.count_rows("delivery_attempts_default") == 1
 
 
@@ -423,7 +423,7 @@ async def test_recorders_of_same_attempts_do_not_deadlock(harness: Harness, data
     assert set(sum(closed, Counter[UUID]())) == set(receipts)
     assert await harness.sql("select acked, count(*) from receipts group by acked") == [(2, 400)]
     assert await harness.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
-    assert await harness.count_rows("delivery_attempts") == 800
+    assert await harness.count_rows("all_attempts") == 800
 
 
 @own_database
@@ -436,7 +436,7 @@ async def test_recorders_of_same_lost_attempts_do_not_deadlock(harness: Harness,
         closed = await asyncio.gather(*(record_again(database_dsn, attempts) for _ in range(6)))
     assert sum(closed, Counter[UUID]()) == Counter()
     assert await harness.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
-    assert await harness.count_rows("delivery_attempts") == 1_600, "Expected the workers' attempts plus the reaper's."
+    assert await harness.count_rows("all_attempts") == 1_600, "Expected the workers' attempts plus the reaper's."
 
 
 async def record_feedback(dsn: str, claimed: list[ClaimedDelivery]) -> None:

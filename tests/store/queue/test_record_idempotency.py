@@ -63,7 +63,7 @@ async def test_repeat_of_committed_batch_reports_no_lost_leases(
     recorded = await record_after_lost_response(link, queue, batch)
     assert recorded == RecordResult(NOTHING_LOST, {acked.receipt_id: ReceiptOutcome.DELIVERED})
     assert acked.receipt_id in receipts
-    assert await harness.count_rows("delivery_attempts") == 4
+    assert await harness.count_rows("all_attempts") == 4
 
 
 @own_database

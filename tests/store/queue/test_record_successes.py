@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 import asyncio
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback
 from relay.store.db.database import Database
+from relay.store.maintenance.retention import Retention
 from relay.store.queue.outcomes import MIN_SPLIT
-from tests.store.harness import Harness, attempt, new_id
-from tests.store.reuse import reuse_database
+from tests.store.harness import Harness, attempt, event, new_id
+from tests.store.reuse import own_database, reuse_database
+from tests.store.verification import perform
 
 pytestmark = reuse_database
 
 STORED = """
-select to_jsonb(d) - '{id,receipt_id,claimed_at,acked_at}'::text[], to_jsonb(a) - '{delivery_id,at}'::text[],
+select d.status, d.lease_token, d.lease_until, d.attempts, to_jsonb(a) - '{delivery_id,at,lease_token}'::text[],
        a.at - d.claimed_at, r.acked, r.outcome
-from deliveries d join delivery_attempts a on a.delivery_id = d.id join receipts r on r.id = d.receipt_id
+from deliveries d join all_attempts a on a.delivery_id = d.id join receipts r on r.id = d.receipt_id
 where d.id = $1
 """
 
@@ -74,3 +77,44 @@ async def test_rows_are_locked_in_id_order(harness: Harness, database_dsn: str, 
     finally:
         await other.close()
     assert (len(unlocked), len((await recording).closed)) == (20, 20)
+
+
+async def test_first_success_outlives_redrive(harness: Harness) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    first = await harness.claim_one()
+    await harness.record(attempt(first))
+    assert await harness.count_rows("delivery_attempts") == 0
+    await perform(harness, lambda change: change.delivery(first.id))
+    await harness.record(attempt(await harness.claim_one()))
+    assert await harness.sql("select attempt, generation from all_attempts order by at") == [(1, 0), (2, 1)]
+
+
+async def test_success_on_later_day_has_its_own_row(harness: Harness) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    claimed = await harness.claim_one()
+    await harness.sql("update deliveries set journal_day = journal_day - 1")
+    assert (await harness.record(attempt(claimed))).lost == set()
+    assert await harness.count_rows("delivery_attempts") == await harness.count_rows("all_attempts") == 1
+
+
+async def test_erasure_clears_response_of_first_success(harness: Harness) -> None:
+    receipts = await harness.enqueue(1, await harness.add_endpoint())
+    await harness.record(attempt(await harness.claim_one())._replace(response_headers="a: b"))
+    await harness.sql("select erase_events($1)", receipts)
+    assert await harness.sql("select status_code, snippet, response_headers from all_attempts") == [(200, None, None)]
+
+
+@own_database
+async def test_retention_clears_old_first_successes(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    now = datetime.now(UTC)
+    older, old, recent = (new_id(unix_ms=int((now - timedelta(days)).timestamp() * 1000)) for days in (9, 8.1, 7.9))
+    await harness.append(*(event(to=[endpoint], receipt=each) for each in (old, older, recent)))
+    claimed = (await harness.claim()).deliveries
+    await harness.sql("update deliveries set claimed_at = journal_day")
+    await harness.record(*map(attempt, claimed))
+    assert await harness.count_rows("all_attempts") == 3
+    retention = Retention(harness.database)
+    assert [await retention.expire_successes(7, batch=1) for _ in range(3)] == [1, 1, 0]
+    kept = await harness.sql("select d.receipt_id from all_attempts a join deliveries d on d.id = a.delivery_id")
+    assert (kept, await harness.statuses()) == ([(recent,)], {"delivered": 3})

@@ -112,7 +112,7 @@ async def test_outcome_after_reaping_is_stored_as_late(harness: Harness, wait_ms
     for _ in range(2):
         recorded = await harness.record(outcome)
         assert recorded.lost == {(stalled.id, stalled.lease_token)}
-    rows = await harness.sql("select attempt, error_class, status_code, late from delivery_attempts order by at")
+    rows = await harness.sql("select attempt, error_class, status_code, late from all_attempts order by at")
     assert [tuple(row) for row in rows] == [(1, "lease_expired", None, False), (1, None, 200, True)]
     assert await harness.statuses() == {"pending": 1}
 
@@ -122,7 +122,7 @@ async def test_reaper_ignores_attempt_recorded_in_time(harness: Harness) -> None
     first, second = (await harness.claim(lease=-1.0)).deliveries
     await harness.record(attempt(first), attempt(second, DeliveryTransition.RETRY, delay=60.0))
     assert await harness.queue.reap(batch=10) == 0
-    assert await harness.value("select count(*) from delivery_attempts where error_class is not null") == 0
+    assert await harness.value("select count(*) from all_attempts where error_class is not null") == 0
 
 
 @own_database
@@ -135,7 +135,7 @@ async def test_leases_can_be_reaped_without_recording_attempts(harness: Harness)
     assert await harness.statuses() == {"in_flight": 2}
     assert await harness.queue.reap(batch=10, record_attempts=False) == 2
     assert await harness.value("select array_agg(attempts) from deliveries") == [1, 1]
-    assert await harness.count_rows("delivery_attempts") == 0
+    assert await harness.count_rows("all_attempts") == 0
 
 
 async def test_unexpired_lease_is_not_reaped(harness: Harness) -> None:

@@ -55,7 +55,7 @@ async def claims(installation: Installation | SharedRelay) -> list[tuple[str, fl
     """Return the delivery id and claim time of every attempt except deferrals, ordered by time."""
     rows = await installation.fetch(
         "select delivery_id::text, extract(epoch from at - coalesce(wait_ms, 0) * interval '1 millisecond')::float8"
-        " from delivery_attempts where outcome_class <> 'deferred' order by 2"
+        " from all_attempts where outcome_class <> 'deferred' order by 2"
     )
     return [(row[0], row[1]) for row in rows]
 
@@ -123,7 +123,7 @@ async def test_two_dispatchers_share_one_rate_limit(gateways_only: SharedRelay, 
 async def assert_deferral_is_reported(installation: Installation, gateway: Service) -> None:
     """Assert that a rate-limited delivery shows a deferral that does not count as an attempt."""
     waited = await installation.value(
-        "select delivery_id::text from delivery_attempts where outcome_class = 'deferred' order by at limit 1"
+        "select delivery_id::text from all_attempts where outcome_class = 'deferred' order by at limit 1"
     )
     with api(gateway) as client:
         view = client.get(f"/v1/deliveries/{waited}").json()

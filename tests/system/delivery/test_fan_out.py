@@ -51,8 +51,7 @@ async def test_receipt_closes_once_after_the_last_of_a_thousand_acks(
     assert metrics(gateway)[CLOSED] + metrics(dispatcher)[CLOSED] == 1
     # The overloaded receiver may cause timeouts and retries, but a delivery that got a response is not sent again.
     responded = await long_timeouts.fetch(
-        "select count(*) filter (where status_code is not null) from delivery_attempts where not late"
-        " group by delivery_id"
+        "select count(*) filter (where status_code is not null) from all_attempts where not late group by delivery_id"
     )
     assert (len(responded), max(row[0] for row in responded)) == (CONSUMERS, 1)
     assert metrics(dispatcher)["relay_leases_lost_total"] == 0

@@ -25,7 +25,7 @@ async def test_later_event_overtakes_a_retry_and_headers_reveal_the_order(
         await producer.post([Event("second", b'{"state": "new"}')], DEADLINE)
         overtaking = await receiver.next_request(DEADLINE)
         overtaking.respond(200)
-        await eventually(lambda: running.value("select count(*) = 2 from delivery_attempts"), DEADLINE, "both attempts")
+        await eventually(lambda: running.value("select count(*) = 2 from all_attempts"), DEADLINE, "both attempts")
         await running.installation.fetch("update deliveries set due_at = now() where id = $1::uuid", failed.delivery_id)
         retried = await receiver.next_request(DEADLINE)
         retried.respond(200)

@@ -30,7 +30,7 @@ async def test_retry_settings_apply_unless_the_endpoint_overrides_them(
 
     await eventually(both_dead, DEADLINE, "both deliveries have exhausted their attempts")
     attempts = await gateways_only.fetch(
-        "select e.name, a.at from delivery_attempts a join deliveries d on d.id = a.delivery_id"
+        "select e.name, a.at from all_attempts a join deliveries d on d.id = a.delivery_id"
         " join endpoints e on e.id = d.endpoint_id order by a.at"
     )
     plain = [row["at"] for row in attempts if row["name"] == "plain"]

@@ -78,9 +78,7 @@ async def test_dispatcher_shutdown_under_load_leaves_nothing_in_flight(
     assert await installation.value("select sum(attempts) from deliveries") == arrived
     assert await installation.value("select count(*) from deliveries where status = 'delivered'") == arrived
     # Waiting for the endpoint's concurrency limit adds deferral records.
-    assert (
-        await installation.value("select count(*) from delivery_attempts where outcome_class <> 'deferred'") == arrived
-    )
+    assert await installation.value("select count(*) from all_attempts where outcome_class <> 'deferred'") == arrived
 
     dispatcher.start()
     await installation.wait_until_delivered(len(events), DEADLINE)

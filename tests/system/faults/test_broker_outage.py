@@ -129,7 +129,7 @@ async def test_broker_flushes_and_dispatcher_failures_lose_nothing(
     print(f"{EVENTS / elapsed:.0f} events/s accepted, {duplicates} sent twice")  # noqa: T201 - informational
     assert await fleet.value("select sum(attempts) from deliveries") >= len(arrivals)
     # Each duplicate corresponds to a recorded attempt that got no response.
-    assert duplicates <= await fleet.value("select count(*) from delivery_attempts where error_class is not null")
+    assert duplicates <= await fleet.value("select count(*) from all_attempts where error_class is not null")
 
 
 def restart(broker: StreamServer) -> None:

@@ -61,7 +61,7 @@ async def test_descriptor_exhaustion_costs_no_attempts(
         await installation.wait_until_delivered(1, DEADLINE)
         assert {tuple(row) for row in await installation.fetch(DELIVERY_STATES)} == {(1, "delivered")}
         assert [tuple(row) for row in await installation.fetch(BREAKER_STATES)] == [("closed", 0)]
-        failed = "select count(*) from delivery_attempts where outcome_class not in ('success', 'deferred')"
+        failed = "select count(*) from all_attempts where outcome_class not in ('success', 'deferred')"
         assert await installation.value(failed) == 0
         assert len(receiver.received()) == ENDPOINTS
     assert "Too many open files" in dispatcher.log.read_text()

@@ -266,7 +266,7 @@ async def assert_no_lease_held_twice(installation: Installation) -> None:
     record.
     """
     uncounted = await installation.value(
-        "select count(*) from deliveries d where attempts <> (select count(*) from delivery_attempts a"
+        "select count(*) from deliveries d where attempts <> (select count(*) from all_attempts a"
         " where a.delivery_id = d.id and not a.late and a.outcome_class <> 'deferred')"
     )
     assert uncounted == 0
@@ -274,7 +274,7 @@ async def assert_no_lease_held_twice(installation: Installation) -> None:
         "select delivery_id, attempt, lease_token, at - coalesce(wait_ms, 0) * interval '1 millisecond' as since,"
         " at + case when error_class = 'lease_expired' then $1 else coalesce(total_ms, 0) / 1000 end"
         "      * interval '1 second' as until"
-        " from delivery_attempts where not late and outcome_class <> 'deferred' order by delivery_id, attempt",
+        " from all_attempts where not late and outcome_class <> 'deferred' order by delivery_id, attempt",
         LEASE_SECONDS - ROUNDING,
     )
     again = [(a, b) for a, b in pairwise(held) if a["delivery_id"] == b["delivery_id"]]

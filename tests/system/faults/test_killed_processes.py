@@ -120,7 +120,7 @@ async def test_idle_dispatcher_takes_over_expired_leases(
     assert await installation.value("select bool_and(attempts = 2) from deliveries")
     assert metrics(successor)["relay_leases_reaped_total"] == held
     attempts = await installation.fetch(
-        "select attempt, outcome_class::text, error_class, count(*) from delivery_attempts group by 1, 2, 3 order by 1"
+        "select attempt, outcome_class::text, error_class, count(*) from all_attempts group by 1, 2, 3 order by 1"
     )
     assert [tuple(row) for row in attempts] == [(1, "retryable", "lease_expired", held), (2, "success", None, held)]
 

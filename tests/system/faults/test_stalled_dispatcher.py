@@ -36,12 +36,12 @@ async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(gateway
         kill(worker, signal.SIGCONT)
 
         async def both_recorded() -> bool:
-            return bool(await gateways_only.value("select count(*) = 2 from delivery_attempts"))
+            return bool(await gateways_only.value("select count(*) = 2 from all_attempts"))
 
         await eventually(both_recorded, DEADLINE, "the expired lease and the late attempt are both recorded")
         row = (await gateways_only.fetch("select status::text, attempts, lease_token from deliveries"))[0]
         reaped, late = await gateways_only.fetch(
-            "select attempt, outcome_class::text, error_class, lease_token from delivery_attempts order by at"
+            "select attempt, outcome_class::text, error_class, lease_token from all_attempts order by at"
         )
         assert (row["status"], row["attempts"]) == ("in_flight", 2), "the late outcome changed the successor's claim"
         assert (reaped["attempt"], reaped["error_class"]) == (1, "lease_expired")
@@ -56,7 +56,7 @@ async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(gateway
         await gateways_only.wait_until_delivered(1, DEADLINE)
         assert receiver.waiting == 0, "the delivery was sent a fourth time"
 
-    attempts = await gateways_only.fetch("select attempt, outcome_class::text from delivery_attempts order by at")
+    attempts = await gateways_only.fetch("select attempt, outcome_class::text from all_attempts order by at")
     assert [row["attempt"] for row in attempts] == [1, 1, 2, 3]
     assert [row["outcome_class"] for row in attempts][2:] == ["retryable", "success"]
     assert metrics(stalled)["relay_leases_lost_total"] == 1
@@ -92,7 +92,7 @@ async def test_dispatcher_stall_does_not_count_as_endpoint_failure(installation:
         accepting = asyncio.create_task(accept_retries())
         await installation.wait_until_delivered(1, DEADLINE)
         accepting.cancel()
-    classes = {row[0] for row in await installation.fetch("select distinct error_class from delivery_attempts")}
+    classes = {row[0] for row in await installation.fetch("select distinct error_class from all_attempts")}
     assert classes <= {None, "cut_short"}
     assert await installation.value("select sum(failures) from endpoint_state") == 0
 

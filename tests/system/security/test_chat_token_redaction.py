@@ -120,7 +120,7 @@ async def test_chat_token_never_leaks_when_a_send_fails(installation: Installati
         assert gateway.stop() == dispatcher.stop() == 0
         everything = {
             "streams": "".join(each.log.read_text() + json.dumps(each.started) for each in installation.services),
-            "rows": str(await installation.fetch("select t::text from delivery_attempts t")),
+            "rows": str(await installation.fetch("select t::text from all_attempts t")),
             "responses": "\n".join(recorder.responses),
             "commands": "".join(done.stdout + done.stderr for done in printed),
             "metrics": metrics_text,

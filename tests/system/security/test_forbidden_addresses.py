@@ -38,7 +38,7 @@ PLACEHOLDER_URL = f"http://{UNRESOLVABLE_HOST}/hook"
 DELIVERIES = """
     select d.status::text, d.dead_reason::text, d.generation, d.attempts,
            a.outcome_class::text, a.reason, a.error_class, a.status_code
-    from deliveries d join delivery_attempts a on a.delivery_id = d.id
+    from deliveries d join all_attempts a on a.delivery_id = d.id
     where d.endpoint_id = any($1::uuid[])
 """
 

@@ -64,7 +64,7 @@ async def test_authenticated_receivers_behind_a_proxy(installation):
 
         async def attempts():
             rows = await installation.fetch(
-                "select e.name, a.* from delivery_attempts a join deliveries d on d.id = a.delivery_id"
+                "select e.name, a.* from all_attempts a join deliveries d on d.id = a.delivery_id"
                 " join endpoints e on e.id = d.endpoint_id where a.outcome_class <> 'deferred'"
             )
             return len(rows) == 3 and {row["name"]: dict(row) for row in rows}

@@ -149,7 +149,7 @@ async def test_no_secret_appears_in_any_output(
 SETTLED = "select count(*) from deliveries where status in ('dead', 'delivered')"
 
 ROWS = [
-    "select t::text from delivery_attempts t",
+    "select t::text from all_attempts t",
     "select t::text from deliveries t",
     "select t::text from receipts t",
     "select t::text from secrets t",

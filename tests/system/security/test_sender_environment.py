@@ -62,6 +62,6 @@ async def wait_for_error_classes(undispatched: SharedRelay) -> list[str]:
     """Wait for an attempt, and return the error classes of all attempts."""
 
     async def classes() -> list[str]:
-        return [row[0] for row in await undispatched.fetch("select error_class from delivery_attempts")]
+        return [row[0] for row in await undispatched.fetch("select error_class from all_attempts")]
 
     return await eventually(classes, DEADLINE, "an attempt is recorded")

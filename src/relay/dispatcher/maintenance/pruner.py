@@ -59,7 +59,13 @@ class Pruner:
     async def _apply_retention(self) -> bool:
         """Run the hourly retention steps. Return whether all of them completed without lock contention."""
         completed = True
-        for step in (self._expire_dead_letters, self._prune_journal, self._sweep, self._delete_secrets):
+        for step in (
+            self._expire_dead_letters,
+            self._prune_journal,
+            self._sweep,
+            self._expire_successes,
+            self._delete_secrets,
+        ):
             try:
                 await step()
             except StoreBusy as error:
@@ -112,6 +118,16 @@ class Pruner:
             after = swept.reached
             await self._runtime.sleep(IDLE_TO_WORK_RATIO * (self._runtime.monotonic() - started))
         await self._store.mark_swept(old)
+
+    async def _expire_successes(self) -> None:
+        """Clear expired attempts from the deliveries that outlive them."""
+        while True:
+            started = self._runtime.monotonic()
+            examined = await self._store.expire_successes(self._windows.attempts_days, batch=SWEEP_BATCH)
+            if not examined:
+                return
+            self._emit_success(examined)
+            await self._runtime.sleep(IDLE_TO_WORK_RATIO * (self._runtime.monotonic() - started))
 
     async def _delete_secrets(self) -> None:
         while True:

@@ -157,7 +157,7 @@ cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
 cross join lateral (select * from receipts r0 where r0.id = d.receipt_id offset 0) r
 cross join lateral (select * from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 left join lateral (
-    select a0.display_url from delivery_attempts a0
+    select a0.display_url from all_attempts a0
     where a0.delivery_id = d.id and a0.display_url is not null and a0.at <= d.dead_at
       and a0.at >= to_timestamp(('x' || left(replace(d.id::text, '-', ''), 12))::bit(48)::bigint / 1000.0)
                    - interval '1 day'

@@ -51,7 +51,7 @@ cross join lateral (
         ) p
     ) d
     cross join lateral (
-        select * from delivery_attempts a0
+        select * from all_attempts a0
         where a0.delivery_id = d.id and a0.at >= now() - $5::double precision * interval '1 second'
           and a0.at < now() + interval '1 hour' and ($6::boolean or a0.outcome_class <> 'deferred') offset 0
     ) a

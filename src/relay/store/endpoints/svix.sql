@@ -49,7 +49,7 @@ cross join lateral (
 cross join lateral (
     select count(*) filter (where a0.outcome_class = 'success') as succeeded,
            count(*) filter (where a0.outcome_class in ('retryable', 'permanent')) as failed
-    from delivery_attempts a0
+    from all_attempts a0
     where d.attempts > 0 and not d.succeeded_at_once and a0.delivery_id = d.id
       and a0.at >= d.journal_day::timestamp at time zone 'UTC' - interval '1 hour'
 ) a

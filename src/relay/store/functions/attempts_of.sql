@@ -10,6 +10,6 @@ create or replace function attempts_of(p_delivery uuid, p_day date, p_is_late bo
            a.generation > lag(a.generation, 1, case when p_is_late then -1 else 0 end) over (order by a.at),
            a.status_code, case when a.status_code is null then coalesce(nullif(a.snippet, ''), a.reason) else a.snippet end,
            a.total_ms, a.display_url
-    from delivery_attempts a
+    from all_attempts a
     where a.delivery_id = p_delivery and a.at >= p_day - 2 and a.outcome_class <> 'deferred'
 $$;

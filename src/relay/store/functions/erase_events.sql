@@ -30,8 +30,9 @@ begin
            (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.transport::text <> 'pull'), d.id
     from deliveries d
     where d.id = any (parts) and d.order_key is not null;
-    update deliveries d set last_error = null, order_key = null, order_no = null
-    where d.id = any (parts) and (d.last_error is not null or d.order_key is not null);
+    update deliveries d
+    set last_error = null, order_key = null, order_no = null, success_snippet = null, success_headers = null
+    where d.id = any (parts) and num_nonnulls(d.last_error, d.order_key, d.success_snippet, d.success_headers) > 0;
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k
     set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')

@@ -112,6 +112,10 @@ begin
               wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
     left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
+    -- An earlier call of record_successes may have stored the attempt in its delivery.
+    where h.id is not null or not exists (
+        select from deliveries d
+        where d.id = o.delivery and d.success_at = o.claimed_at + o.wait_ms * interval '1 millisecond' offset 0)
     order by o.delivery, o.token
     on conflict do nothing;
 
@@ -137,15 +141,16 @@ begin
 
     -- The remaining attempts are late or were recorded by an earlier call.
     if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
-        select array_agg(a.delivery_id), array_agg(a.lease_token),
-               array_agg(a.delivery_id) filter (where o.move = 'ack')
+        select array_agg(o.delivery), array_agg(o.token), array_agg(o.delivery) filter (where o.move = 'ack')
         into moved_before, moved_before_tokens, acked_before
         from unnest(o_delivery, o_token, o_claimed_at, o_wait_ms, o_move)
             as o (delivery, token, claimed_at, wait_ms, move)
-        join delivery_attempts a
-            on a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
-               and a.lease_token = o.token and not a.late
-        where not exists (
+        where exists (
+            select from all_attempts a
+            where a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
+              and coalesce(a.lease_token = o.token, true) and not a.late
+            offset 0
+        ) and not exists (
             select from unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
             where h.id = o.delivery and h.token = o.token
         );

@@ -1,9 +1,11 @@
--- Record acknowledged attempts as record_outcomes would, but without its special cases, at less than half the cost.
+-- Record first attempts that were acknowledged, without the special cases of record_outcomes.
+--
+-- Each attempt is stored in its delivery's row, which saves a row and an index entry. Read it through all_attempts.
 --
 -- The o_* arrays hold one element per attempt and are sorted by delivery id, so `width_bucket` finds an id's index by
--- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its delivery no longer has its lease
--- token or its endpoint is not healthy. Return the indexes of the recorded attempts, and the receipts that closed with
--- their outcomes.
+-- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its lease was lost, its endpoint is not
+-- healthy, or its event is from an earlier day (see expire_successes). Return the indexes of the recorded attempts, and
+-- the receipts that closed with their outcomes.
 --
 -- Without bitmap scans, each update follows the primary key and so locks its rows in the standard order. Locking them
 -- beforehand would write another WAL record per row.
@@ -25,18 +27,16 @@ begin
     with delivered as (
         update deliveries d
         set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null, received_at = null,
-            dead_at = null, internal_failures = null, cut_short_tries = null
+            dead_at = null, internal_failures = null, cut_short_tries = null, generation_started_at = null,
+            (success_at, success_wait_ms, success_connect_ms, success_send_ms, success_first_byte_ms, success_total_ms,
+             success_status_code, success_snippet, success_url, success_headers) = (
+                select d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_wait_ms[i], o_connect_ms[i],
+                       o_send_ms[i], o_first_byte_ms[i], o_total_ms[i], o_status_code[i], o_snippet[i],
+                       o_display_url[i], o_headers[i]
+                from (select width_bucket(d.id, o_delivery) as i offset 0) place)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
-          and d.endpoint_id <> all (unhealthy)
-        returning d.id, d.receipt_id, d.claimed_at, d.attempts, d.generation, width_bucket(d.id, o_delivery) as i
-    ), stored as (
-        insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code,
-                                       snippet, display_url, response_headers, wait_ms, connect_ms, send_ms,
-                                       first_byte_ms, total_ms)
-        select d.id, d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_token[i], d.attempts, d.generation,
-               'success', o_status_code[i], o_snippet[i], o_display_url[i], o_headers[i], o_wait_ms[i],
-               o_connect_ms[i], o_send_ms[i], o_first_byte_ms[i], o_total_ms[i]
-        from delivered d
+          and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
+        returning d.receipt_id, width_bucket(d.id, o_delivery) as i
     )
     select array_agg(d.i), array_agg(d.receipt_id) into recorded, acked_receipts from delivered d;
 

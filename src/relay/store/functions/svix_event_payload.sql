@@ -8,7 +8,7 @@ declare
     e endpoints;
     t tenants;
     d deliveries;
-    a delivery_attempts;
+    a all_attempts;
     data jsonb;
 begin
     select e0.* into e from endpoints e0 where e0.id = (p_event ->> 'endpoint_id')::uuid;
@@ -25,10 +25,10 @@ begin
     end if;
 
     select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
-    select a0.* into a from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
+    select a0.* into a from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
     order by a0.at desc limit 1;
     if not found or name <> 'message.attempt.exhausted' and exists (
-        select from delivery_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
+        select from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
     ) then
         return null;
     end if;

@@ -50,7 +50,7 @@ select r.id from receipts r where r.id = any ($1::uuid[]) and r.outcome is not n
 select a.attempt, a.generation, a.at, a.outcome_class::text as outcome_class, a.reason, a.deferred_for_ms,
        a.status_code, a.error_class, a.snippet, a.wait_ms, a.connect_ms, a.send_ms, a.first_byte_ms, a.total_ms,
        a.display_url, a.response_headers
-from delivery_attempts a
+from all_attempts a
 where a.delivery_id = $1 and a.at >= $2
 order by a.at, a.attempt
 limit 1000;

@@ -138,6 +138,12 @@ class Retention:
             )
         return day
 
+    async def expire_successes(self, days: float, *, batch: int) -> int:
+        """Clear the attempts older than `days` from up to `batch` delivery rows. Return the number of rows examined."""
+        async with self._database.transaction(self._step_seconds) as connection:
+            await set_lock_timeout(connection)
+            return int(await connection.fetchval(statements.text("expire_successes"), days, batch))
+
     async def prune_secrets(self, *, grace_seconds: float, batch: int) -> int:
         """Delete about `batch` secrets that have been unused for `grace_seconds`. Return the number of rows changed."""
         changed = 0

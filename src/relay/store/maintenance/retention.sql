@@ -50,6 +50,11 @@ select * from expire_dead_letters($1, $2);
 -- index:
 select drop_oldest_day($1, $2);
 
+-- name: expire_successes
+-- parameters: days double precision, batch integer
+-- index: deliveries_pkey
+select expire_successes($1, $2);
+
 -- name: days_to_prune
 -- parameters: days double precision
 -- index: old_days_pkey

@@ -61,7 +61,9 @@ order by case when $5::boolean then d.endpoint_id end, d.endpoint_id desc limit 
 with held as materialized (
     select d.id from deliveries d where d.id = $2 and d.tenant is not distinct from $1 order by d.id for no key update
 ), cleared as (
-    update deliveries d set last_error = null where d.id = (select h.id from held h)
+    update deliveries d
+    set last_error = null, success_snippet = case when d.success_at = $3 then $4 else d.success_snippet end
+    where d.id = (select h.id from held h)
 )
 update delivery_attempts a set snippet = $4, reason = null
 where a.delivery_id = (select h.id from held h) and a.at = $3 and a.outcome_class <> 'deferred';

@@ -53,7 +53,7 @@ select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
                  where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
              ) j
              cross join lateral (
-                 select from delivery_attempts a
+                 select from all_attempts a
                  where a.delivery_id = s.id and a.at >= s.journal_day - 2 and a.outcome_class <> 'deferred' limit 1
              ) a
              where j.tenant = $1 and ($7::text[] is null or j.type = any ($7))

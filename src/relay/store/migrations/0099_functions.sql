@@ -136,6 +136,22 @@ begin
     delete from order_changes c where c.id = change.id;
 end $$;
 
+-- Return a delivery's attempts without its deferrals. `is_manual` marks the first attempt after a re-drive or replay.
+--
+-- `p_day` is the event's journal day. It rules out older partitions, with a margin for clocks and time zones. `p_is_late`
+-- means that a re-drive or replay created the delivery.
+create or replace function attempts_of(p_delivery uuid, p_day date, p_is_late boolean) returns table (
+    id uuid, at timestamptz, is_success boolean, is_manual boolean, status_code smallint, response text,
+    total_ms real, display_url text
+) language sql stable as $$
+    select attempt_id(a.delivery_id, a.at), a.at, a.outcome_class = 'success',
+           a.generation > lag(a.generation, 1, case when p_is_late then -1 else 0 end) over (order by a.at),
+           a.status_code, case when a.status_code is null then coalesce(nullif(a.snippet, ''), a.reason) else a.snippet end,
+           a.total_ms, a.display_url
+    from all_attempts a
+    where a.delivery_id = p_delivery and a.at >= p_day - 2 and a.outcome_class <> 'deferred'
+$$;
+
 -- Return when a claim should next visit an endpoint whose first pending delivery is due at `p_due`, or null for never.
 --
 -- That is when the delivery is due and the endpoint's timed blocks have ended. A blocked endpoint is also visited once
@@ -196,10 +212,102 @@ create or replace function describe_delivery(p_delivery uuid) returns jsonb lang
             'last_attempt', (
                 select jsonb_build_object('attempt', a.attempt, 'at', api_timestamp(a.at),
                                           'status_code', a.status_code, 'error_class', a.error_class)
-                from delivery_attempts a where a.delivery_id = d.id and a.outcome_class <> 'deferred'
+                from all_attempts a where a.delivery_id = d.id and a.outcome_class <> 'deferred'
                 order by a.at desc limit 1))
         from deliveries d join receipts r on r.id = d.receipt_id where d.id = p_delivery
     ), '{}');
+end $$;
+
+-- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
+--
+-- The caller has checked the tenant. An erased event gets the hash of its empty payload, because the original hash
+-- could confirm a guess. Leases end, so an attempt in flight is recorded as late: see erase_late_attempts. A void event
+-- stays void, and revive_events discards its deliveries if the sender retries.
+--
+-- Return the number of events that were not erased before, and the number of receipts that closed.
+create or replace function erase_events(p_receipts uuid[]) returns table (erased bigint, closed bigint)
+language plpgsql as $$
+declare
+    parts uuid[] := lock_events(p_receipts);
+    given_up uuid[];
+    event record;
+begin
+    erased := 0;
+    for event in select r.id, r.journal_day from receipts r where r.id = any (p_receipts) order by r.id loop
+        update journal j set payload = '', payload_sha256 = sha256(''), forwarded = null, erased_at = now()
+        where j.day = event.journal_day and j.receipt_id = event.id and j.erased_at is null;
+        erased := erased + found::integer;
+    end loop;
+    delete from event_subjects s where s.receipt_id = any (p_receipts);
+
+    update delivery_attempts a set snippet = null, reason = null, response_headers = null
+    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
+      and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
+    -- An ordering key moves on, but not while a request for the erased event may be in flight. A pull consumer's
+    -- lease can last for hours, and holds nothing.
+    insert into order_marks (endpoint_id, order_key, held_until, held_by)
+    select d.endpoint_id, d.order_key,
+           (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.transport::text <> 'pull'), d.id
+    from deliveries d
+    where d.id = any (parts) and d.order_key is not null;
+    update deliveries d
+    set last_error = null, order_key = null, order_no = null, success_snippet = null, success_headers = null
+    where d.id = any (parts) and num_nonnulls(d.last_error, d.order_key, d.success_snippet, d.success_headers) > 0;
+    -- The stored response to a delivery's re-drive includes `last_error`.
+    update request_keys k
+    set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')
+    from deliveries d
+    where d.id = any (parts) and d.redriven_at is not null and k.tenant = d.tenant
+      and position(convert_to(d.id::text, 'UTF8') in k.answer) > 0 and position('"last_error"' in k.answer) > 0;
+
+    given_up := array(
+        select d.receipt_id from deliveries d
+        where d.id = any (parts) and d.status not in ('delivered', 'void') and d.discarded_at is null
+        union all
+        select r.id from receipts r where r.id = any (p_receipts) and r.unrouted_at is not null
+    );
+    update deliveries d
+    set status = 'dead', dead_reason = 'erased', dead_at = coalesce(d.dead_at, now()),
+        discarded_at = coalesce(d.discarded_at, now()), lease_token = null, lease_until = null
+    where d.id = any (parts) and d.status not in ('delivered', 'void');
+    update receipts r set reason = 'erased' where r.id = any (p_receipts) and r.reason = 'no_route' and r.void_at is null;
+    update receipts r
+    set discarded = r.discarded + g.discards, unrouted_at = null, closed_at = clock_timestamp(),
+        outcome = 'closed_incomplete'
+    from (select x.id, count(*)::integer as discards from unnest(given_up) as x (id) group by x.id) g
+    where r.id = any (given_up) and r.id = g.id;
+    get diagnostics closed = row_count;
+    return next;
+end $$;
+
+-- Clear the attempts that are stored in the next `p_batch` deliveries, if they are older than `p_days`.
+--
+-- Such an attempt is less than a day younger than its event, whose time is in the delivery's id.
+--
+-- Return the number of deliveries examined, which is 0 if none is left or another session is doing the same. The
+-- position only moves forward, because record_successes stores no attempt in a delivery of an earlier day.
+create or replace function expire_successes(p_days double precision, p_batch integer) returns integer
+language plpgsql as $$
+declare
+    cutoff timestamptz := now() - (p_days + 1) * interval '1 day';
+    before uuid := rpad(lpad(to_hex((extract(epoch from cutoff) * 1000)::bigint), 12, '0'), 32, '0');
+    previous uuid;
+    batch uuid[];
+begin
+    select e.reached into previous from success_expiry e for update skip locked;
+    batch := array(select d.id from deliveries d where d.id > previous and d.id < before order by d.id limit p_batch);
+    if batch = '{}' then
+        return 0;
+    end if;
+    update deliveries d
+    set success_at = null, success_wait_ms = null, success_connect_ms = null, success_send_ms = null,
+        success_first_byte_ms = null, success_total_ms = null, success_status_code = null, success_snippet = null,
+        success_url = null, success_headers = null
+    where d.id = any (array(
+        select d.id from deliveries d where d.id = any (batch) and d.success_at is not null
+        order by d.id for no key update));
+    update success_expiry set reached = batch[cardinality(batch)];
+    return cardinality(batch);
 end $$;
 
 -- Return whether an endpoint is at its concurrency limit.
@@ -443,6 +551,10 @@ begin
               wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
     left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
+    -- An earlier call of record_successes may have stored the attempt in its delivery.
+    where h.id is not null or not exists (
+        select from deliveries d
+        where d.id = o.delivery and d.success_at = o.claimed_at + o.wait_ms * interval '1 millisecond' offset 0)
     order by o.delivery, o.token
     on conflict do nothing;
 
@@ -468,15 +580,16 @@ begin
 
     -- The remaining attempts are late or were recorded by an earlier call.
     if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
-        select array_agg(a.delivery_id), array_agg(a.lease_token),
-               array_agg(a.delivery_id) filter (where o.move = 'ack')
+        select array_agg(o.delivery), array_agg(o.token), array_agg(o.delivery) filter (where o.move = 'ack')
         into moved_before, moved_before_tokens, acked_before
         from unnest(o_delivery, o_token, o_claimed_at, o_wait_ms, o_move)
             as o (delivery, token, claimed_at, wait_ms, move)
-        join delivery_attempts a
-            on a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
-               and a.lease_token = o.token and not a.late
-        where not exists (
+        where exists (
+            select from all_attempts a
+            where a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
+              and coalesce(a.lease_token = o.token, true) and not a.late
+            offset 0
+        ) and not exists (
             select from unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
             where h.id = o.delivery and h.token = o.token
         );
@@ -553,12 +666,14 @@ begin
             on c.receipt = o.receipt;
 end $$;
 
--- Record acknowledged attempts as record_outcomes would, but without its special cases, at less than half the cost.
+-- Record first attempts that were acknowledged, without the special cases of record_outcomes.
+--
+-- Each attempt is stored in its delivery's row, which saves a row and an index entry. Read it through all_attempts.
 --
 -- The o_* arrays hold one element per attempt and are sorted by delivery id, so `width_bucket` finds an id's index by
--- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its delivery no longer has its lease
--- token or its endpoint is not healthy. Return the indexes of the recorded attempts, and the receipts that closed with
--- their outcomes.
+-- binary search. `p_endpoints` lists their endpoints. An attempt is skipped if its lease was lost, its endpoint is not
+-- healthy, or its event is from an earlier day (see expire_successes). Return the indexes of the recorded attempts, and
+-- the receipts that closed with their outcomes.
 --
 -- Without bitmap scans, each update follows the primary key and so locks its rows in the standard order. Locking them
 -- beforehand would write another WAL record per row.
@@ -580,18 +695,16 @@ begin
     with delivered as (
         update deliveries d
         set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null, received_at = null,
-            dead_at = null, internal_failures = null, cut_short_tries = null
+            dead_at = null, internal_failures = null, cut_short_tries = null, generation_started_at = null,
+            (success_at, success_wait_ms, success_connect_ms, success_send_ms, success_first_byte_ms, success_total_ms,
+             success_status_code, success_snippet, success_url, success_headers) = (
+                select d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_wait_ms[i], o_connect_ms[i],
+                       o_send_ms[i], o_first_byte_ms[i], o_total_ms[i], o_status_code[i], o_snippet[i],
+                       o_display_url[i], o_headers[i]
+                from (select width_bucket(d.id, o_delivery) as i offset 0) place)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
-          and d.endpoint_id <> all (unhealthy)
-        returning d.id, d.receipt_id, d.claimed_at, d.attempts, d.generation, width_bucket(d.id, o_delivery) as i
-    ), stored as (
-        insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code,
-                                       snippet, display_url, response_headers, wait_ms, connect_ms, send_ms,
-                                       first_byte_ms, total_ms)
-        select d.id, d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_token[i], d.attempts, d.generation,
-               'success', o_status_code[i], o_snippet[i], o_display_url[i], o_headers[i], o_wait_ms[i],
-               o_connect_ms[i], o_send_ms[i], o_first_byte_ms[i], o_total_ms[i]
-        from delivered d
+          and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
+        returning d.receipt_id, width_bucket(d.id, o_delivery) as i
     )
     select array_agg(d.i), array_agg(d.receipt_id) into recorded, acked_receipts from delivered d;
 
@@ -645,6 +758,49 @@ begin
                                         where j.day = r.journal_day and j.receipt_id = r.id)
     ));
     return revived;
+end $$;
+
+-- Return the payload of an operational event in Svix's format, or null if there is nothing to report.
+--
+-- `p_type` is the result of svix_event_type for `p_event`. A delivery is reported only if it has an attempt and had never
+-- succeeded before that attempt.
+create or replace function svix_event_payload(p_type text, p_event jsonb) returns jsonb language plpgsql stable as $$
+declare
+    name text := replace(p_type, 'relay.svix.', '');
+    e endpoints;
+    t tenants;
+    d deliveries;
+    a all_attempts;
+    data jsonb;
+begin
+    select e0.* into e from endpoints e0 where e0.id = (p_event ->> 'endpoint_id')::uuid;
+    select t0.* into t from tenants t0 where t0.id = e.tenant;
+    data := jsonb_build_object(
+        'appId', coalesce(t.svix_id, encode_svix_id('app_', substring(t.id from '^acct_([0-9a-f]{32})$')), t.id),
+        'appUid', t.uid, 'endpointId', coalesce(e.svix_id, encode_svix_id('ep_', e.id::text)));
+    if name like 'endpoint.%' then
+        data := data || jsonb_build_object('endpointUid', e.uid);
+        if name = 'endpoint.disabled' then
+            data := data || jsonb_build_object('failSince', coalesce(p_event ->> 'failing_since', api_timestamp(now())));
+        end if;
+        return jsonb_build_object('type', name, 'data', data);
+    end if;
+
+    select d0.* into d from deliveries d0 where d0.id = (p_event ->> 'delivery_id')::uuid;
+    select a0.* into a from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class <> 'deferred'
+    order by a0.at desc limit 1;
+    if not found or name <> 'message.attempt.exhausted' and exists (
+        select from all_attempts a0 where a0.delivery_id = d.id and a0.outcome_class = 'success' and a0.at < a.at
+    ) then
+        return null;
+    end if;
+    return jsonb_build_object('type', name, 'data', data || jsonb_build_object(
+        'msgId', encode_svix_id('msg_', d.receipt_id::text),
+        'msgEventId', (select nullif(r.event_id, 'evt_' || replace(r.id::text, '-', ''))
+                       from receipts r where r.id = d.receipt_id),
+        'lastAttempt', jsonb_build_object(
+            'id', encode_svix_id('atmpt_', attempt_id(d.id, a.at)::text),
+            'responseStatusCode', coalesce(a.status_code, 0), 'timestamp', api_timestamp(a.at))));
 end $$;
 
 -- Build a latency histogram from distinct buckets, numbered from 0, and their counts. The other buckets are null.

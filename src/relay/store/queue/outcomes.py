@@ -21,9 +21,6 @@ from relay.store.db.database import Connection, Database
 MIN_SPLIT = 50
 """The number of plain successes at which a mixed batch is worth two transactions."""
 
-_LAST_UNREPORTED = 4
-"""A success after more attempts than this causes an operational event."""
-
 _OUTCOMES = {outcome.value: outcome for outcome in ReceiptOutcome}
 
 
@@ -78,14 +75,15 @@ async def record_outcomes(
 
 
 def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
-    """Return the attempts that only acknowledge their delivery, sorted by delivery id.
+    """Return the first attempts that only acknowledge their delivery, sorted by delivery id.
 
-    If one attempt to an endpoint does more, all are left out, because a circuit breaker depends on their order.
+    If an endpoint has any other attempt, all its attempts are left out, because a circuit breaker depends on
+    their order.
     """
     troubled = {
         a.endpoint_id
         for a in attempts
-        if a.move is not DeliveryTransition.ACK or a.attempt > _LAST_UNREPORTED or _affects_endpoint(a)
+        if a.move is not DeliveryTransition.ACK or a.attempt > 1 or a.generation > 0 or _affects_endpoint(a)
     }
     plain = [a for a in attempts if a.endpoint_id not in troubled] if troubled else attempts
     return sorted(plain, key=attrgetter("delivery_id"))
