@@ -22,10 +22,15 @@ GATEWAY = [
         ["relay.cli.main", "relay.cli.commands.server.gateway"],
         {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
-    (["relay.app.gateway"], {"fastapi"}),
+    (["relay.app.gateway"], {"fastapi", "pycurl", "relay.dispatcher"}),
     (["relay.app.wiring.apis"], {"relay.console", "relay.portal"}),
 ]
-DISPATCHER = [(["relay.cli.commands.server.dispatcher", "relay.app.dispatcher"], {"anyio", "fastapi", "pydantic"})]
+DISPATCHER = [
+    (
+        ["relay.cli.commands.server.dispatcher", "relay.cli.commands.server.up", "relay.app.dispatcher"],
+        {"anyio", "fastapi", "pydantic"},
+    )
+]
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ def test_forked_workers_share_only_the_listening_socket(installation):
     assert dispatcher.stop() == 0
 
 
-@pytest.mark.parametrize("library", ["pycurl", "fastapi"])
+@pytest.mark.parametrize("library", ["asyncpg", "fastapi"])
 async def test_broken_library_fails_startup(installation, library):
     """The loader imports the first, and the gateway's thread imports the second."""
     (installation.directory / f"{library}.py").write_text("import missing_part")

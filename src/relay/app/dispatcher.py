@@ -21,11 +21,12 @@ from relay.app.installation import Installation, check_quorum, check_ready, find
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.dispatcher_http import dispatcher_http
-from relay.app.wiring.egress import chat_platforms, egress_policy, egress_proxy, log_sender_bug, private_cas
+from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
+from relay.app.wiring.sender import egress_proxy, log_sender_bug, private_cas
 from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks

@@ -37,7 +37,6 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.dispatcher.supervisor import LoopBody, supervise
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
@@ -49,6 +48,7 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
+from relay.process.supervisor import LoopBody, supervise
 from relay.store.endpoints.config import Destinations
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore

@@ -12,7 +12,7 @@ import httpx
 
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.wiring.broker import broker_address
-from relay.app.wiring.egress import private_cas
+from relay.app.wiring.sender import private_cas
 from relay.net import CaBundleNotFound
 from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun

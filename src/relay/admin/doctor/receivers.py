@@ -11,7 +11,8 @@ from uuid import UUID
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.dispatcher import send_limits
 from relay.app.installation import one_line
-from relay.app.wiring.egress import chat_platforms, egress_policy, log_sender_bug
+from relay.app.wiring.egress import chat_platforms, egress_policy
+from relay.app.wiring.sender import log_sender_bug
 from relay.domain import ids
 from relay.domain.egress.policy import check_url
 from relay.domain.egress.rejection import EgressRejection

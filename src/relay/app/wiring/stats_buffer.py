@@ -15,7 +15,6 @@ from itertools import islice
 from typing import Any
 
 from relay.app.wiring.runtime import background_task
-from relay.dispatcher.supervisor import supervise
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.runtime import Runtime
@@ -32,6 +31,7 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     TelemetryEvent,
 )
+from relay.process.supervisor import supervise
 from relay.store.db.errors import StoreUnavailable
 from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 

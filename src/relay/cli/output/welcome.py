@@ -7,11 +7,8 @@ from __future__ import annotations
 
 import json
 
-from rich.text import Text
-
 from relay.app.up import LocalStack
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import key_values, show
 
 FIRST_EVENT = '{"type": "invoice.paid", "amount": 12}'
 
@@ -42,6 +39,11 @@ def print_welcome(stack: LocalStack, streams: Streams, *, with_demo: bool) -> No
             }
         )
         return
+    # A service that prints JSON would keep rich in memory for nothing.
+    from rich.text import Text  # noqa: PLC0415
+
+    from relay.cli.output.tables import key_values, show  # noqa: PLC0415
+
     locations = [
         ("console", f"{stack.gateway}/console/"),
         ("API", stack.gateway),

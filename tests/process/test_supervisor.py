@@ -7,14 +7,14 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher.supervisor import (
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
+from relay.process.supervisor import (
     MAX_RESTART_SECONDS,
     MIN_RESTART_SECONDS,
     STABLE_SECONDS,
     LoopEnded,
     supervise,
 )
-from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
 from relay.store.db.errors import StoreBusy, StoreUnavailable, WriteRejected
 from tests.support.runtime import EventRecorder, real_runtime
 
