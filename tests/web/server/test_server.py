@@ -7,7 +7,7 @@ import json
 import socket
 import ssl
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from datetime import UTC
 from email.utils import parsedate_to_datetime
 from pathlib import Path
@@ -225,6 +225,37 @@ async def test_client_that_expects_continue_is_asked_for_its_body() -> None:
     async with served(echo) as server, await RawConnection.connect(server.url) as wire:
         assert (await wire.exchange(POST + b"expect: 100-continue\r\ncontent-length: 2\r\n\r\n")).status == 100
         assert (await wire.exchange(b"ok")).body == b"ok"
+
+
+async def test_pipelined_requests_let_other_tasks_run() -> None:
+    order: list[str] = []
+
+    async def app(scope: Scope, receive: Receive, send: Send) -> None:
+        order.append("request")
+        asyncio.get_running_loop().call_soon(order.append, "other")
+        await hello(scope, receive, send)
+
+    async with served(app) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(GET + request("GET", "/", headers={"connection": "close"}))
+        await wire.wait_closed()
+    assert order == ["request", "other", "request", "other"]
+
+
+async def test_absorbed_cancellation_does_not_reach_next_request() -> None:
+    pending: list[int] = []
+
+    async def app(scope: Scope, receive: Receive, send: Send) -> None:
+        task = asyncio.current_task()
+        pending.append(task.cancelling())
+        task.cancel()
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(0)
+        await hello(scope, receive, send)
+
+    async with served(app) as server, await RawConnection.connect(server.url) as wire:
+        await wire.exchange(GET)
+        await wire.exchange(GET)
+    assert pending == [0, 0]
 
 
 async def raw_response(app: ASGIApp, method: str = "GET") -> tuple[list[bytes], bytes]:

@@ -147,6 +147,8 @@ class HttpConnection(asyncio.Protocol):
             self.transport.resume_reading()
 
     async def _serve(self) -> None:
+        """Run the application for each request. One task for all of them is cheaper than one for each."""
+        task = self._active[self]
         try:
             while not self._is_lost:
                 if not self._exchanges or self.transport.is_closing():
@@ -154,11 +156,15 @@ class HttpConnection(asyncio.Protocol):
                     await self._wakeup
                     continue
                 await self._exchanges[0].run(self._app)
+                while task.uncancel():
+                    pass  # A cancellation that this request absorbed would break the next one's timeouts.
                 self._exchanges.popleft()
                 self.resume_reading()
                 self._idle_since = self._loop.time()
                 if self._idle_timer is None:
                     self._check_idle()
+                if self._exchanges:
+                    await asyncio.sleep(0)  # Let other connections run between pipelined requests.
         finally:
             del self._active[self]
             self._ignores_input = True
