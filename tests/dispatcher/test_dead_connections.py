@@ -29,7 +29,7 @@ QUICK = replace(TUNING, heartbeat_seconds=PERIOD, quiet_seconds=PERIOD, condense
 
 STATEMENTS = {
     Loop.RECORDER: b"record_successes",
-    Loop.CLAIMER: b"), shares as (",
+    Loop.CLAIMER: b"), spent as (",
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",

@@ -59,7 +59,7 @@ async def test_dispatchers_ignore_pull_endpoints(harness):
     consumer = await Consumer.create(harness)
     await harness.post_batch(2)
     claim = await claim_due(harness.queue, batch=10, token=new_id(), lease_seconds=60)
-    assert (claim.deliveries, claim.newly_blocked) == ((), ())
+    assert (claim.deliveries, claim.newly_blocked) == ([], ())
     assert await seconds_to_next_due(harness.queue) is None
     assert len(await consumer.receive(max=1)) == 1
     await expire_leases(harness, record=False)

@@ -22,6 +22,7 @@ FUNCTIONS["append_events"] = "append_events_v2"
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
 UNFENCED_WRITES = {
     "reset_restored_deliveries": "runs while no dispatcher is connected, and keeps the lease token",
+    "claim_unblocked": "is the claim",
     "claim_deliveries": "is the claim",
     "lease_deliveries": "is a pull consumer's claim",
     "append_events": "creates the deliveries",

@@ -30,7 +30,7 @@ async def test_event_in_any_state_is_erased_and_verifies(harness):
     noted = await harness.count_rows("dead_letters_noted")
     await harness.sql("select erase_events($1)", list(astuple(states)))
     assert (await run_verification(harness)).ok
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
     assert await harness.count_rows("dead_letters_noted") == noted
     for receipt in set(astuple(states)) - {states.void, states.void_unrouted}:
         view = await harness.receipts.get(TENANT, receipt)
@@ -45,7 +45,7 @@ async def test_event_in_any_state_is_erased_and_verifies(harness):
     for receipt in (states.void, states.void_unrouted):
         await harness.append(event(key=idempotency_key(receipt.hex)))
         assert (await harness.receipts.get(TENANT, receipt)).outcome == "closed_incomplete"
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
     assert (await run_verification(harness)).ok
 
 

@@ -88,7 +88,7 @@ async def test_received_delivery_waits_without_lease(harness: Harness) -> None:
     assert (row["status"], row["lease_token"], row["lease_until"]) == (DeliveryStatus.IN_FLIGHT, None, None)
     await harness.sql("update deliveries set received_at = received_at - interval '1 day'")
     assert await harness.queue.reap(batch=10) == 0
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
 
 
 async def test_repeated_ack_returns_first_result(harness: Harness, acks: AckStore) -> None:

@@ -66,7 +66,7 @@ async def test_already_claimed_delivery_is_not_left_over(harness: Harness) -> No
     announced = await pending(harness, endpoint)
     await harness.claim()
     again = await claim_announced(harness, [*announced, new_id()])
-    assert (again.deliveries, again.left_over) == ((), {})
+    assert (again.deliveries, again.left_over) == ([], {})
 
 
 async def test_announced_delivery_is_not_claimed_before_due(harness: Harness) -> None:
@@ -76,7 +76,7 @@ async def test_announced_delivery_is_not_claimed_before_due(harness: Harness) ->
     announced = await pending(harness, endpoint)
     await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
     claim = await claim_announced(harness, announced)
-    assert (claim.deliveries, claim.left_over) == ((), {})
+    assert (claim.deliveries, claim.left_over) == ([], {})
 
 
 async def test_deliveries_beyond_concurrency_limit_are_left_over(harness: Harness) -> None:
@@ -96,7 +96,7 @@ async def test_deliveries_beyond_rate_limit_are_left_over(harness: Harness) -> N
     announced = await pending(harness, endpoint)
     first = await claim_announced(harness, announced)
     again = await claim_announced(harness, list(first.left_over))
-    assert (len(first.deliveries), again.deliveries, list(again.left_over)) == (2, (), await pending(harness, endpoint))
+    assert (len(first.deliveries), again.deliveries, list(again.left_over)) == (2, [], await pending(harness, endpoint))
 
 
 async def test_deliveries_beyond_the_batch_are_left_over(harness: Harness) -> None:
@@ -123,7 +123,7 @@ async def test_blocked_endpoint_has_no_claims_and_no_leftovers(harness: Harness,
     await harness.enqueue(2, endpoint)
     await harness.sql(block_sql)
     claim = await claim_announced(harness, await pending(harness, endpoint))
-    assert (claim.deliveries, claim.left_over) == ((), {})
+    assert (claim.deliveries, claim.left_over) == ([], {})
 
 
 async def test_one_announced_delivery_probes_after_cooldown(harness: Harness) -> None:

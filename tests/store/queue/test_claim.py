@@ -76,7 +76,7 @@ async def test_claimed_delivery_is_not_claimed_again(harness: Harness) -> None:
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(1, endpoint)
     await harness.claim_one()
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
 
 
 async def test_claim_increments_total_and_generation_attempts(harness: Harness) -> None:

@@ -102,7 +102,7 @@ async def deferrals(world: Harness) -> list[tuple[str, int]]:
 async def test_burst_is_claimed_at_once_then_rate_applies(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=5, burst=5, backlog=50)
     assert len((await frozen.claim()).deliveries) == 5
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     await advance_time(frozen, 1.0)
     assert len((await frozen.claim()).deliveries) == 5
     await advance_time(frozen, 60.0)
@@ -172,7 +172,7 @@ async def test_clock_set_back_does_not_block_endpoint(frozen: Harness) -> None:
     await advance_time(frozen, -3600.0)
     await frozen.sql("update deliveries set due_at = now()")
     assert len((await frozen.claim()).deliveries) == 5
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     await advance_time(frozen, 1.0)
     assert len((await frozen.claim()).deliveries) == 5
 
@@ -190,7 +190,7 @@ async def test_next_due_is_when_next_token_arrives(frozen: Harness) -> None:
 async def test_five_consecutive_failures_open_breaker(harness: Harness) -> None:
     await trip_breaker(harness)
     assert await breaker(harness) == ("open", 0, 1)
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
 
 
 async def test_response_resets_failure_count(harness: Harness) -> None:
@@ -247,7 +247,7 @@ async def test_sends_started_before_breaker_opened_are_ignored(harness: Harness)
 async def test_one_probe_is_claimed_after_cooldown(harness: Harness, database_dsn: str) -> None:
     await trip_breaker(harness)
     await advance_time(harness, 15.0)
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
     await advance_time(harness, 15.0)
     workers = [await Database.connect(database_dsn, name=f"worker-{n}", size=1) for n in range(3)]
     try:
@@ -274,10 +274,10 @@ async def test_cooldown_doubles_after_each_failed_probe(frozen: Harness) -> None
     probes = []
     for number, cooldown in enumerate((30.0, 60.0, 120.0, 240.0, 300.0, 300.0), start=2):
         await advance_time(frozen, cooldown - 1.0)
-        assert (await frozen.claim()).deliveries == ()
+        assert (await frozen.claim()).deliveries == []
         await advance_time(frozen, 1.0)
         (probe,) = (await frozen.claim()).deliveries
-        assert (await frozen.claim()).deliveries == ()
+        assert (await frozen.claim()).deliveries == []
         late = attempt(probe, DeliveryTransition.RETRY, delay=3_600.0, feedback=FAILED)
         assert [each.trips for each in (await frozen.record(late)).breakers] == [number]
         probes.append(probe.id)
@@ -300,7 +300,7 @@ async def test_lost_probe_is_replaced_after_deadline(frozen: Harness) -> None:
     await advance_time(frozen, 30.0)
     (first,) = (await frozen.claim()).deliveries
     await advance_time(frozen, 14.0)
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     await advance_time(frozen, 1.0)
     (second,) = (await frozen.claim()).deliveries
     await fail(frozen, first)
@@ -315,7 +315,7 @@ async def test_probe_deadline_follows_endpoint_timeout(frozen: Harness) -> None:
     await advance_time(frozen, 30.0)
     await frozen.claim()
     await advance_time(frozen, 44.0)
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     await advance_time(frozen, 1.0)
     assert len((await frozen.claim()).deliveries) == 1
 
@@ -454,7 +454,7 @@ async def test_deferral_records_reason_and_duration_without_using_attempt(
 ) -> None:
     await add_endpoint_with_backlog(frozen, backlog=3)
     await frozen.sql(close)
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     assert await deferrals(frozen) == []
     await advance_time(frozen, reopen + 1.0)
     claimed = (await frozen.claim()).deliveries
@@ -501,7 +501,7 @@ async def hold_for(world: Harness, seconds: float) -> None:
     await world.sql(
         "update endpoint_state set held_until = now() + $1 * interval '1 s', held_reason = 'retry_after'", seconds
     )
-    assert (await world.claim()).deliveries == ()
+    assert (await world.claim()).deliveries == []
 
 
 async def test_every_delivery_splits_its_wait_between_breaker_and_rate_limit(frozen: Harness) -> None:
@@ -734,14 +734,14 @@ async def test_resume_does_not_start_second_probe(harness: Harness) -> None:
     await advance_time(harness, 30.0)
     assert len((await harness.claim()).deliveries) == 1
     await harness.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
 
 
 async def test_url_change_resets_breaker_and_hold(harness: Harness) -> None:
     endpoint = await trip_breaker(harness)
     await harness.sql("update endpoint_state set held_until = now() + interval '1 h', held_reason = 'retry_after'")
     await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, rate_per_second=7.0))
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
     await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, url="http://127.0.0.1:9099/other"))
     assert await breaker(harness) == ("closed", 0, 0)
     assert len((await harness.claim()).deliveries) == 1

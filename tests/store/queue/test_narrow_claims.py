@@ -29,7 +29,7 @@ async def test_narrow_claim_covers_unscanned_endpoints(harness: Harness) -> None
     endpoints = await harness.add_endpoints(3)
     await harness.enqueue(4, *endpoints)
     assert len((await narrow(harness)).deliveries) == 12
-    assert (await narrow(harness)).deliveries == ()
+    assert (await narrow(harness)).deliveries == []
 
 
 async def test_narrow_claim_takes_rows_added_since_last_scan(harness: Harness) -> None:
@@ -61,7 +61,7 @@ async def test_wide_scan_finds_missed_rows_and_resets_scan_start(
     await harness.enqueue(2, endpoint)
     await harness.sql("update deliveries set due_at = now() - interval '1 hour'")
     await harness.sql("update endpoint_state set looked_from = now()")
-    assert (await narrow(harness)).deliveries == ()
+    assert (await narrow(harness)).deliveries == []
     assert len((await harness.claim(batch=1)).deliveries) == 1
     assert len((await narrow(harness)).deliveries) == 1
 

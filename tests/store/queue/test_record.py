@@ -100,7 +100,7 @@ async def test_retry_is_due_after_its_delay(frozen: Harness) -> None:
     wait = await frozen.value("select extract(epoch from due_at - now())::float from deliveries")
     assert (row["status"], row["last_error"], row["lease_token"]) == (DeliveryStatus.PENDING, "server_error", None)
     assert wait == 12.5
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     await frozen.make_due_again()
     assert (await frozen.claim_one()).attempt == 2
 
@@ -125,7 +125,7 @@ async def test_dead_letter_is_not_retried_and_keeps_receipt_open(harness: Harnes
     assert delivery.dead_at is not None
     assert view.outcome is None
     await harness.make_due_again()
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
 
 
 async def test_received_delivery_stays_in_flight_without_lease(harness: Harness) -> None:
@@ -258,7 +258,7 @@ async def test_hold_blocks_endpoint_and_shows_reason(frozen: Harness) -> None:
     claimed = await frozen.claim_one()
     await frozen.record(attempt(claimed, DeliveryTransition.RETRY, feedback=throttled_for(30.0)))
     await frozen.make_due_again()
-    assert (await frozen.claim()).deliveries == ()
+    assert (await frozen.claim()).deliveries == []
     view = await frozen.receipts.delivery(TENANT, claimed.id)
     assert view is not None
     assert (view.receipt_id, view.held_reason) == (receipt, "retry_after")
@@ -285,7 +285,7 @@ async def test_410_disables_endpoint_until_resumed(harness: Harness) -> None:
     assert endpoint is not None
     assert endpoint.state is EndpointState.DISABLED
     assert "410" in endpoint.state_reason
-    assert (await harness.claim()).deliveries == ()
+    assert (await harness.claim()).deliveries == []
     await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.ACTIVE)
     assert len((await harness.claim()).deliveries) == 1
 

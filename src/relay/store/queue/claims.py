@@ -15,7 +15,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
 from relay.store.replication.quorum import XidEpoch
 
@@ -65,15 +65,15 @@ class Claim:
         numbering: The timeline and session within which those transaction ids can be compared.
     """
 
-    deliveries: Sequence[ClaimedDelivery] = ()
-    remainders: Mapping[UUID, Remainder] = field(default_factory=dict)
+    deliveries: list[ClaimedDelivery] = field(default_factory=list)
+    remainders: dict[UUID, Remainder] = field(default_factory=dict)
     contended: bool = False
-    newly_blocked: Sequence[tuple[str, DeferralReason]] = ()
-    suspect: frozenset[UUID] = frozenset()
+    newly_blocked: tuple[tuple[str, DeferralReason], ...] = ()
+    suspect: set[UUID] = field(default_factory=set)
     deferrals: int = 0
-    missing_events: Sequence[tuple[UUID, UUID]] = ()
-    written_by: Sequence[int] = ()
-    event_ages: Sequence[float] = ()
+    missing_events: tuple[tuple[UUID, UUID], ...] = ()
+    written_by: list[int] = field(default_factory=list)
+    event_ages: list[float] = field(default_factory=list)
     before_xid: int = 0
     numbering: XidEpoch = NO_XID_EPOCH
 
@@ -119,13 +119,22 @@ class ClaimStore:
             allowance: This process's limits, which apply in addition to each endpoint's own.
             quorum: Also read the server's timeline, which a quorum check needs.
         """
+        limits = (
+            endpoints,
+            [allowance.busy.get(each, 0) for each in endpoints],
+            [allowance.windows.get(each, allowance.others) for each in endpoints],
+        )
+        rows: list[asyncpg.Record] = []
         async with self._database.connection() as connection:
             session = connection.get_server_pid()
-            rows = await connection.fetch(
+            if not allowance.stuck and allowance.suspect >= len(endpoints):
+                shares = [(batch + index) // len(endpoints) for index in reversed(range(len(endpoints)))]
+                rows = await connection.fetch(
+                    statements.text("claim_unblocked"), *limits, shares, token, lease_seconds, quorum
+                )
+            rows = rows or await connection.fetch(
                 statements.text("claim_deliveries"),
-                endpoints,
-                [allowance.busy.get(each, 0) for each in endpoints],
-                [allowance.windows.get(each, allowance.others) for each in endpoints],
+                *limits,
                 allowance.stuck,
                 allowance.suspect,
                 batch,
@@ -136,39 +145,57 @@ class ClaimStore:
                 PROBE_GRACE_SECONDS,
                 quorum,
             )
-        return _claim(rows, token, session) if rows else Claim()
+            leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
+            events = await _events(connection, leased)
+        claim = Claim()
+        # Each endpoint's columns are repeated in all of its rows.
+        for row in {row["endpoint_id"]: row for row in rows}.values():
+            _add_endpoint(claim, row)
+        for row, event in zip(leased, events, strict=True):
+            _add_delivery(claim, row, event, token)
+        if leased:
+            claim.before_xid, claim.numbering = rows[0]["before_xid"], XidEpoch(rows[0]["timeline"], session)
+        return claim
 
 
-def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
-    # Each endpoint's columns are repeated in all of its rows.
-    endpoints = {row["endpoint_id"]: row for row in rows}.values()
-    leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
-    found = [row for row in leased if row["event_id"] is not None]
-    return Claim(
-        deliveries=tuple([_claimed(row, token) for row in found]),
-        remainders={row["endpoint_id"]: _remainder(row) for row in endpoints if row["seconds"] is not None},
-        contended=any(row["is_contended"] for row in endpoints),
-        newly_blocked=tuple(
-            [(row["newly_blocked"], DeferralReason(row["blocked_by"])) for row in endpoints if row["newly_blocked"]]
-        ),
-        suspect=frozenset([row["endpoint_id"] for row in endpoints if row["is_suspect"] and row["rows"]]),
-        deferrals=sum([row["deferrals"] for row in endpoints]),
-        missing_events=tuple([(row["id"], token) for row in leased if row["event_id"] is None]),
-        written_by=[row["written_by"] for row in found],
-        event_ages=[row["event_age"] for row in found],
-        before_xid=rows[0]["before_xid"],
-        numbering=XidEpoch(rows[0]["timeline"], session) if leased else NO_XID_EPOCH,
-    )
+async def _events(connection: Connection, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
+    """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""
+    days = {row["receipt_id"]: row["journal_day"] for row in leased if row["event_id"] is None}
+    if not days:
+        return leased
+    rows = await connection.fetch(statements.text("read_claimed_events"), list(days.values()), list(days))
+    older = {row["receipt_id"]: row for row in rows}
+    return [older.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
 
 
-def _remainder(row: asyncpg.Record) -> Remainder:
-    reason = DeferralReason.ENDPOINT_CONCURRENCY if row["is_full"] else row["blocked_by"]
-    return Remainder(row["seconds"], row["rows"], reason and DeferralReason(reason))
+def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
+    endpoint = row["endpoint_id"]
+    if row["is_suspect"] and row["rows"]:
+        claim.suspect.add(endpoint)
+    blocked_by = DeferralReason.ENDPOINT_CONCURRENCY if row["is_full"] else None
+    if "blocked_by" in row:  # Only `claim_deliveries` has these columns.
+        claim.contended |= row["is_contended"]
+        claim.deferrals += row["deferrals"]
+        if row["blocked_by"] is not None:
+            blocked_by = DeferralReason(row["blocked_by"])
+            if row["newly_blocked"] is not None:
+                claim.newly_blocked += ((row["newly_blocked"], blocked_by),)
+    if row["seconds"] is not None:
+        claim.remainders[endpoint] = Remainder(row["seconds"], row["rows"], blocked_by)
 
 
-def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
+def _add_delivery(claim: Claim, row: asyncpg.Record, event: asyncpg.Record | None, token: UUID) -> None:
+    if event is None:
+        claim.missing_events += ((row["id"], token),)
+        return
+    claim.deliveries.append(_claimed(row, event, token))
+    claim.written_by.append(row["owed_by"] or event["written_by"])
+    claim.event_ages.append(event["event_age"])
+
+
+def _claimed(row: asyncpg.Record, event: asyncpg.Record, token: UUID) -> ClaimedDelivery:
     # Keyword arguments would make this call several times slower, and it runs for every delivery.
-    forwarded = row["forwarded"]
+    forwarded = event["forwarded"]
     return ClaimedDelivery(
         row["id"],
         token,
@@ -181,15 +208,15 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         row["generation_attempts"],
         row["generation_age"],
         row["claimed_at"],
-        row["event_id"],
-        row["type"],
-        row["received_at"],
-        JournalPosition(row["partition"], row["number"]),
-        row["content_type"],
-        row["payload"],
-        row["payload_sha256"],
+        event["event_id"],
+        event["type"],
+        event["received_at"],
+        JournalPosition(event["partition"], event["number"]),
+        event["content_type"],
+        event["payload"],
+        event["payload_sha256"],
         _PAIRS.decode(forwarded) if forwarded else (),
-        row["hops"],
-        row["internal_failures"],
-        row["cut_short_tries"],
+        event["hops"],
+        row["internal_failures"] or 0,
+        row["cut_short_tries"] or 0,
     )

@@ -1,15 +1,87 @@
--- Lease due deliveries.
+-- Lease due deliveries. A claim never waits: it skips locked endpoints and rows.
+--
+-- PostgreSQL sets up a statement's whole plan on each execution, and for a few deliveries that is most of the cost. The
+-- common case therefore has its own small statement, and both read events only from today's journal partition.
+--
+-- Both return one row per leased delivery, and one row with null delivery columns for each other endpoint that has
+-- pending deliveries. `seconds` is the time until the endpoint should be visited again. `written_by` is the low 32 bits
+-- of the id of the transaction that queued the delivery. It is valid on `timeline` and precedes `before_xid`.
+
+-- name: claim_unblocked
+-- parameters: endpoints uuid[], busy integer[], windows integer[], shares integer[], token uuid,
+--             lease_seconds double precision, quorum boolean
+-- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
+-- Lease up to each endpoint's share of due deliveries, and spend its rate limit tokens. Return no rows if any endpoint
+-- is or recently was blocked, has a bulk re-drive, or is in use by another claim: those need `claim_deliveries`.
+with locked as materialized (
+    select r.endpoint_id, r.share, v.*,
+           least(v.max_in_flight - r.busy, r.window_size - r.busy, case when v.is_suspect then 1 end) as slots
+    from unnest($1::uuid[], $2::integer[], $3::integer[], $4::integer[]) as r (endpoint_id, busy, window_size, share)
+    cross join lateral (
+        select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as looked_from,
+               available_tokens(e, s, now()) as tokens, is_doubtful(s, false, now()) as is_suspect, e.max_in_flight,
+               e.revision, (e.previous_secret_expires_at > now()) is true as sign_with_previous,
+               e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and s.breaker = 'closed'
+                   and (s.held_until > now() or s.tokens < 1) is not true and s.found_closed_at is null
+                   and s.past_blocks is null and s.redrive_from is null as is_unblocked
+        from endpoints e, endpoint_state s
+        where e.id = r.endpoint_id and s.endpoint_id = r.endpoint_id
+        order by s.claimed_second desc limit 1
+    ) v
+    cross join lateral (
+        select from endpoint_state s where s.ctid = v.state_row and s.xmin = v.state_version and v.is_unblocked
+        for no key update skip locked
+    ) unchanged
+), picked as materialized (
+    select l.*, p.*, date_part('epoch', (
+               select d.due_at from deliveries d
+               where d.status = 'pending' and d.endpoint_id = l.endpoint_id
+                 and d.due_at >= coalesce(p.first_due, l.looked_from)
+               order by d.due_at offset p.rows limit 1
+           ) - now()) as seconds
+    from locked l
+    cross join lateral (
+        select array_agg(q.id) as ids, count(*) as rows, min(q.due_at) as first_due, max(q.due_at) as last_due
+        from (
+            select d.id, d.due_at from deliveries d
+            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at between l.looked_from and now()
+            order by d.due_at limit greatest(least(l.share, l.slots, floor(l.tokens + 1e-9)::integer), 0)
+            for no key update skip locked
+        ) q
+    ) p
+    where (select count(*) from locked) = cardinality($1)
+), leased as (
+    -- Comparing the status as text forces a lookup by id, even in a plan that was made for a short queue.
+    update deliveries d
+    set status = 'in_flight', lease_token = $5, lease_until = now() + $6 * interval '1 second', claimed_at = now(),
+        attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
+        generation_started_at = coalesce(d.generation_started_at, now())
+    where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
+    returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
+              d.generation_started_at, d.owed_by, d.internal_failures, d.cut_short_tries
+), spent as (
+    update endpoint_state s
+    set tokens = p.tokens - p.rows, tokens_at = looked_at(s.tokens_at, now()),
+        full_at = case when p.rows >= p.slots then now() end,
+        looked_from = greatest(claimed_before(p.first_due, p.last_due), p.looked_from),
+        claimed_second = claimed_second(s.claimed_second, now())
+    from picked p where s.ctid = p.state_row and p.rows > 0
+)
+select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_full, p.revision, p.sign_with_previous,
+       d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
+       date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
+       d.owed_by::xid, j.*, (select case when $7::boolean then wal_timeline() else 0 end) as timeline,
+       (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
+from picked p
+left join leased d on d.endpoint_id = p.endpoint_id
+left join lateral event_to_send(current_date, d.receipt_id) j on true;
 
 -- name: claim_deliveries
 -- parameters: endpoints uuid[], busy integer[], windows integer[], stuck endpoints uuid[], suspect_limit integer,
 --             batch integer, token uuid, lease_seconds double precision, breaker boolean,
 --             timeout_seconds double precision, probe_grace_seconds double precision, quorum boolean
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
--- Lease the given endpoints' due deliveries under the token. A claim never waits: it skips locked endpoints and rows.
---
--- Return one row per leased delivery, and one row with null delivery columns for each other endpoint that has pending
--- deliveries. `seconds` is the time until the endpoint should be visited again. `written_by` is the low 32 bits of the
--- id of the transaction that queued the delivery. It is valid on `timeline` and precedes `before_xid`.
+-- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
 with visited as (
     -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_doubtful.
     select r.endpoint_id, v.*
@@ -83,10 +155,8 @@ with visited as (
            case when h.past_blocks is null or p.rows = 0 then 0 else record_deferrals(p.ids, h.past_blocks) end as deferrals
     from shares h
     cross join lateral (
-        -- A new delivery is due from the start of its transaction, so it can become visible after later ones.
         select array_agg(q.id) as ids, count(*)::integer as rows,
-               least(max(q.due_at), greatest(min(q.due_at), now() - interval '10 seconds') - interval '1 second')
-                   as all_before
+               claimed_before(min(q.due_at), max(q.due_at)) as all_before
         from (
             select d.id, d.due_at
             from claim_order(h.redrive_from, h.redrive_before, h.redrive_turn, h.share) o
@@ -141,19 +211,20 @@ with visited as (
            ) end - now())::double precision as seconds
     from picked p
 )
-select r.endpoint_id, r.rows, r.seconds, r.blocked_by, r.newly_blocked, r.is_contended, r.is_suspect, r.deferrals,
-       r.rows > 0 and r.rows >= r.slots as is_full, r.revision, r.sign_with_previous is true as sign_with_previous,
-       d.id, d.receipt_id, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
-       date_part('epoch', now() - d.generation_started_at) as generation_age,
-       coalesce(d.internal_failures, 0) as internal_failures, coalesce(d.cut_short_tries, 0) as cut_short_tries,
-       j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
-       j.forwarded, j.hops, date_part('epoch', now() - j.committed_at) as event_age,
-       coalesce(d.owed_by::xid, j.written_by) as written_by,
-       (select case when $12::boolean then wal_timeline() else 0 end) as timeline,
-       (select pg_snapshot_xmax(pg_current_snapshot())::text::bigint) as before_xid
+select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= r.slots as is_full, r.revision,
+       r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
+       d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
+       date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
+       d.owed_by::xid, j.*, (select case when $12::boolean then wal_timeline() else 0 end) as timeline,
+       (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from revisits r
 left join leased d on d.endpoint_id = r.endpoint_id
-left join lateral (
-    select *, j0.xmin as written_by from journal j0
-    where j0.day = d.journal_day and j0.receipt_id = d.receipt_id and j0.erased_at is null offset 0
-) j on true;
+left join lateral event_to_send(current_date, d.receipt_id) j on true;
+
+-- name: read_claimed_events
+-- parameters: journal_day date[], receipts uuid[]
+-- index: journal_pkey
+-- Read the events that a claim did not find in today's partition.
+select r.receipt_id, j.*
+from unnest($1::date[], $2::uuid[]) as r (day, receipt_id)
+cross join lateral event_to_send(r.day, r.receipt_id) j;
