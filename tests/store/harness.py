@@ -277,7 +277,7 @@ def count_by_endpoint(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
 
 def single_connection(connection: Connection) -> Database:
     """Wrap one connection as a `Database`, so that calls run inside its current transaction."""
-    return Database(_SingleConnectionPool(connection))  # type: ignore[arg-type] # Only `acquire` is called.
+    return Database(_SingleConnectionPool(connection))  # type: ignore[arg-type]
 
 
 @dataclass(frozen=True, slots=True)
@@ -286,11 +286,8 @@ class _SingleConnectionPool:
 
     connection: Connection
 
-    def acquire(self, **_: float) -> _SingleConnectionPool:
-        return self
-
-    async def __aenter__(self) -> Connection:
+    async def acquire(self) -> Connection:
         return self.connection
 
-    async def __aexit__(self, *_: object) -> None:
+    async def release(self, _: Connection) -> None:
         return None

@@ -271,7 +271,9 @@ class Dispatcher:
             self._idle.set()
 
     async def _listen(self) -> None:
-        await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive)
+        # With a broker, any dispatcher may be the publisher, which needs every wake-up.
+        always = self._broker_loops is not None
+        await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive, always=always)
 
     def _on_recorded(self) -> None:
         # Unwritten outcomes count against the claimer's capacity.
@@ -280,8 +282,7 @@ class Dispatcher:
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         if endpoints:
-            self._claimer.announce(endpoints, is_first_responder=self._stores.wakeups.is_first_responder)
-            self._publisher_wakeup.notify()
+            self._claimer.announce(endpoints)
         else:
             self._scan_requests.notify()
         self._sequencer.notify()

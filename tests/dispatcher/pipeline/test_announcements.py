@@ -1,4 +1,4 @@
-"""Announced deliveries are sent without a scan, whichever dispatcher is the first responder."""
+"""The first responder sends announced deliveries without a scan, and another dispatcher steps in if it is stuck."""
 
 from __future__ import annotations
 
@@ -17,20 +17,18 @@ pytestmark = REUSE_DATABASE
 NO_POLLING = replace(TUNING, claim=replace(TUNING.claim, poll_seconds=3_600.0))
 
 
-@pytest.fixture(autouse=True)
-def scans_find_nothing(monkeypatch):
-    async def page(*_, **__):
-        return ScanPage({}, FIRST_ENDPOINT)
-
-    monkeypatch.setattr(ScanStore, "page", page)
+async def empty_page(*_, **__):
+    return ScanPage({}, FIRST_ENDPOINT)
 
 
 @pytest.mark.parametrize("is_other_first_responder_stuck", [False, True])
-async def test_announced_backlog_is_delivered(harness, receiver, is_other_first_responder_stuck):
+async def test_announced_backlog_is_delivered(harness, receiver, monkeypatch, is_other_first_responder_stuck):
     endpoint = await harness.endpoint(receiver.url("/ok"), max_in_flight=2)
     async with harness.database.transaction() as other:
         if is_other_first_responder_stuck:
             await other.execute("select pg_advisory_xact_lock($1)", FIRST_RESPONDER_LOCK)
+        else:
+            monkeypatch.setattr(ScanStore, "page", empty_page)
         async with harness.dispatching(NO_POLLING):
             await harness.until(lambda: any(each.loop is Loop.WAKEUPS for each in harness.emitted(LoopSucceeded)))
             receipts = await harness.events(7, endpoint)

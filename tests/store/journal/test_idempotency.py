@@ -209,5 +209,5 @@ async def test_key_cannot_be_pruned_during_replay(harness: Harness) -> None:
         replay = Journal(single_connection(connection), key_retention_seconds=KEY_RETENTION_SECONDS)
         assert results(await replay.append(versions, [event(key=idempotency_key("k"))])) == [RESULTS.REPLAYED]
         with pytest.raises(asyncpg.LockNotAvailableError):
-            async with harness.database._pool.acquire() as pruner:
+            async with harness.database.dedicated_connection() as pruner:
                 await pruner.execute("set local lock_timeout = '50ms'; delete from idempotency_keys")

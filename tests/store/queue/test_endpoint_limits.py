@@ -134,7 +134,7 @@ async def test_release_after_refill_refunds_nothing(frozen: Harness) -> None:
     await advance_time(frozen, 10.0)
     again = (await frozen.claim()).deliveries
     await frozen.queue.release([(each.id, each.lease_token) for each in claimed])
-    assert (len(again), (await frozen.claim()).deliveries) == (5, ())
+    assert (len(again), (await frozen.claim()).deliveries) == (5, [])
 
 
 async def test_lowered_burst_applies_to_next_claim(harness: Harness) -> None:

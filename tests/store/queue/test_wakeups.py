@@ -124,21 +124,20 @@ async def test_unreadable_wakeup_stands_for_any_endpoint(harness: Harness, datab
     assert counter.endpoints == []
 
 
-async def test_one_listener_is_first_responder_until_it_stops(database_dsn: str) -> None:
-    listeners = [WakeupListener(database_dsn, name="listener", quiet_seconds=0.01) for _ in range(2)]
-    pinged, tasks = asyncio.Event(), []
-    for listener in listeners:
-        counter = WakeupCounter()
-        tasks.append(asyncio.create_task(listener.listen(counter, pinged.set)))
-        await counter.wait_for(1)
-    try:
-        assert [each.is_first_responder for each in listeners] == [True, False]
-        tasks[0].cancel()
+async def test_only_the_first_responder_gets_endpoints_until_it_stops(harness: Harness, database_dsn: str) -> None:
+    first, second, endpoint = WakeupCounter(), WakeupCounter(), uuid4()
+
+    async def wake_second():
+        count = second.count
+        await WakeupSender(harness.database).send([endpoint])
+        await second.wait_for(count + 1)
+        return second.endpoints
+
+    async with listening(database_dsn, first) as task, listening(database_dsn, second):
+        assert await wake_second() == []
+        await first.wait_for(2)
+        assert first.endpoints == [endpoint]
+        task.cancel()
         async with asyncio.timeout(TIMEOUT_SECONDS):
-            while not listeners[1].is_first_responder:
-                pinged.clear()
-                await pinged.wait()
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.wait(tasks)
+            while await wake_second() != [endpoint]:
+                pass

@@ -128,7 +128,7 @@ def private_programs(tmp_path: Path) -> PostgresPrograms:
 async def test_programs_can_be_in_private_directory(
     data: Path, make_server: MakeServer, private_programs: PostgresPrograms, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("relay.tools.embedded.postgres.startup.find_programs", lambda: private_programs)
+    monkeypatch.setattr("relay.tools.embedded.postgres.startup.find_programs", lambda _: private_programs)
     data.parent.chmod(0o711)
     server = make_server(data)
     server.start()

@@ -8,7 +8,6 @@ claims are spaced further apart, so that each takes more deliveries.
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
@@ -38,9 +37,6 @@ from relay.store.queue.scans import SCAN_SIZE
 
 LARGE_CLAIM = 32
 """A claim of this many deliveries is worth its fixed cost, so the next one needs no pause if deliveries remain."""
-
-BACKUP_SECONDS = 0.1
-"""Interval at which a dispatcher that is not the first responder visits the endpoints announced in the meantime."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,23 +88,11 @@ class Claimer:
             slow_seconds=config.slow_seconds,
             narrow_seconds=config.narrow_seconds,
         )
-        self._backup_at = -math.inf
 
-    def announce(self, endpoints: Collection[UUID], *, is_first_responder: bool) -> None:
-        """Report that these endpoints have new deliveries.
-
-        The first responder claims them at once. The other dispatchers check later, and find deliveries only if the
-        first responder is short of slots, slow or gone.
-        """
-        if is_first_responder:
-            self._rotation.add(endpoints)
-            self._wakeup.notify()
-            return
-        now = self._runtime.monotonic()
-        if self._backup_at <= now:
-            self._backup_at = now + BACKUP_SECONDS
-            self._wakeup.notify()
-        self._rotation.add_at(endpoints, self._backup_at)
+    def announce(self, endpoints: Collection[UUID]) -> None:
+        """Report that these endpoints have new deliveries."""
+        self._rotation.add(endpoints)
+        self._wakeup.notify()
 
     async def run(self, should_continue: Callable[[], bool] = lambda: True) -> None:
         """Claim due deliveries until canceled or `should_continue` returns false."""

@@ -46,7 +46,7 @@ class Rotation:
         self._suspects: dict[UUID, None] = {}
         # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
         self._full: dict[UUID, int] = {}
-        self._timers: list[tuple[float, list[UUID]]] = []
+        self._timers: list[tuple[float, UUID]] = []
         self._scheduled: dict[UUID, float] = {}
         self._turns_until_scan = 0
         self.has_overflowed = False
@@ -77,20 +77,13 @@ class Rotation:
             elif endpoint not in self._ready:
                 self.has_overflowed = True
 
-    def add_at(self, endpoints: Iterable[UUID], at: float) -> None:
-        """Give each endpoint a turn at the given time, unless it has an earlier one."""
-        earlier = [each for each in endpoints if at < self._scheduled.get(each, math.inf)]
-        if earlier and len(self._scheduled) < MAX_WAITING:
-            self._scheduled.update(dict.fromkeys(earlier, at))
-            heapq.heappush(self._timers, (at, earlier))
-
     def add_page(self, due_in: Mapping[UUID, float], now: float) -> None:
         """Add the result of a scan. No due endpoint is dropped, so that none can starve."""
         for endpoint, seconds in due_in.items():
             if seconds <= 0:
                 self._ready[endpoint] = None
             elif seconds <= self._horizon_seconds:
-                self.add_at([endpoint], now + seconds)
+                self._schedule(endpoint, now + seconds)
         self._turns_until_scan = len(self._ready)
 
     def take(self, count: int, now: float) -> list[UUID]:
@@ -109,14 +102,20 @@ class Rotation:
         for endpoint, (seconds, claimed, blocked_by) in remainders.items():
             if seconds > 0:
                 if seconds <= self._horizon_seconds:
-                    self.add_at([endpoint], now + max(seconds, RETRY_SECONDS))
+                    self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
             elif blocked_by is DeferralReason.ENDPOINT_CONCURRENCY:
                 self._wait_for_slot(endpoint, busy.get(endpoint, 0) + claimed)
             elif claimed:
                 # The lower limit leaves room for announced endpoints, and keeps the scan moving.
                 self.add([endpoint], limit=SCAN_SIZE)
             else:
-                self.add_at([endpoint], now + (CONTENDED_SECONDS if contended else RETRY_SECONDS))
+                self._schedule(endpoint, now + (CONTENDED_SECONDS if contended else RETRY_SECONDS))
+
+    def _schedule(self, endpoint: UUID, at: float) -> None:
+        """Give the endpoint a turn at the given time, unless it has one by then."""
+        if at < self._scheduled.get(endpoint, math.inf) and len(self._timers) < MAX_WAITING:
+            self._scheduled[endpoint] = at
+            heapq.heappush(self._timers, (at, endpoint))
 
     def _wait_for_slot(self, endpoint: UUID, in_flight: int) -> None:
         if in_flight:
@@ -126,11 +125,10 @@ class Rotation:
 
     def _end_waits(self, count: int, now: float) -> None:
         while self.next_timer <= now:
-            at, endpoints = heapq.heappop(self._timers)
-            due = [each for each in endpoints if self._scheduled.get(each) == at]
-            for endpoint in due:
+            at, endpoint = heapq.heappop(self._timers)
+            if self._scheduled.get(endpoint) == at:
                 del self._scheduled[endpoint]
-            self.add(due)
+                self.add([endpoint])
         if self._full:
             freed = [each for each, limit in self._full.items() if self._queues.in_flight(each) < limit]
             for endpoint in freed:

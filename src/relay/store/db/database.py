@@ -14,7 +14,7 @@ import asyncio
 import math
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
-from contextlib import asynccontextmanager, contextmanager, nullcontext
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, nullcontext
 from enum import Enum
 from functools import partial
 from typing import Any, Literal
@@ -23,7 +23,8 @@ import asyncpg
 
 from relay.store.db import errors
 from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, connect_through_pooler
-from relay.store.db.timelines import record_timeline
+from relay.store.db.pool import ConnectionPool, is_closed
+from relay.store.db.timelines import is_tracking_timelines, record_timeline
 
 DEFAULT_TIMEOUT_SECONDS = 30.0
 """Time limit for one use of a connection, from requesting the connection to the end of its transaction."""
@@ -105,12 +106,11 @@ class Database:
         commits: CommitMode = CommitMode.LOCAL,
     ) -> None:
         """Wrap a pool. `setup_sql` runs at the start of each transaction when the pool connects through a pooler."""
-        self._pool = pool
+        self._pool = ConnectionPool(pool)
         self._connections = connections
         self._timeout = timeout
         self._setup_sql = setup_sql
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
-        self._borrowed: set[int] = set()
 
     @classmethod
     async def connect(
@@ -166,12 +166,17 @@ class Database:
             raise
         return database
 
-    @asynccontextmanager
-    async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
+    def connection(self, timeout: float | None = None) -> AbstractAsyncContextManager[Connection]:
         """Borrow a connection for an `async with` block. `timeout` can shorten the pool's time limit, in seconds.
 
         Raise `StoreUnavailable` if the database is unreachable or too slow, including from inside the block.
         """
+        if self._setup_sql is None and not is_tracking_timelines():
+            return self._acquire(timeout)
+        return self._prepared_connection(timeout)
+
+    @asynccontextmanager
+    async def _prepared_connection(self, timeout: float | None) -> AsyncIterator[Connection]:
         async with self._acquire(timeout) as connection:
             if self._setup_sql is None:
                 await record_timeline(connection)
@@ -186,9 +191,13 @@ class Database:
         """Borrow a connection for as long as needed. Each statement still has the pool's timeout."""
         assert self._setup_sql is None, "a pooler cannot provide a dedicated connection"
         with errors.translate_errors(), self._discard_idle_on_timeout():
-            async with self._pool.acquire(timeout=self._timeout) as connection:
-                with self._mark_borrowed(connection), _discard_if_interrupted(connection):
+            async with asyncio.timeout(self._timeout):
+                connection = await self._pool.borrow()
+            try:
+                with _discard_if_interrupted(connection):
                     yield connection
+            finally:
+                await self._pool.give_back(connection)
 
     @asynccontextmanager
     async def transaction(self, timeout: float | None = None) -> AsyncIterator[Connection]:
@@ -215,20 +224,21 @@ class Database:
     @asynccontextmanager
     async def _acquire(self, timeout: float | None = None) -> AsyncIterator[Connection]:
         effective_timeout = self._timeout if timeout is None else min(timeout, self._timeout)
-        with errors.translate_errors(), self._discard_idle_on_timeout():
-            async with asyncio.timeout(effective_timeout), self._pool.acquire() as connection:
-                strict = reject_canceled_wait(connection) if self._waits_for_standbys else nullcontext()
-                with self._mark_borrowed(connection), _discard_if_interrupted(connection), strict:
-                    yield connection
-
-    @contextmanager
-    def _mark_borrowed(self, connection: Connection) -> Iterator[None]:
-        session = connection.get_server_pid()
-        self._borrowed.add(session)
+        # This runs several times per event, so the error handlers are entered only after an error.
         try:
-            yield
-        finally:
-            self._borrowed.discard(session)
+            async with asyncio.timeout(effective_timeout):
+                connection = await self._pool.borrow()
+                try:
+                    with reject_canceled_wait(connection) if self._waits_for_standbys else nullcontext():
+                        yield connection
+                except BaseException:
+                    with _discard_if_interrupted(connection):
+                        raise
+                finally:
+                    await self._pool.give_back(connection)
+        except Exception:
+            with errors.translate_errors(), self._discard_idle_on_timeout():
+                raise
 
     @contextmanager
     def _discard_idle_on_timeout(self) -> Iterator[None]:
@@ -237,16 +247,13 @@ class Database:
             yield
         except TimeoutError:
             for each in list(self._connections):
-                if not _is_closed(each) and each.get_server_pid() not in self._borrowed:
+                if not is_closed(each) and each.get_server_pid() not in self._pool.borrowed_sessions:
                     discard_connection(each)
             raise
 
     async def close(self, timeout: float = CLOSE_SECONDS) -> None:
         """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
-        try:
-            await asyncio.wait_for(self._pool.close(), timeout)
-        except TimeoutError:
-            self._pool.terminate()
+        await self._pool.close(timeout)
 
 
 @asynccontextmanager
@@ -288,7 +295,7 @@ async def _rollback_on_error(connection: Connection, roll_back: Callable[[], Awa
     except (asyncio.CancelledError, TimeoutError):
         raise
     except BaseException:
-        if not _is_closed(connection):
+        if not is_closed(connection):
             await roll_back()
         raise
 
@@ -309,7 +316,7 @@ def reject_canceled_wait(connection: Connection) -> Iterator[None]:
     try:
         yield
     finally:
-        if not _is_closed(connection):
+        if not is_closed(connection):
             connection.remove_log_listener(on_message)
     if _WARNING in codes:
         raise errors.CommitUnconfirmed("the commit's wait for a synchronous standby was canceled")
@@ -343,7 +350,7 @@ def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
         discard_connection(connection)  # The server became a standby. A new connection will find the primary.
         raise
     except asyncpg.InterfaceError as error:
-        if not _is_closed(connection):
+        if not is_closed(connection):
             raise
         # asyncpg reports a lost connection as a usage error.
         raise asyncpg.ConnectionDoesNotExistError("the connection was closed") from error
@@ -351,12 +358,5 @@ def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
 
 def discard_connection(connection: Connection) -> None:
     """Close a connection immediately without contacting the server."""
-    if not _is_closed(connection):
+    if not is_closed(connection):
         connection.terminate()
-
-
-def _is_closed(connection: Connection) -> bool:
-    try:
-        return connection.is_closed()
-    except asyncpg.InterfaceError:  # The pool has released it, for example on termination.
-        return True

@@ -42,6 +42,10 @@ def track_timelines(*, quorum: bool = True) -> Iterator[set[int]]:
         _TRACKER.reset(token)
 
 
+def is_tracking_timelines() -> bool:
+    return _TRACKER.get() is not None
+
+
 async def record_timeline(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
     """Record the connection's timeline if tracking is active."""
     tracker = _TRACKER.get()

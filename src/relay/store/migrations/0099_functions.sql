@@ -170,6 +170,15 @@ returns timestamptz language sql stable as $$
     end
 $$;
 
+-- Return the time from which later claims must read a queue, after one took the deliveries due in this range.
+--
+-- A new delivery is due from the start of its transaction, so it can become visible after later ones. Deliveries that
+-- have long been due are all committed.
+create or replace function claimed_before(p_first timestamptz, p_last timestamptz) returns timestamptz
+language sql stable as $$
+    select least(p_last, greatest(p_first, now() - interval '10 seconds') - interval '1 second')
+$$;
+
 -- Return a receipt's outcome for the given counters, or null if it is still open.
 --
 -- A receipt closes when all of its deliveries are acknowledged or discarded. An unrouted event counts as one delivery.
@@ -279,6 +288,19 @@ begin
     get diagnostics closed = row_count;
     return next;
 end $$;
+
+-- Return the parts of an event that a dispatcher needs, unless its payload was erased. The planner inlines this function.
+--
+-- `event_age` is the seconds since the event was appended. `offset 0` forces a lookup by key.
+create or replace function event_to_send(p_day date, p_receipt uuid) returns table (
+    event_id text, type text, received_at timestamptz, partition smallint, number bigint, content_type text,
+    payload bytea, payload_sha256 bytea, forwarded jsonb, hops smallint, event_age double precision, written_by xid
+) language sql stable as $$
+    select j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
+           j.forwarded, j.hops, date_part('epoch', now() - j.committed_at), j.xmin
+    from journal j where j.day = p_day and j.receipt_id = p_receipt and j.erased_at is null
+    offset 0
+$$;
 
 -- Clear the attempts that are stored in the next `p_batch` deliveries, if they are older than `p_days`.
 --

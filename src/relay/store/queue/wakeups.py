@@ -4,8 +4,9 @@ A wake-up is only a hint. Dispatchers also poll, so a lost wake-up delays delive
 own transaction, because NOTIFY takes a server-wide lock at commit. Its payload lists the endpoints that have new
 deliveries. An empty payload means that any endpoint may have some.
 
-Every dispatcher receives every wake-up. So that they do not all claim at once, one listener holds an advisory lock that
-makes it the first responder.
+PostgreSQL wakes every listener for every notification, so only one dispatcher listens all the time: the first
+responder, which holds an advisory lock. After a wake-up, each of the others stops listening for `BACKUP_SECONDS` and
+then scans the queue. It finds deliveries if the first responder is short of slots, slow or gone.
 """
 
 from __future__ import annotations
@@ -14,9 +15,11 @@ import asyncio
 from collections.abc import Callable, Collection, Sequence
 from uuid import UUID
 
+import asyncpg
+
 from relay.store.db import errors
 from relay.store.db.address import connect
-from relay.store.db.database import CONNECT_TIMEOUT, Connection, Database
+from relay.store.db.database import CONNECT_TIMEOUT, Database
 
 CHANNEL = "relay_wakeups"
 
@@ -24,9 +27,10 @@ MAX_ENDPOINTS = 200
 """The most endpoints that one wake-up lists. PostgreSQL limits a payload to 8,000 bytes."""
 
 FIRST_RESPONDER_LOCK = 0x52454C57
+_TRY_LOCK = "select pg_try_advisory_lock($1)"
 
-TAKEOVER_SECONDS = 2.0
-"""Interval at which the other listeners try to become the first responder."""
+BACKUP_SECONDS = 0.2
+"""How long a dispatcher that is not the first responder ignores wake-ups."""
 
 PING_INTERVAL_SECONDS = 30.0
 """Interval between the listener's pings, which detect a silently dropped connection."""
@@ -64,14 +68,18 @@ class WakeupListener:
         self._quiet_seconds = quiet_seconds
         self._ping_timeout_seconds = ping_timeout_seconds
         self._connect_seconds = connect_seconds
-        self.is_first_responder = False
 
     async def listen(
-        self, on_wakeup: Callable[[Sequence[UUID]], None], on_ping: Callable[[], None] = lambda: None
+        self,
+        on_wakeup: Callable[[Sequence[UUID]], None],
+        on_ping: Callable[[], None] = lambda: None,
+        *,
+        always: bool = False,
     ) -> None:
         """Call `on_wakeup` with each wake-up's endpoints and `on_ping` after each successful ping, until canceled.
 
-        Raise `StoreUnavailable` if the connection is lost.
+        With `always`, act as the first responder even without the lock. Raise `StoreUnavailable` if the connection is
+        lost.
         """
         with errors.translate_errors():
             connection = await connect(
@@ -80,28 +88,34 @@ class WakeupListener:
                 command_timeout=self._ping_timeout_seconds,
                 server_settings={"application_name": self._name},
             )
-        lost = asyncio.Event()
+        lost, interrupted = asyncio.Event(), asyncio.Event()
         connection.add_termination_listener(lambda _: lost.set())
+        connection.add_termination_listener(lambda _: interrupted.set())
+
+        def on_notification(_connection: object, _pid: int, _channel: str, payload: object) -> None:
+            if is_first_responder:
+                on_wakeup(_endpoints(str(payload)))
+            else:
+                interrupted.set()
+
         try:
             with errors.translate_errors():
-                await self._ping(connection)
-                await connection.add_listener(CHANNEL, lambda *args: on_wakeup(_endpoints(args[-1])))
-                # Deliveries may have become due before the listener was connected.
-                on_wakeup(())
-                while not await _is_set(lost, timeout=self._ping_interval):
-                    await self._ping(connection)
-                    on_ping()
+                while not lost.is_set():
+                    interrupted.clear()
+                    is_first_responder = always or await connection.fetchval(_TRY_LOCK, FIRST_RESPONDER_LOCK)
+                    await connection.add_listener(CHANNEL, on_notification)
+                    # Deliveries may have become due while this connection was not listening.
+                    on_wakeup(())
+                    while not await _is_set(interrupted, timeout=self._quiet_seconds):
+                        await connection.execute("select 1")
+                        on_ping()
+                    await connection.remove_listener(CHANNEL, on_notification)
+                    await _is_set(lost, timeout=BACKUP_SECONDS)
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost")
+        except asyncpg.InterfaceError as error:  # asyncpg reports a lost connection as a usage error.
+            raise errors.StoreUnavailable("the connection that listens for wake-ups was lost") from error
         finally:
             connection.terminate()
-
-    async def _ping(self, connection: Connection) -> None:
-        # This also succeeds if the session already holds the lock.
-        self.is_first_responder = await connection.fetchval("select pg_try_advisory_lock($1)", FIRST_RESPONDER_LOCK)
-
-    @property
-    def _ping_interval(self) -> float:
-        return self._quiet_seconds if self.is_first_responder else min(self._quiet_seconds, TAKEOVER_SECONDS)
 
 
 def _endpoints(payload: str) -> Sequence[UUID]:

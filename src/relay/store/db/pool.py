@@ -1,0 +1,75 @@
+"""Lend connections from an asyncpg pool, and keep the last one for the next caller.
+
+Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+import asyncpg
+from asyncpg.pool import PoolConnectionProxy
+
+MAX_REUSES = 1_000
+"""How often a connection is reused before it goes through asyncpg's pool again, which replaces worn-out connections."""
+
+
+class ConnectionPool:
+    """An asyncpg pool with one spare connection in front of it. Every `borrow` needs a `give_back`."""
+
+    def __init__(self, pool: asyncpg.Pool) -> None:
+        self._pool = pool
+        self._spare: PoolConnectionProxy | None = None
+        self._reuses = 0
+        self._waiting = 0
+        self._is_closing = False
+        self._sessions: dict[PoolConnectionProxy, int] = {}
+
+    @property
+    def borrowed_sessions(self) -> set[int]:
+        """The server process ids of the connections that are in use."""
+        return set(self._sessions.values())
+
+    async def borrow(self) -> PoolConnectionProxy:
+        connection, self._spare = self._spare, None
+        if connection is None or is_closed(connection):
+            self._waiting += 1
+            try:
+                if connection is not None:
+                    await self._pool.release(connection)
+                connection = await self._pool.acquire()
+            finally:
+                self._waiting -= 1
+            self._reuses = 0
+        self._sessions[connection] = connection.get_server_pid()
+        return connection
+
+    async def give_back(self, connection: PoolConnectionProxy) -> None:
+        self._sessions.pop(connection, None)
+        is_wanted = self._spare is None and not self._waiting and not self._is_closing
+        is_usable = not is_closed(connection) and not connection.is_in_transaction()
+        if is_wanted and is_usable and self._reuses < MAX_REUSES:
+            self._spare, self._reuses = connection, self._reuses + 1
+        else:
+            await self._pool.release(connection)
+
+    async def close(self, timeout: float) -> None:
+        """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
+        spare, self._spare, self._is_closing = self._spare, None, True
+        try:
+            async with asyncio.timeout(timeout):
+                if spare is not None:
+                    await self._pool.release(spare)
+                await self._pool.close()
+        except TimeoutError:
+            self._pool.terminate()
+        except asyncio.CancelledError:
+            self._pool.terminate()
+            raise
+
+
+def is_closed(connection: PoolConnectionProxy | asyncpg.Connection) -> bool:
+    try:
+        return connection.is_closed()
+    except asyncpg.InterfaceError:  # The pool has released it, for example on termination.
+        return True
