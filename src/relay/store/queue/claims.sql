@@ -64,7 +64,9 @@ with locked as materialized (
     set tokens = p.tokens - p.rows, tokens_at = looked_at(s.tokens_at, now()),
         full_at = case when p.rows >= p.slots then now() end,
         looked_from = greatest(claimed_before(p.first_due, p.last_due), p.looked_from),
-        claimed_second = claimed_second(s.claimed_second, now())
+        -- A rarely used endpoint has few row versions to skip. Keeping its key avoids an index entry.
+        claimed_second = case when s.tokens_at < now() - interval '10 seconds' then s.claimed_second
+                              else claimed_second(s.claimed_second, now()) end
     from picked p where s.ctid = p.state_row and p.rows > 0
 )
 select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_full, p.revision, p.sign_with_previous,
