@@ -13,6 +13,7 @@ import uvloop
 from benchmarks.compare.deployment import Deployment, deploy
 from benchmarks.compare.scenarios import Figures
 from benchmarks.compare.versions import WORKING_TREE, Version, find_version
+from relay.tools.loadtest.measurement.machine import this_machine
 
 
 def progress(line: str) -> None:
@@ -59,6 +60,8 @@ async def run_rounds(
 
 def run(benchmark: Coroutine[Any, Any, int | None]) -> None:
     """Run a benchmark and exit with its result. A failed measurement exits with 1."""
+    if not (machine := this_machine("")).is_idle:
+        progress(f"warning: the load average is {machine.busy}. Use an idle machine for reliable results.")
     try:
         sys.exit(uvloop.run(benchmark))
     except RuntimeError as error:
