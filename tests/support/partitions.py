@@ -40,6 +40,7 @@ from moved m
 """
 _AGE_RECEIPTS = """
 update receipts set id = overlay(id::text placing $3 from 1)::uuid, journal_day = $2::date,
+    event_id = event_id_of(id, event_id),
     closed_at = closed_at - $4::interval, unrouted_at = unrouted_at - $4::interval, void_at = void_at - $4::interval
 where id = any ($1::uuid[])
 """

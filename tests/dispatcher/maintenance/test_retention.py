@@ -203,7 +203,9 @@ update deliveries set journal_day = $3::date, id = overlay(id::text placing $2 f
 where receipt_id = $1
 """
 _MOVE_RECEIPT = """
-update receipts set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid where id = $1
+update receipts set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
+    event_id = event_id_of(id, event_id)
+where id = $1
 """
 
 
