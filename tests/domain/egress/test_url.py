@@ -44,6 +44,7 @@ def test_rejection_shows_corrected_url_without_credentials():
         "https://example.com:0443/a/./b/../é#top": "https://example.com/a/%C3%A9",
         "https://user:password@example.com/hook": "https://example.com/hook",
         "example.com/p7w2m9c4xk1vbt6r?v=2&key=9f8e7d6c5b4a": "https://example.com/***?v=2&key=***",
+        "https://user:password@example.com/?Api_Token=s3cret&v=2": "https://example.com/?Api_Token=***&v=2",
         "ftp://example.com/": "",
         "hook": "",
         "https://127.1/": "",

@@ -23,6 +23,7 @@ _CHAT_URL = re.compile(r"(?:(?:telegram|discord)://[-@]?\w+|slack://\w+/B[A-Z0-9
 _SEGMENT = re.compile(
     r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/))?(?P<segment>[^/]+)"
 )
+_NAMED_CREDENTIAL = re.compile(r"(?P<name>(?:password|secret|token|key|sig)[^&=]{0,32}=)[^&]+", re.IGNORECASE)
 _PATH_IN_TEXT = re.compile(r"/[\w.~%+=:;@/\\-]*[\w~=/-]")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _ALPHANUMERIC = re.compile(r"[A-Za-z0-9]{6,}")
@@ -55,8 +56,9 @@ def mask_url(url: str) -> str:
 
 
 def mask_tokens(url: str) -> str:
-    """Like `mask_url`, but keep the query values that do not look random."""
+    """Like `mask_url`, but keep query values that neither look random nor have a name such as `token`."""
     path, mark, query = url.partition("?")
+    query = _NAMED_CREDENTIAL.sub(rf"\g<name>{MASK}", query)
     values = re.sub(r"[^&=]+", lambda part: MASK if looks_random(part[0]) else part[0], query)
     return mask_url(path) + mark + values
 
