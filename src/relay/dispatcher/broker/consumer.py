@@ -1,8 +1,8 @@
 """Read delivery ids from the broker and claim those deliveries. Poll the database if the broker is down or silent.
 
 A message does not give this process ownership of a delivery; only a lease does. Its deliveries tell the process which
-endpoints to claim from, subject to the usual limits. A message is acknowledged once the claims
-for all its deliveries have been committed.
+endpoints to claim from, subject to the usual limits. A message is acknowledged once the claims for all its deliveries
+have been committed.
 
 If an endpoint has no free concurrency slot in this process, its delivery ids stay in memory ("held") and the claim is
 retried when a send finishes. Reading continues in the meantime, so a busy endpoint does not delay the others.
@@ -260,6 +260,9 @@ class BrokerConsumer:
 
     async def _read(self) -> None:
         """Wait for a message, or until it is time to try claiming previously read deliveries again."""
+        # One read can return more ids than one claim tries. Reading on would push out ids that were never tried.
+        if self._held.fresh():
+            return
         now = self._runtime.monotonic()
         # Beyond `max_held` deliveries, the oldest messages are dropped and must be reclaimed later. To avoid that, a
         # process that is short of slots stops reading at half of `max_held`.

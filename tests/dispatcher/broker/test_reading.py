@@ -1,0 +1,56 @@
+"""A consumer tries to claim every delivery that it reads, even when the broker supplies ids faster than it claims."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+from uuid import UUID
+
+from relay.broker import MAX_IDS_PER_MESSAGE, Message
+from relay.dispatcher.broker.announced import split_into_messages
+from relay.dispatcher.broker.consumer import MAX_CLAIM_IDS, MAX_HELD, BrokerConsumer, ConsumerTuning
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.store.queue.claims import Claim
+from tests.support.runtime import EventRecorder, real_runtime
+
+
+async def test_ids_are_not_dropped_before_their_first_claim() -> None:
+    deliveries = [UUID(int=number) for number in range(4 * MAX_HELD)]
+    unread = [Message(str(number), tuple(ids)) for number, ids in enumerate(split_into_messages(deliveries))]
+    tried: list[UUID] = []
+    finished = asyncio.Event()
+
+    async def receive(*, count, wait_seconds):
+        if not unread:
+            await asyncio.Event().wait()
+        return [unread.pop(0) for _ in unread[:count]]
+
+    async def claim_announced(requested):
+        tried.extend(requested)
+        if deliveries[-1] in requested:
+            finished.set()
+        await asyncio.sleep(0)
+        return Claim(), {}
+
+    capacity = 3 * MAX_CLAIM_IDS + MAX_IDS_PER_MESSAGE
+    consumer = BrokerConsumer(
+        broker=AsyncMock(receive=receive),
+        claimer=AsyncMock(claim_announced=claim_announced, capacity=capacity, batch=300),
+        in_flight=InFlightDeliveries(limit=capacity, prefetch=0),
+        mode=SimpleNamespace(is_active=True),
+        wakeup=Wakeup(time.monotonic),
+        silence_seconds=3_600.0,
+        tuning=ConsumerTuning(reclaim_every_seconds=3_600.0),
+        runtime=real_runtime(),
+        emit=EventRecorder(),
+    )
+    running = asyncio.create_task(consumer.run())
+    try:
+        await asyncio.wait_for(finished.wait(), 30)
+    finally:
+        running.cancel()
+        await asyncio.wait([running])
+    assert len(tried) == len(deliveries)
