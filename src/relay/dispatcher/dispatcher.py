@@ -152,7 +152,6 @@ class Dispatcher:
         emit: Listener,
         address: str = "",
     ) -> None:
-        fleet = stores.fleet
         self._config = config
         self._address = address
         self._stores = stores
@@ -190,22 +189,11 @@ class Dispatcher:
         )
         self._sender = DeliverySender(make_sender, on_results=self._on_results, clock=runtime.monotonic, emit=emit)
         self._executor.sender = self._sender
-        admission = self._build_admission(endpoint_cache)
-        self._claimer = Claimer(
-            queue=stores.queue,
-            admission=admission,
-            in_flight=self._in_flight,
-            recorder=self._recorder,
-            wakeup=self._wakeup,
-            scan_requests=self._scan_requests,
-            config=config.claim,
-            runtime=runtime,
-            emit=emit,
-        )
+        self._claimer = self._build_claimer(endpoint_cache)
         self._mode = BrokerMode(
             wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
         )
-        self._broker_loops = None if fleet is None else self._build_broker_loops(fleet)
+        self._broker_loops = None if stores.fleet is None else self._build_broker_loops(stores.fleet)
         self._expirer = Expirer(
             store=stores.expiry, queue=stores.queue, destinations=stores.destinations, runtime=runtime, emit=emit
         )
@@ -242,7 +230,7 @@ class Dispatcher:
             if not task.cancelled():
                 task.result()
 
-    def _build_admission(self, endpoint_cache: EndpointCache) -> Admission:
+    def _build_claimer(self, endpoint_cache: EndpointCache) -> Claimer:
         quorum_check = QuorumCheck(
             queue=self._stores.queue,
             quorum=self._config.quorum,
@@ -250,13 +238,24 @@ class Dispatcher:
             runtime=self._runtime,
             emit=self._emit,
         )
-        return Admission(
+        admission = Admission(
             quorum_check=quorum_check,
             endpoint_cache=endpoint_cache,
             executor=self._executor,
             recorder=self._recorder,
             lease_seconds=self._config.claim.lease_seconds,
             runtime=self._runtime,
+        )
+        return Claimer(
+            queue=self._stores.queue,
+            admission=admission,
+            in_flight=self._in_flight,
+            recorder=self._recorder,
+            wakeup=self._wakeup,
+            scan_requests=self._scan_requests,
+            config=self._config.claim,
+            runtime=self._runtime,
+            emit=self._emit,
         )
 
     def broker_error(self) -> str | None:
@@ -281,7 +280,8 @@ class Dispatcher:
         self._sequencer.notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
-        if endpoints:
+        # While the broker is in use, announced endpoints would pile up in the claimer and delay its fallback poll.
+        if endpoints and not self._mode.is_active:
             self._claimer.announce(endpoints)
         else:
             self._scan_requests.notify()

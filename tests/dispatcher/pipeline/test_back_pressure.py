@@ -117,3 +117,15 @@ async def test_endpoint_resumes_when_database_rejects_its_hold(
             (await gate.next_request(DEADLINE)).respond(200)
             await harness.until(lambda: closed(harness) == 1)
     assert [str(each.error) for each in harness.emitted(LoopCrashed)] == ["no such status"]
+
+
+async def test_successes_that_hold_up_claims_are_written_without_the_longer_pause(
+    harness: DispatchHarness, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("relay.dispatcher.pipeline.recorder.RELAXED_PACE_SECONDS", 3_600.0)
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(SMALL):
+        await harness.events(EVENTS, endpoint)
+        await receiver.wait_for_async(EVENTS, DEADLINE)
+        await harness.until(lambda: closed(harness) >= EVENTS - CONCURRENCY - PREFETCH)
+    assert closed(harness) == EVENTS

@@ -232,6 +232,7 @@ class Claimer:
             return
         started = self._runtime.monotonic()
         while self.capacity < required:
+            self._recorder.hurry()
             self._wakeup.reset()
             await self._wakeup.wait(self._config.poll_seconds)
         self._emit(PermitsAwaited(self._runtime.monotonic() - started))

@@ -203,8 +203,13 @@ class Recorder:
         if remaining > 0 and len(self._outcomes) < SMALL_BATCH:
             await self._runtime.sleep(remaining)
 
+    def hurry(self) -> None:
+        """Write the next batch without the longer pause for successes, because the caller is waiting for it."""
+        self._urgent.notify()
+
     async def drain(self) -> None:
         """Wait until the buffer is empty. `run` must be running."""
+        self.hurry()
         await self._drained.wait()
 
     def _signal_work(self, *, is_urgent: bool = True) -> None:
