@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from dataclasses import replace
+from uuid import UUID
 
 import asyncpg
 import pytest
@@ -194,7 +195,9 @@ async def test_append_wakes_dispatchers(harness: Harness) -> None:
         await connection.add_listener(CHANNEL, lambda *args: notifications.put_nowait(str(args[-1])))
         try:
             await harness.post()
-            assert await asyncio.wait_for(notifications.get(), 10) == ""
+            assert UUID(await asyncio.wait_for(notifications.get(), 10)) == await connection.fetchval(
+                "select id from endpoints"
+            )
         finally:
             await connection.remove_listener(CHANNEL, lambda *_: None)
             await connection.reset(timeout=5)
