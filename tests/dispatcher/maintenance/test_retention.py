@@ -176,7 +176,7 @@ async def test_ingest_and_delivery_work_without_partitions(harness: DispatchHarn
             lambda: any(dict(each.days_ahead).get(DayTable.JOURNAL) == 14 for each in measured(harness))
         )
     assert await value(harness, "select count(*) from journal_default") == 0
-    assert await value(harness, "select count(*) from delivery_attempts where at >= date_trunc('day', now())") == 2
+    assert await value(harness, "select count(*) from all_attempts where at >= date_trunc('day', now())") == 2
     await assert_consistent(harness.dsn)
 
 
