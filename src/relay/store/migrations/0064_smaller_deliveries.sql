@@ -17,6 +17,9 @@ create index deliveries_leased on deliveries (endpoint_id, id, lease_until) wher
 create index deliveries_owed on deliveries (tenant, id)
     where status in ('pending', 'in_flight', 'dead') and discarded_at is null and lease_token is null;
 
+-- PostgreSQL prunes a page once it is 90% full. With a higher fillfactor, inserts then reuse the space that this frees.
+alter table deliveries set (fillfactor = 95);
+
 -- The first attempt, if it succeeded on the event's journal day. It has no row in delivery_attempts, and a re-drive
 -- leaves it here. The order of the columns avoids padding.
 alter table deliveries
