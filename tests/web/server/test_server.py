@@ -258,6 +258,37 @@ async def test_absorbed_cancellation_does_not_reach_next_request() -> None:
     assert pending == [0, 0]
 
 
+async def test_work_after_response_delays_shutdown_but_not_next_request() -> None:
+    may_finish, finished = asyncio.Event(), []
+
+    async def app(scope: Scope, receive: Receive, send: Send) -> None:
+        await hello(scope, receive, send)
+        if scope["method"] == "DELETE":
+            await may_finish.wait()
+            finished.append(scope["path"])
+
+    async with served(app) as server, asyncio.timeout(TIMEOUT_SECONDS):
+        async with await RawConnection.connect(server.url) as wire:
+            for each in (request("DELETE", "/a"), GET, request("DELETE", "/b"), GET):
+                assert (await wire.exchange(each)).body == b"hello"
+        server.stop.set()
+        await until_refused(server)
+        assert not server.task.done()
+        may_finish.set()
+    assert finished == ["/a", "/b"]
+
+
+async def test_cancellation_that_escapes_application_is_logged(caplog: pytest.LogCaptureFixture) -> None:
+    async def app(_: Scope, __: Receive, ___: Send) -> None:
+        shared = asyncio.get_running_loop().create_future()
+        shared.cancel()
+        await shared
+
+    head, _ = await raw_response(app)
+    assert head[0].split()[1] == b"500"
+    assert "request_met_bug" in caplog.text
+
+
 async def raw_response(app: ASGIApp, method: str = "GET") -> tuple[list[bytes], bytes]:
     """Return the lines of the response's head, and everything that follows until the connection closes."""
     async with served(app) as server, asyncio.timeout(TIMEOUT_SECONDS):

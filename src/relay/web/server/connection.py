@@ -41,17 +41,18 @@ class ConnectionTimeouts:
 
 
 class HttpConnection(asyncio.Protocol):
-    """A client's connection. It is in `active`, with its task, until it is closed and its last request has returned."""
+    """A client's connection. Its tasks are in `active` until it is closed and all its requests have returned."""
 
     transport: asyncio.Transport
     _scope: Scope
+    _task: asyncio.Task[None]
 
     def __init__(
         self,
         app: ASGIApp,
         peers: PeerIdentifier,
         timeouts: ConnectionTimeouts,
-        active: dict[HttpConnection, asyncio.Task[None]],
+        active: dict[asyncio.Task[None], HttpConnection],
     ) -> None:
         self.writable = asyncio.Event()
         self.writable.set()
@@ -85,7 +86,7 @@ class HttpConnection(asyncio.Protocol):
             PEER: self._peers.identify(self.transport, None if client is None else client[0]),
         }
         self._start_head_timer()
-        self._active[self] = self._loop.create_task(self._serve(), name="connection")
+        self._start_task()
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
         self._is_lost = True
@@ -129,8 +130,12 @@ class HttpConnection(asyncio.Protocol):
         exchange = Exchange(
             self, {**self._scope, **request}, keep_alive and not self._is_shutting_down, expects_continue
         )
-        if self._exchanges:
+        if self._exchanges and not self._exchanges[-1].response_complete:
             self.pause_reading()
+        elif self._exchanges:
+            # The previous request has background work after its response. It keeps the old task.
+            self._exchanges.clear()
+            self._start_task()
         self._exchanges.append(exchange)
         self._wake()
         return exchange
@@ -146,9 +151,13 @@ class HttpConnection(asyncio.Protocol):
             self._is_paused = False
             self.transport.resume_reading()
 
+    def _start_task(self) -> None:
+        self._task = self._loop.create_task(self._serve(), name="connection")
+        self._active[self._task] = self
+
     async def _serve(self) -> None:
         """Run the application for each request. One task for all of them is cheaper than one for each."""
-        task = self._active[self]
+        task = self._task
         try:
             while not self._is_lost:
                 if not self._exchanges or self.transport.is_closing():
@@ -156,6 +165,8 @@ class HttpConnection(asyncio.Protocol):
                     await self._wakeup
                     continue
                 await self._exchanges[0].run(self._app)
+                if task is not self._task:
+                    return
                 while task.uncancel():
                     pass  # A cancellation that this request absorbed would break the next one's timeouts.
                 self._exchanges.popleft()
@@ -166,14 +177,18 @@ class HttpConnection(asyncio.Protocol):
                 if self._exchanges:
                     await asyncio.sleep(0)  # Let other connections run between pipelined requests.
         finally:
-            del self._active[self]
-            self._ignores_input = True
-            self._parser.close()
-            self._exchanges.clear()
-            self._cancel_head_timer()
-            if self._idle_timer is not None:
-                self._idle_timer.cancel()
-            self.transport.close()
+            del self._active[task]
+            if task is self._task:
+                self._release()
+
+    def _release(self) -> None:
+        self._ignores_input = True
+        self._parser.close()
+        self._exchanges.clear()
+        self._cancel_head_timer()
+        if self._idle_timer is not None:
+            self._idle_timer.cancel()
+        self.transport.close()
 
     def _wake(self) -> None:
         if self._wakeup is not None and not self._wakeup.done():

@@ -88,6 +88,11 @@ class Exchange:
         try:
             await app(self.scope, self.receive, self.send)
             assert self.response_complete or self._disconnected, "the application must complete its response"
+        except asyncio.CancelledError:
+            task = asyncio.current_task()
+            if task is None or task.cancelling():
+                raise
+            logger.exception("request_met_bug")  # The application awaited something that was canceled.
         except Exception:
             logger.exception("request_met_bug")
         finally:

@@ -6,6 +6,7 @@ import asyncio
 import logging
 import socket
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 
 from starlette.types import ASGIApp
@@ -40,7 +41,7 @@ async def serve(
 
     `ready` is called once connections are being accepted. Raises `CannotRun` if the TLS files are unusable.
     """
-    active: dict[HttpConnection, asyncio.Task[None]] = {}
+    active: dict[asyncio.Task[None], HttpConnection] = {}
     make_connection = partial(HttpConnection, app, peers, timeouts, active)
     acceptor = Acceptor(listener, make_connection, None if tls is None else tls.context(), timeouts.head)
     try:
@@ -52,11 +53,13 @@ async def serve(
     finally:
         acceptor.close()
     await acceptor.wait_closed()
-    for connection in active:
+    for connection in set(active.values()):
         connection.shutdown()
+    with suppress(TimeoutError):
+        async with asyncio.timeout(max(MIN_DRAIN_SECONDS, drain_seconds)):
+            while active:  # A connection can start another task meanwhile.
+                await asyncio.wait(active)
     if active:
-        await asyncio.wait(active.values(), timeout=max(MIN_DRAIN_SECONDS, drain_seconds))
-    if active:
-        logger.error("connections_cut_off", extra={"fields": {"count": len(active)}})
-        for task in active.values():
+        logger.error("connections_cut_off", extra={"fields": {"count": len(set(active.values()))}})
+        for task in active:
             task.cancel()
