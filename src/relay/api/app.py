@@ -22,7 +22,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.parsing import body_error, filter_error
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader
-from relay.web.lazy_app import build_in_thread
+from relay.web.lazy_app import LazyValue
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, Problem
 
@@ -51,7 +51,7 @@ def create_api(
     app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
     app.add_middleware(ErrorMiddleware)
     # Building the document takes 0.3 s and 10 MiB, so the first request for it does that in a thread.
-    app.state.document = cache(lambda: build_in_thread(partial(openapi_document, version)))
+    app.state.document = LazyValue(partial(openapi_document, version))
     return app
 
 

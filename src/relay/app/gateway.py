@@ -180,16 +180,17 @@ async def _serve(work: WorkerContext, gateway: Gateway, apis: LazyApp, deps: Ser
     draining = asyncio.create_task(_report_drain(work.stop, emit))
     try:
         emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
+        loading = apis.built
         await serve(
             route_by_path(gateway.routes, with_early_health(apis, deps)),
             work.listener,
             stop=work.stop,
-            ready=lambda: apis.built.add_done_callback(on_loaded),
+            ready=lambda: loading.add_done_callback(on_loaded),
             drain_seconds=work.drain_seconds,
             tls=tls,
             peers=PeerIdentifier(work.settings.trusted_proxies),
         )
-        await apis.built
+        await loading
     finally:
         draining.cancel()
         emit(ProcessStopped(Process.GATEWAY, await gateway.drain(LAST_APPENDS_SECONDS)))

@@ -7,8 +7,7 @@ import gc
 import sys
 import threading
 from collections.abc import Callable
-from functools import cached_property
-from typing import TypeVar
+from typing import Generic, TypeVar
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
@@ -21,23 +20,33 @@ _building = threading.Lock()
 """Allows one build at a time, because a build changes settings of the whole process."""
 
 
-class LazyApp:
+class LazyValue(Generic[T]):
+    """A value that is built on first use. If that fails, as it may without file descriptors, the next use retries."""
+
+    def __init__(self, build: Callable[[], T]) -> None:
+        self._build = build
+        self._built: asyncio.Future[T] | None = None
+
+    @property
+    def built(self) -> asyncio.Future[T]:
+        """The current build. Reading this starts one if necessary."""
+        if self._built is None or (self._built.done() and self._built.exception() is not None):
+            self._built = _build_in_thread(self._build)
+        return self._built
+
+    async def get(self) -> T:
+        return await asyncio.shield(self.built)
+
+
+class LazyApp(LazyValue[ASGIApp]):
     """An ASGI app that forwards requests to the app that `build` returns."""
 
-    def __init__(self, build: Callable[[], ASGIApp]) -> None:
-        self._build = build
-
-    @cached_property
-    def built(self) -> asyncio.Future[ASGIApp]:
-        """The app. The first access, or else the first request, starts building it."""
-        return build_in_thread(self._build)
-
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        app = await asyncio.shield(self.built)
+        app = await self.get()
         await app(scope, receive, send)
 
 
-def build_in_thread(build: Callable[[], T]) -> asyncio.Future[T]:
+def _build_in_thread(build: Callable[[], T]) -> asyncio.Future[T]:
     """Start CPU-bound work that runs once per process and creates long-lived objects."""
 
     def run() -> T:

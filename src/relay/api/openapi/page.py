@@ -6,7 +6,6 @@ document is escaped. `static/reference.js` adds the forms that send requests.
 
 from __future__ import annotations
 
-import asyncio
 import json
 import re
 import shlex
@@ -58,12 +57,12 @@ _END_TABLE = "</table></div>"
 
 @router.api_route("/openapi.json", methods=["GET", "HEAD"])
 async def openapi(request: Request) -> Response:
-    return JSONResponse(await asyncio.shield(request.app.state.document()))
+    return JSONResponse(await request.app.state.document.get())
 
 
 @router.get("/docs")
 async def docs(request: Request) -> Response:
-    document: dict[str, Any] = await asyncio.shield(request.app.state.document())
+    document: dict[str, Any] = await request.app.state.document.get()
     headers = {"content-security-policy": _POLICY, "x-content-type-options": "nosniff"}
     return Response("".join(_page(document)), media_type="text/html", headers=headers)
 
