@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from types import SimpleNamespace
 from typing import Any
 from uuid import UUID
@@ -10,8 +11,10 @@ import pytest
 
 from relay.domain.delivery.outcome import DeferralReason, OutcomeClass
 from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.limits import Allowance
+from tests.store import bulk
 from tests.store.harness import UNLIMITED, Harness, count_by_endpoint, new_id
 from tests.store.reuse import own_database, reuse_database
 
@@ -161,3 +164,15 @@ async def test_deliveries_of_locked_endpoint_are_left_over(harness: Harness, dat
         claim = await claim_announced(harness, announced)
     assert [each.endpoint_id for each in claim.deliveries] == [other]
     assert list(claim.left_over.values()) == [endpoint]
+
+
+@own_database
+async def test_cost_of_locating_ignores_the_backlog(harness: Harness) -> None:
+    async with harness.database.connection() as connection:
+        endpoints = await bulk.add_endpoints(connection, 1)
+        await bulk.enqueue(connection, 4_000, endpoints)
+    announced = (await pending(harness, *endpoints))[-5:]
+    explained = f"explain (analyze, buffers, format json) {statements.text('locate_deliveries')}"
+    top = json.loads(await harness.value(explained, announced))[0]["Plan"]
+    assert top["Actual Rows"] == 1
+    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 5 * 6
