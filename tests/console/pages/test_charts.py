@@ -42,6 +42,7 @@ async def record(harness, tenant, endpoint, *outcomes):
 async def compact_after(harness, age):
     await harness.relay.sql("update attempt_stats set at = at - $1::text::interval", age)
     await harness.relay.sql("update recent_attempts set at = at - $1::text::interval", age)
+    await harness.relay.sql("update attempt_shards set merged_before = merged_before - $1::text::interval", age)
     while await SignalRollup(harness.relay.database).compact_attempts(batch=1):
         pass
 
@@ -82,6 +83,17 @@ async def test_counts_move_to_longer_intervals_and_then_expire(harness, browser)
     assert len(p50) == 30
     assert max(each or 0 for each in p50) == pytest.approx(20, rel=0.26)
     assert (await browser.get("/console/?range=1y")).status == 400
+
+
+async def test_counts_that_are_both_recent_and_merged_are_shown_once(harness, browser):
+    endpoint = (await harness.relay.create())["id"]
+    for age in ("10 minutes", "10 minutes", "0"):
+        await record(harness, "acct_default", endpoint, SUCCESS, RETRYABLE)
+        await compact_after(harness, age)
+
+    assert (await harness.relay.sql("select sum(attempts) from attempt_stats where seconds = 3600"))[0][0] == 4
+    for each in ("1h", "24h", "30d"):
+        assert await totals(browser, f"/console/endpoints/{endpoint}?range={each}") == (3, 3)
 
 
 async def test_counts_survive_a_failed_write(harness, browser, monkeypatch):
@@ -138,7 +150,7 @@ async def test_endpoints_that_share_a_row_keep_their_own_counts(harness):
     await stats.flush()
     assert len(await harness.relay.sql("select from recent_attempts")) == 1
 
-    for age, acks in (("0", 0), ("40 seconds", 3), ("2 hours", 0)):
+    for age, acks in (("0", 0), ("40 seconds", 3), ("10 minutes", 0), ("2 hours", 0)):
         await compact_after(harness, age)
         counts = (await store.attempts.read(ada, endpoint_id, Period.DAY)).values()
         assert (sum(each.attempts for each in counts), sum(each.failed for each in counts)) == (4, 1)

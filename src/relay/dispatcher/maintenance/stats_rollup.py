@@ -1,7 +1,7 @@
 """Roll up per-minute health statistics into daily rows, compact the attempt counts, and delete expired rows.
 
-The rollup runs at startup and then hourly. It shares a connection with the pruner but is a separate loop, so that its
-failures do not stop retention.
+The rollup runs at startup and then hourly, and compaction every minute. The loop shares a connection with the pruner
+but is separate, so that its failures do not stop retention.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.history.signal_rollup import SignalRollup
 
 INTERVAL_SECONDS = 60.0
-"""Interval at which the loop reports that it is alive. A longer one would make it look stalled to monitoring."""
+"""Interval between compactions. A longer one would also make the loop look stalled to monitoring."""
 ROLLUP_INTERVAL_SECONDS = 3600.0
 """Interval between rollups. A rollup reads all per-minute rows, which is too expensive to do every minute."""
 BATCH = 1000
@@ -38,10 +38,10 @@ class StatsRollup:
         while True:
             if self._runtime.monotonic() >= due:
                 await self._days.roll_up()
-                while await self._days.compact_attempts(batch=BATCH) >= BATCH:
-                    self._emit(LoopSucceeded(Loop.CONDENSER))
                 while await self._days.prune(batch=BATCH) >= BATCH:
                     pass
                 due = self._runtime.monotonic() + self._days_every_seconds
+            while await self._days.compact_attempts(batch=BATCH) >= BATCH:
+                self._emit(LoopSucceeded(Loop.CONDENSER))
             self._emit(LoopSucceeded(Loop.CONDENSER))
             await self._runtime.sleep(INTERVAL_SECONDS)

@@ -373,6 +373,11 @@ language sql stable as $$
     order by d.endpoint_id, d.id offset 0
 $$;
 
+-- Return the time before which an endpoint's recent_attempts are also counted in its hourly attempt_stats.
+create or replace function merged_before(p_endpoint uuid) returns timestamptz language sql stable as $$
+    select s.merged_before from attempt_shards s where s.shard = get_byte(uuid_send(p_endpoint), 15)
+$$;
+
 -- Note that healthy endpoints have responded. If an endpoint's state is locked, its next response does that instead.
 create or replace function note_responses(p_endpoints uuid[]) returns void language plpgsql as $$ begin
     update endpoint_state s set answered_at = now()

@@ -1,8 +1,9 @@
 """Store and read the rollups of delivery attempts.
 
 Dispatchers append the counts of many endpoints to `recent_attempts` at once, and add to a row per top-level tenant and
-minute in `attempt_stats`. After an hour, both are merged into a row per hour there. Hours are merged into days after a
-day, and days are deleted after 30 days.
+minute in `attempt_stats`. Every five minutes, the new counts are added to a row per endpoint and hour there, so that only
+a chart by the minute has to unpack more than that. Recent counts are deleted after an hour. Minutes are merged into
+hours after an hour, hours into days after a day, and days are deleted after 30 days.
 """
 
 from __future__ import annotations
@@ -57,6 +58,7 @@ class AttemptStatsStore:
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
     """Merge or delete up to `batch` old rows of each resolution, and return the largest number."""
     largest: int = await connection.fetchval(statements.text("merge_recent_attempts"), batch)
+    largest = max(largest, await connection.fetchval(statements.text("delete_recent_attempts"), batch))
     for period, longer in zip_longest(Period, [each.interval_seconds for each in Period][1:]):
         merge = statements.text("merge_attempt_stats")
         largest = max(largest, await connection.fetchval(merge, period.interval_seconds, period.seconds, longer, batch))

@@ -28,18 +28,30 @@ set attempts = s.attempts + excluded.attempts, failed = s.failed + excluded.fail
 
 -- name: merge_recent_attempts
 -- parameters: batch integer
--- index: recent_attempts_shard, endpoints_pkey, tenants_pkey
--- Move a batch of rows that are over an hour old into a row per endpoint and hour, and return their number. A batch
--- takes the shards in turn, so that it has many counts for the same endpoints. Counts of removed tenants are dropped.
-with taken as (
-    delete from recent_attempts r where r.ctid = any (array(
-        select oldest.ctid from generate_series(0, 255) as n (shard)
+-- index: attempt_shards_pkey, recent_attempts_shard, endpoints_pkey, tenants_pkey
+-- Add a batch of rows to a row per endpoint and hour, and return their number. Counts of removed tenants are dropped.
+--
+-- A shard is due every five minutes, and a batch takes the shards in turn, so that it has many counts for the same
+-- endpoints. The last minute is left out, because a write from that time may still commit.
+with reached as (
+    select b.shard, b.merged_before, max(b.at) as at from (
+        select s.shard, s.merged_before, oldest.at from (select * from attempt_shards order by shard) s
         cross join lateral (
-            select r0.ctid from recent_attempts r0
-            where r0.shard = n.shard and r0.at < now() - interval '1 hour' order by r0.at limit $1::integer
+            select r.at from recent_attempts r
+            where r.shard = s.shard and r.at >= s.merged_before and r.at < now() - interval '1 minute'
+            order by r.at limit $1::integer
         ) oldest
-        limit $1::integer))
-    returning date_bin('1 hour', r.at, 'epoch') as at, r.endpoints, r.buckets, r.failed, r.attempts
+        where s.merged_before < now() - interval '6 minutes'
+        limit $1::integer
+    ) b group by 1, 2
+), advanced as (
+    update attempt_shards s set merged_before = m.at + interval '1 microsecond' from reached m where s.shard = m.shard
+), taken as (
+    select date_bin('1 hour', r.at, 'epoch') as at, r.endpoints, r.buckets, r.failed, r.attempts
+    from reached m
+    cross join lateral (
+        select * from recent_attempts r0 where r0.shard = m.shard and r0.at between m.merged_before and m.at offset 0
+    ) r
 ), by_bucket as (
     select c.endpoint_id, c.at, c.bucket, sum(c.attempts) as attempts, sum(c.attempts * c.failed::integer) as failed
     from (
@@ -62,6 +74,23 @@ with taken as (
         latencies = sum_histograms(array[s.latencies, excluded.latencies])
 )
 select count(*) from taken;
+
+-- name: delete_recent_attempts
+-- parameters: batch integer
+-- index: attempt_shards_pkey, recent_attempts_shard
+-- Delete a batch of merged rows that are over an hour old, and return their number.
+with deleted as (
+    delete from recent_attempts r where r.ctid = any (array(
+        select oldest.ctid from (select * from attempt_shards order by shard) s
+        cross join lateral (
+            select r0.ctid from recent_attempts r0
+            where r0.shard = s.shard and r0.at < least(s.merged_before, now() - interval '1 hour')
+            order by r0.at limit $1::integer
+        ) oldest
+        limit $1::integer))
+    returning true
+)
+select count(*) from deleted;
 
 -- name: merge_attempt_stats
 -- parameters: interval seconds integer, age seconds integer, longer interval seconds integer, batch integer
@@ -89,6 +118,7 @@ select count(*) from taken;
 -- parameters: tenant, first endpoint uuid, last endpoint uuid, interval seconds integer, intervals integer
 -- index: attempt_stats_pkey, endpoints_page or endpoints_name or endpoints_every_name or endpoints_pkey, recent_attempts_shard
 -- Sum the rows of a range of endpoints for each interval, oldest first. An interval without attempts has null counts.
+-- Hourly rows cannot be split into minutes, so those come from all recent attempts, whether or not they are merged.
 with period as (
     select date_bin(i.step, now(), 'epoch') - ($5::integer - 1) * i.step as since, i.step
     from (select $4::integer * interval '1 second' as step) i
@@ -97,12 +127,13 @@ with period as (
            sum(r.attempts * r.failed::integer) as failed
     from period p
     join endpoints e on e.tenant = $1 and e.id between $2::uuid and $3::uuid
-    cross join recent_attempts_of(e.id, p.since) r
+    cross join recent_attempts_of(e.id, greatest(p.since, case when $4 >= 3600 then merged_before(e.id) end)) r
     group by 1, 2
 ), counted as (
     select date_bin(p.step, s.at, 'epoch') as at, s.failed, s.latencies
     from period p
     join attempt_stats s on s.tenant = $1 and s.endpoint_id between $2::uuid and $3::uuid and s.at >= p.since
+                        and s.seconds <= $4
     union all
     select r.at, sum(r.failed), to_histogram(array_agg(r.bucket), array_agg(r.attempts)) from recent r group by r.at
 ), summed as (

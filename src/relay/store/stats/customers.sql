@@ -62,7 +62,8 @@ cross join lateral (
           and s.at >= date_bin('1 hour', now(), 'epoch') - interval '23 hours'
         union all
         select r.attempts, r.attempts * r.failed::integer from endpoints e1
-        cross join recent_attempts_of(e1.id, date_bin('1 hour', now(), 'epoch') - interval '23 hours') r
+        cross join recent_attempts_of(
+            e1.id, greatest(merged_before(e1.id), date_bin('1 hour', now(), 'epoch') - interval '23 hours')) r
         where e1.tenant = c.tenant
     ) a0
 ) a
