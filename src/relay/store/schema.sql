@@ -353,6 +353,11 @@ CREATE VIEW public.all_attempts AS
            FROM public.deliveries) a
   WHERE (at IS NOT NULL);
 
+CREATE TABLE public.attempt_shards (
+    shard smallint NOT NULL,
+    merged_before timestamp with time zone NOT NULL
+);
+
 CREATE TABLE public.attempt_stats (
     endpoint_id uuid NOT NULL,
     at timestamp with time zone NOT NULL,
@@ -949,6 +954,9 @@ ALTER TABLE ONLY public.journal ATTACH PARTITION public.journal_default DEFAULT;
 
 ALTER TABLE ONLY public.acks_counted
     ADD CONSTRAINT acks_counted_pkey PRIMARY KEY (tenant, at);
+
+ALTER TABLE ONLY public.attempt_shards
+    ADD CONSTRAINT attempt_shards_pkey PRIMARY KEY (shard);
 
 ALTER TABLE ONLY public.attempt_stats
     ADD CONSTRAINT attempt_stats_pkey PRIMARY KEY (tenant, endpoint_id, at, seconds);
