@@ -1,9 +1,9 @@
 """Store and read the rollups of delivery attempts.
 
 Dispatchers append the counts of many endpoints to `recent_attempts` at once, and add to a row per top-level tenant and
-minute in `attempt_stats`. Every five minutes, the new counts are added to a row per endpoint and hour there, so that only
-a chart by the minute has to unpack more than that. Recent counts are deleted after an hour. Minutes are merged into
-hours after an hour, hours into days after a day, and days are deleted after 30 days.
+minute in `attempt_stats`. Every five minutes, the new counts are added to a row per endpoint and hour there, so that
+only a chart by the minute has to unpack more than that. Recent counts are deleted after an hour. Minutes are merged
+into hours after an hour, hours into days after a day, and days are deleted after 30 days.
 """
 
 from __future__ import annotations
