@@ -277,7 +277,7 @@ def count_by_endpoint(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
 
 def single_connection(connection: Connection) -> Database:
     """Wrap one connection as a `Database`, so that calls run inside its current transaction."""
-    return Database(_SingleConnectionPool(connection))  # type: ignore[arg-type]
+    return Database(_SingleConnectionPool(connection))
 
 
 @dataclass(frozen=True, slots=True)

@@ -42,7 +42,7 @@ def print_welcome(stack: LocalStack, streams: Streams, *, with_demo: bool) -> No
     # A service that prints JSON would keep rich in memory for nothing.
     from rich.text import Text  # noqa: PLC0415
 
-    from relay.cli.output.tables import key_values, show  # noqa: PLC0415
+    from relay.cli.output.tables import key_values, show  # noqa: PLC0415 - imports rich
 
     locations = [
         ("console", f"{stack.gateway}/console/"),

@@ -63,6 +63,8 @@ MAX_BACKOFF_SECONDS = 0.5
 
 _MAX_SNAPSHOT_READS = 4
 
+_STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
+
 OVERLOADED = Problem(
     ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
 )
@@ -398,12 +400,14 @@ class Appender:
         resolve_all(waiting, DRAINING)
 
     def _finish(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
-        new: list[GroupMember] = []
+        new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
+        # Wake the dispatchers before responding, so that they work in the meantime.
+        if endpoints := [endpoint for member in new for _, endpoint in member.event.fan_out]:
+            self._wakeups.notify(endpoints)
         closed = 0
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):
-            if result.result is AppendResult.APPENDED or result.result is AppendResult.REVIVED:
-                new.append(member)
+            if result.result in _STORED:
                 closed += result.is_closed
             elif result.result is AppendResult.RATE_LIMITED:
                 self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
@@ -419,14 +423,12 @@ class Appender:
         # current.
         resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
-            self._announce(new, closed)
+            self._emit_stored(new, closed)
 
-    def _announce(self, new: Sequence[GroupMember], closed: int) -> None:
-        """Wake the dispatchers and emit telemetry. `closed` counts the events that closed as `no_subscribers`."""
+    def _emit_stored(self, new: Sequence[GroupMember], closed: int) -> None:
+        """Emit telemetry for new events. `closed` counts the events that closed as `no_subscribers`."""
         fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
-        if deliveries:
-            self._wakeups.notify([endpoint for fan_out in fan_outs for _, endpoint in fan_out])
         now = self._runtime.monotonic()
         unrouted = fan_outs.count(()) - closed
         self._emit(
