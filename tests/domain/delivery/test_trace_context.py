@@ -1,6 +1,14 @@
 """An attempt continues its event's trace, and an invalid `traceparent` is never forwarded."""
 
-from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES, TraceParent, next_traceparent, parse_traceparent
+import pytest
+
+from relay.domain.delivery.trace_context import (
+    TRACE_ENTROPY_BYTES,
+    TraceParent,
+    child_context,
+    next_traceparent,
+    parse_traceparent,
+)
 
 TRACE, PARENT = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 ENTROPY = bytes(range(1, TRACE_ENTROPY_BYTES + 1))
@@ -60,3 +68,9 @@ def test_sampled_flag_follows_parent() -> None:
 def test_generated_traceparent_is_valid() -> None:
     for parent in (None, TraceParent(TRACE, PARENT, 3)):
         assert parse_traceparent(next_traceparent(parent, ENTROPY)) is not None
+
+
+@pytest.mark.parametrize("roots_sampled", [False, True])
+def test_root_header_matches_root_context(roots_sampled: bool) -> None:
+    header = next_traceparent(None, ENTROPY, roots_sampled=roots_sampled)
+    assert parse_traceparent(header) == child_context(None, ENTROPY, roots_sampled=roots_sampled)
