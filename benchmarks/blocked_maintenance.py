@@ -36,7 +36,7 @@ async def measure(house: DispatchHarness, receiver: Receiver) -> list[float]:
     reader = await asyncpg.connect(house.dsn)
     try:
         await reader.execute("begin; select (select count(*) from journal), (select count(*) from delivery_attempts)")
-        async with house.dispatching(ambient=runtime), house.dispatching(ambient=runtime):
+        async with house.dispatching(runtime=runtime), house.dispatching(runtime=runtime):
             await house.until(lambda: bool(house.emitted(LoopHeldUp)))
             for _ in range(APPENDS):
                 await asyncio.sleep(INTERVAL_SECONDS)

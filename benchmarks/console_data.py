@@ -6,12 +6,12 @@ customer, and a third to all customers in turn, so that pages are measured on bo
 
 from __future__ import annotations
 
-import asyncio
 import json
 import time
+from collections.abc import Iterator
 from dataclasses import replace
-from datetime import UTC, date, datetime, timedelta
-from itertools import cycle
+from datetime import UTC, datetime, timedelta
+from itertools import cycle, islice
 from uuid import UUID
 
 from benchmarks.customers import customer_id, seed_customers
@@ -27,21 +27,21 @@ BUSY_CUSTOMER = customer_id(1)
 EVENT_TYPE = "invoice.paid"
 DAYS = 20
 ONE_DEAD_IN, ONE_FAILING_IN = 100, 20
+RECENT_RATE = 200
+"""The attempts per second during the last hour."""
 
 _PAYLOAD = json.dumps({"type": EVENT_TYPE, "data": {"note": "x" * 450}}).encode()
 
-_ATTEMPTS = """
-insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code, snippet,
-                               wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url)
-select d.id, d.due_at, d.id, 1, 0, 'success', 200, 'ok', 1, 2, 3, 4, 5, 'https://example.com/hooks'
-from deliveries d where d.id between $1 and $2
-"""
 _DEAD = """
 with died as (
     update deliveries d set status = 'dead', acked_at = null, dead_at = d.due_at, dead_reason = 'exhausted',
-                            last_error = 'http_5xx'
+                            last_error = 'http_5xx', success_at = null
     where d.status = 'delivered' and d.journal_day < current_date and abs(hashtext(d.id::text)) % $1::integer = 0
-    returning d.receipt_id
+    returning d.id, d.receipt_id, d.due_at
+), failed as (
+    insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code,
+                                   snippet, wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url)
+    select id, due_at, id, 1, 0, 'retryable', 500, 'failed', 1, 2, 3, 4, 5, 'https://example.com/hooks' from died
 )
 update receipts r set acked = 0, outcome = null, closed_at = null from died where r.id = died.receipt_id
 """
@@ -49,12 +49,12 @@ _FAILING = """
 update endpoint_state s set failing_since = now() - random() * interval '1 day', failed_attempts = 1
 from endpoints e where e.id = s.endpoint_id and e.tenant <> $1 and abs(hashtext(e.tenant)) % $2::integer = 0
 """
-# The totals and the endpoints of the first 100 tenants get every row that an endpoint can have. The rest get two.
+# The totals and the endpoints of the first 100 tenants get every row that they can have. The rest get two.
 _ROLLUPS = """
 with intervals as (
     select i.seconds, n,
            date_bin(make_interval(secs => i.seconds), now() - make_interval(secs => n * i.seconds), 'epoch') as at
-    from (values (60, 1, 119), (3600, 2, 24), (86400, 2, 30)) as i (seconds, first, last),
+    from (values (60, 1, 59), (3600, 1, 23), (86400, 1, 29)) as i (seconds, first, last),
          generate_series(i.first, i.last) n
 ), owners as (
     select e.tenant, e.id, e.tenant = $1 or e.tenant <= $2 as is_busy from endpoints e
@@ -64,6 +64,7 @@ with intervals as (
     select o.tenant, o.id, i.at, i.seconds, ceil(i.seconds * (0.5 + random()) / 20)::bigint as unit,
            8 + (random() * 3)::integer as fastest
     from (select * from owners where is_busy) o, intervals i
+    where i.seconds > 60 or o.id = '00000000-0000-0000-0000-000000000000'
     union all
     select o.tenant, o.id, i.at, i.seconds, 1, 9
     from (select * from owners where not is_busy) o, (select * from intervals where n = 5 and seconds > 60) i
@@ -75,10 +76,24 @@ select c.tenant, c.id, c.at, c.seconds, 12 * c.unit, (c.unit * random() ^ 3)::bi
 from counted c
 on conflict do nothing
 """
+# Two dispatcher workers each flush their counts every ten seconds. One attempt in 50 failed.
+_RECENT_ATTEMPTS = """
+with counted as (
+    select now() - n / (5 * $2::integer) * interval '5 seconds' as at, ($1::uuid[])[n + 1] as endpoint,
+           8 + (random() * 12)::integer as bucket, n % 50 = 0 as failed, count(*) as attempts
+    from generate_series(0, cardinality($1::uuid[]) - 1) n group by 1, 2, 3, 4
+)
+insert into recent_attempts (at, shard, endpoints, buckets, failed, acked, attempts)
+select c.at, get_byte(uuid_send(c.endpoint), 15), array_agg(c.endpoint), array_agg(c.bucket), array_agg(c.failed),
+       array_agg(not c.failed), array_agg(c.attempts)
+from counted c group by 1, 2 order by 1, 2
+"""
+# Pages have the most counts to unpack just before a merge is due.
+_MERGED = "update attempt_shards set merged_before = now() - interval '5 minutes'"
 
 
 async def fill(scene: Showcase, *, deliveries: int, customers: int) -> None:
-    """Create the customers, past deliveries with their attempts and dead letters, and a month of rollups."""
+    """Create the customers, past deliveries with their attempts and dead letters, and a month of statistics."""
     started = time.monotonic()
 
     def report(step: str) -> None:
@@ -94,21 +109,41 @@ async def fill(scene: Showcase, *, deliveries: int, customers: int) -> None:
     try:
         await seed_customers(database, ORGANIZATION, customers, template=template)
         report(f"{customers:,} customers")
-        await _add_history(database, deliveries)
-        report(f"{deliveries:,} deliveries over {DAYS} days")
+        await add_history(database, deliveries)
+        report(f"{deliveries:,} deliveries over {DAYS} days, of which 1 in {ONE_DEAD_IN} is dead")
+        await add_statistics(database, RECENT_RATE)
+        report(f"statistics, with 1 in {ONE_FAILING_IN} customers failing")
         async with database.connection() as connection:
-            await connection.execute(_DEAD, ONE_DEAD_IN)
-            await connection.execute(_FAILING, ORGANIZATION, ONE_FAILING_IN)
-            await connection.execute(_ROLLUPS, ORGANIZATION, customer_id(100))
-            report(f"1 in {ONE_DEAD_IN} deliveries dead, 1 in {ONE_FAILING_IN} customers failing, rollups")
             await history.analyze(connection)
-            await connection.execute("vacuum (analyze) attempt_stats, endpoint_state")
+            await connection.execute("vacuum (analyze) attempt_stats, recent_attempts, attempt_shards, endpoint_state")
         report("analyzed")
     finally:
         await database.close()
 
 
-async def _add_history(database: Database, deliveries: int) -> None:
+async def add_history(database: Database, deliveries: int) -> None:
+    """Spread the deliveries over the past `DAYS` days. Each has one attempt."""
+    recipients, today = await _recipients(database), datetime.now(UTC).date()
+    for day in (today - timedelta(days=ago) for ago in range(DAYS, 0, -1)):
+        await create_partition(database, "delivery_attempts", day)
+        endpoints = list(islice(recipients, deliveries // DAYS))
+        await history.events(database, day, len(endpoints), payload=_PAYLOAD, endpoints=endpoints, with_attempts=True)
+    async with database.connection() as connection:
+        await connection.execute(_DEAD, ONE_DEAD_IN)
+
+
+async def add_statistics(database: Database, rate: int) -> None:
+    """Add failing endpoints, a month of rollups, and the counts of an hour with `rate` attempts per second."""
+    endpoints = list(islice(await _recipients(database), rate * 3600))
+    async with database.connection() as connection:
+        await connection.execute(_FAILING, ORGANIZATION, ONE_FAILING_IN)
+        await connection.execute(_ROLLUPS, ORGANIZATION, customer_id(100))
+        await connection.execute(_MERGED)
+        await connection.execute(_RECENT_ATTEMPTS, endpoints, rate)
+
+
+async def _recipients(database: Database) -> Iterator[UUID]:
+    """Return an endless sequence of endpoints: one of the organization's, the busy customer's, and any customer's."""
     async with database.connection() as connection:
         rows = await connection.fetch("select id, tenant from endpoints where removed_at is null order by id")
     shares = [
@@ -116,22 +151,4 @@ async def _add_history(database: Database, deliveries: int) -> None:
         cycle([each["id"] for each in rows if each["tenant"] == BUSY_CUSTOMER]),
         cycle([each["id"] for each in rows if each["tenant"] != ORGANIZATION]),
     ]
-    today = datetime.now(UTC).date()
-    days = [today - timedelta(days=ago) for ago in range(DAYS, 0, -1)]
-    for day in days:
-        await create_partition(database, "delivery_attempts", day)
-        await create_partition(database, "journal", day)
-    # A day's attempts are added on the second connection, while the first adds the next day's events.
-    async with asyncio.TaskGroup() as group:
-        for day in days:
-            endpoints = [next(shares[number % 3]) for number in range(deliveries // DAYS)]
-            await history.events(database, day, len(endpoints), payload=_PAYLOAD, endpoints=endpoints)
-            group.create_task(_add_attempts(database, day))
-
-
-async def _add_attempts(database: Database, day: date) -> None:
-    first, last = (
-        UUID(int=((each - ids.EPOCH.date()).days * 86_400_000) << 80) for each in (day, day + timedelta(days=1))
-    )
-    async with database.connection() as connection:
-        await connection.execute(_ATTEMPTS, first, last)
+    return map(next, cycle(shares))

@@ -73,12 +73,12 @@ insert into keys (id, tenant, name, scopes, secret_sha256)
 select gen_random_uuid(), m.id, 'own', '{admin}', sha256(convert_to(m.id, 'UTF8')) from made m
 """
 # These statements run periodically or for a page, and are listed with typical arguments.
-_PERIODIC_QUERIES: tuple[tuple[str, str, tuple[object, ...]], ...] = (
+PERIODIC_QUERIES: tuple[tuple[str, str, tuple[object, ...]], ...] = (
     ("measure_queue", "queue gauges, every 5 s", (1800.0, 259_200.0, 300.0)),
     ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_ENDPOINT, LAG_SCAN_SIZE)),
     ("dead_letter_removed", "the reaper, every 5 s", (500,)),
     ("scan_queue", "a page of a scan, every poll", (FIRST_ENDPOINT, SCAN_SIZE, True)),
-    ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
+    ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None, None)),
     ("detach_endpoint_secrets", "expired secrets, every hour", (200, 3600.0)),
 )
 
@@ -112,10 +112,9 @@ class ScaleBench:
         """Measure with an empty queue, then with a backlog on a few endpoints, then with a backlog on many."""
         await self.count_snapshot()
         await self.count_queries("empty queue")
-        await self.count_claims("empty queue", CLAIMS)
         async with self.database.connection() as connection:
             endpoint_ids = [row[0] for row in await connection.fetch("select id from endpoints order by id")]
-        await self.add_backlog(BATCH * CLAIMS, endpoint_ids[:BATCH])
+        await self.add_backlog(BATCH * (1 + CLAIMS), endpoint_ids[:BATCH])
         await self.count_claims(f"backlog on {BATCH} endpoints", CLAIMS)
         await self.count_queries(f"backlog on {BATCH} endpoints")
         if len(endpoint_ids) > 100_000:
@@ -181,7 +180,7 @@ class ScaleBench:
 
     async def count_queries(self, title: str) -> None:
         """Count the database blocks that each periodic statement reads."""
-        for name, label, arguments in _PERIODIC_QUERIES:
+        for name, label, arguments in PERIODIC_QUERIES:
             started = self.env.postgres_seconds()
             async with self.database.connection() as connection, connection.transaction():
                 text = await connection.fetchval(
@@ -196,7 +195,7 @@ class ScaleBench:
             )
 
     async def count_claims(self, title: str, claims: int) -> None:
-        """Measure the database CPU time and row count of consecutive claims."""
+        """Measure the database CPU time and row count of consecutive claims, after one that warms up."""
         queue = Queue(self.claims, self.database)
         turns, rows = claims_of(queue, BATCH), 0
         await anext(turns, None)

@@ -40,10 +40,14 @@ insert into receipts (id, tenant, journal_day, event_id, type, rules_version, ex
 select e.receipt, e.tenant, $1::date, 'evt_' || e.n, 'invoice.paid', 1, 1, 1, 'delivered', e.at from old_events e
 """
 _DELIVERIES = """
-insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, acked_at, attempts)
+insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, status, acked_at, attempts,
+                        success_at, success_status_code, success_snippet, success_wait_ms, success_connect_ms,
+                        success_send_ms, success_first_byte_ms, success_total_ms, success_url)
 select overlay(e.receipt::text placing '1' from 36)::uuid, e.receipt, e.endpoint, e.tenant, $1::date, e.at,
-       'delivered', e.at, 1
-from old_events e where e.endpoint is not null
+       'delivered', e.at, 1, success.*
+from old_events e
+left join lateral (select e.at, 200, 'ok', 1, 2, 3, 4, 5, 'https://example.com/hooks') success on $2::boolean
+where e.endpoint is not null
 """
 _ALL_ENDPOINTS = "select array(select id from endpoints where removed_at is null order by id)"
 
@@ -56,7 +60,13 @@ async def attempts(database: Database, day: date, count: int) -> None:
 
 
 async def events(
-    database: Database, day: date, count: int, *, payload: bytes = b"x" * 500, endpoints: Sequence[UUID] = ()
+    database: Database,
+    day: date,
+    count: int,
+    *,
+    payload: bytes = b"x" * 500,
+    endpoints: Sequence[UUID] = (),
+    with_attempts: bool = False,
 ) -> None:
     """Insert `count` delivered events on that day, for each of `endpoints` in turn. The default is all endpoints."""
     await create_partition(database, "journal", day)
@@ -66,7 +76,7 @@ async def events(
         await connection.execute(_JOURNAL, day, payload, timeout=TIMEOUT_SECONDS)
         await connection.execute(_HEAD, count)
         await connection.execute(_RECEIPTS, day, timeout=TIMEOUT_SECONDS)
-        await connection.execute(_DELIVERIES, day, timeout=TIMEOUT_SECONDS)
+        await connection.execute(_DELIVERIES, day, with_attempts, timeout=TIMEOUT_SECONDS)
 
 
 async def analyze(connection: Connection) -> None:
