@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import argparse
+import asyncio
 import math
+import signal
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any
@@ -13,7 +15,11 @@ import uvloop
 from benchmarks.compare.deployment import Deployment, deploy
 from benchmarks.compare.scenarios import Figures
 from benchmarks.compare.versions import WORKING_TREE, Version, find_version
+from relay.tools.embedded import EmbeddedError
 from relay.tools.loadtest.measurement.machine import this_machine
+
+MIN_SECONDS, MAX_SECONDS = 0.1, 120.0
+"""The limits of `--seconds`. A shorter load has too few events, and a longer one may overflow the sink's log."""
 
 
 def progress(line: str) -> None:
@@ -31,12 +37,18 @@ def positive(kind: type[int | float]) -> Callable[[str], float]:
     return positive_number
 
 
+def load_seconds(text: str) -> float:
+    if not MIN_SECONDS <= float(text) <= MAX_SECONDS:
+        raise argparse.ArgumentTypeError(f"must be from {MIN_SECONDS:g} to {MAX_SECONDS:g}")
+    return float(text)
+
+
 def new_parser(module: str, description: str | None, *, rounds: int, seconds: float) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog=f"python -m {module}", description=description)
     parser.add_argument("--against", metavar="COMMIT", help="a commit, or the path of a checkout with a .venv")
     parser.add_argument("--rounds", type=positive(int), default=rounds, metavar="N", help="default: %(default)s")
     parser.add_argument(
-        "--seconds", type=positive(float), default=seconds, metavar="S", help="of each load; default: %(default)s"
+        "--seconds", type=load_seconds, default=seconds, metavar="S", help="of each load; default: %(default)s"
     )
     return parser
 
@@ -58,13 +70,22 @@ async def run_rounds(
     return results
 
 
+async def _cancel_on_signals(benchmark: Coroutine[Any, Any, int | None]) -> int | None:
+    """Treat SIGTERM and SIGHUP like Ctrl-C. Otherwise, PostgreSQL and Relay would outlive this process."""
+    task = asyncio.create_task(benchmark)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
+            asyncio.get_running_loop().add_signal_handler(number, task.cancel)
+    return await task
+
+
 def run(benchmark: Coroutine[Any, Any, int | None]) -> None:
     """Run a benchmark and exit with its result. A failed measurement exits with 1."""
     if not (machine := this_machine("")).is_idle:
         progress(f"warning: the load average is {machine.busy}. Use an idle machine for reliable results.")
     try:
-        sys.exit(uvloop.run(benchmark))
-    except RuntimeError as error:
-        sys.exit(f"error: {error}")
-    except KeyboardInterrupt:
+        sys.exit(uvloop.run(_cancel_on_signals(benchmark)))
+    except (RuntimeError, EmbeddedError, OSError) as error:
+        sys.exit(f"error: {str(error) or type(error).__name__}")
+    except (KeyboardInterrupt, asyncio.CancelledError):
         sys.exit(130)

@@ -110,7 +110,8 @@ async def deploy(version: Version) -> AsyncIterator[Deployment]:
     async with contextlib.AsyncExitStack() as stack:
         env = stack.enter_context(bench_environment(lambda _: None))
         env.python = version.python
-        env.settings["PYTHONDONTWRITEBYTECODE"] = ""
+        # An inherited PYTHONPATH could make both versions import the same code.
+        env.settings |= {"PYTHONPATH": "", "PYTHONDONTWRITEBYTECODE": ""}
         try:
             with env.command("migrate") as migration:
                 if await asyncio.to_thread(migration.process.wait, TIMEOUT_SECONDS):

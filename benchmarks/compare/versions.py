@@ -33,7 +33,10 @@ def find_version(reference: str, report: Callable[[str], None]) -> Version:
     try:
         commit = _run("git", "rev-parse", "--verify", "--end-of-options", f"{reference}^{{commit}}")
     except RuntimeError as error:
-        raise RuntimeError(f"{reference!r} is neither a commit nor a checkout with a .venv") from error
+        raise RuntimeError(
+            f"{reference!r} is neither a commit nor a checkout with a .venv. "
+            "If this is a shallow clone, run `git fetch --unshallow`."
+        ) from error
     checkout = CACHE / commit
     if not (checkout / ".installed").exists():
         report(f"installing {commit[:7]} into {checkout}")
@@ -55,7 +58,10 @@ def _install(commit: str, checkout: Path) -> None:
 
 
 def _run(*command: str | Path, cwd: Path = ROOT) -> str:
-    result = subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
+    try:
+        result = subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
+    except subprocess.TimeoutExpired as error:
+        raise RuntimeError(str(error)) from error
     if result.returncode:
         raise RuntimeError(f"`{' '.join(map(str, command))}` failed:\n{result.stderr}")
     return result.stdout.strip()

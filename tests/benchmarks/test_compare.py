@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import json
 import random
+import signal
 import subprocess
 import sys
 import zlib
@@ -14,7 +15,7 @@ import pytest
 
 from benchmarks.compare.__main__ import scenario_names
 from benchmarks.compare.chart import draw, figure_name
-from benchmarks.compare.command import positive
+from benchmarks.compare.command import load_seconds, positive
 from benchmarks.compare.load import Accepted
 from benchmarks.compare.payloads import MIN_BYTES, order_event
 from benchmarks.compare.report import table
@@ -72,6 +73,12 @@ def test_durations_must_be_positive_and_finite(text):
         positive(float)(text)
 
 
+@pytest.mark.parametrize("text", ["0.0001", "nan", "3600"])
+def test_load_must_be_measurable(text):
+    with pytest.raises(argparse.ArgumentTypeError):
+        load_seconds(text)
+
+
 def test_installed_checkout_is_used_as_it_is(tmp_path):
     python = tmp_path / ".venv/bin/python"
     python.parent.mkdir(parents=True)
@@ -95,6 +102,29 @@ def test_chart_has_two_lines_per_version_with_slower_ones_higher():
     labels.sort(key=lambda text: float(text.get("y")))
     assert [label.text for label in labels] == ["old p99", "old p50", "new p99", "new p50"]
     assert [len(line.get("points").split()) for line in chart.iter(f"{SVG}polyline")] == [2] * 4
+
+
+_INTERRUPTED = """
+import asyncio, os, sys
+from benchmarks.compare.command import run
+
+async def benchmark():
+    try:
+        os.kill(os.getpid(), int(sys.argv[1]))
+        await asyncio.sleep(60)
+    finally:
+        print("cleaned up")
+
+run(benchmark())
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_signal_lets_the_benchmark_clean_up(number):
+    command = [sys.executable, "-c", _INTERRUPTED, str(int(number))]
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)
+    assert (result.returncode, result.stdout) == (130, "cleaned up\n")
 
 
 def run(module, *arguments):
