@@ -5,6 +5,7 @@ consecutive loads, and the median over all rounds is reported. The exit code is 
 
 Autovacuum would charge one load for the dead rows of earlier ones, so tables are vacuumed between loads instead. A
 load's cost includes the flush of its last statistics, but not the idle CPU time during the wait for that flush.
+Every five minutes, the dispatcher also merges the statistics into hourly rows. That counts only if it overlaps a load.
 """
 
 from __future__ import annotations
@@ -16,7 +17,6 @@ import itertools
 import json
 import random
 import statistics
-import sys
 import time
 from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
@@ -24,8 +24,8 @@ from uuid import UUID
 
 import asyncpg
 import httpx
-import uvloop
 
+from benchmarks.compare import command
 from benchmarks.customers import seed_customers
 from relay.app.wiring.stats_buffer import FLUSH_INTERVAL_SECONDS
 from relay.tools.loadtest.backlog import EVENT_TYPE, TENANT
@@ -105,10 +105,14 @@ class Deployment:
         return {**services, POSTGRES: self.env.postgres_seconds()}
 
     async def measure_idle(self) -> None:
-        before = self.cpu_seconds()
-        await asyncio.sleep(FLUSH_INTERVAL_SECONDS)
-        for name, seconds in self.cpu_seconds().items():
-            self.idle_cores[name] = (seconds - before[name]) / FLUSH_INTERVAL_SECONDS
+        """Measure the idle CPU use in the quieter of two intervals, because startup work would overstate it."""
+        samples = [self.cpu_seconds()]
+        for _ in range(2):
+            await asyncio.sleep(FLUSH_INTERVAL_SECONDS)
+            samples.append(self.cpu_seconds())
+        for name in samples[0]:
+            least = min(after[name] - before[name] for before, after in itertools.pairwise(samples))
+            self.idle_cores[name] = least / FLUSH_INTERVAL_SECONDS
 
     async def vacuum(self) -> None:
         async with self.env.database() as database, database.connection() as connection:
@@ -189,8 +193,8 @@ async def p99_ratio(many: Deployment, uids: Iterator[str], label: str) -> float:
     return during / before
 
 
-async def run(customers: int, rounds: int) -> bool:
-    """Print the measurements, and return whether every ratio is within its limit."""
+async def run(customers: int, rounds: int) -> int:
+    """Print the measurements, and return 1 if a ratio exceeds its limit."""
     spread, filtered, creating = [], [], []
     uids, own = random_customers(customers), [TENANT] * EVENTS_PER_ROUND
     report(f"starting one deployment with a single tenant and one with {customers:,} customers")
@@ -222,16 +226,16 @@ async def run(customers: int, rounds: int) -> bool:
     )
     for name, ratio, limit in results:
         report(f"{name:50}{ratio:6.2f}, limit {limit}: {'met' if ratio <= limit else 'missed'}")
-    return all(ratio <= limit for _, ratio, limit in results)
+    return 0 if all(ratio <= limit for _, ratio, limit in results) else 1
 
 
-def main() -> int:
+def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.organization")
-    parser.add_argument("--customers", type=int, default=100_000)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--customers", type=command.positive(int), default=100_000)
+    parser.add_argument("--rounds", type=command.positive(int), default=3)
     options = parser.parse_args()
-    return 0 if uvloop.run(run(options.customers, options.rounds)) else 1
+    command.run(run(options.customers, options.rounds))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -22,6 +22,7 @@ from benchmarks.compare.scenarios import Figures, first_arrivals, growth, percen
 from benchmarks.compare.versions import WORKING_TREE
 from benchmarks.customers import seed_customers
 from benchmarks.production.population import Behavior, behavior, traffic
+from benchmarks.production.receivers import MAX_ARRIVALS
 from benchmarks.production.verdict import checks
 from relay.domain import ids
 from relay.services.parsing import parse_id
@@ -34,7 +35,10 @@ PAYLOAD_BYTES = 2_048
 BASELINE_SHARE = 0.15
 """The duration of the phase without failing and dead endpoints, as a share of `--seconds`."""
 MIN_BASELINE_SECONDS = 60.0
+SETTLING_SECONDS = 20.0
+"""Unmeasured traffic before the first phase. The aftermath of the warm-up would otherwise raise the baseline's p99."""
 MEMORY_SAMPLES = 20
+"""The number of samples in `--seconds`. Sampling can delay deliveries, so all phases use the same interval."""
 
 _SET_URLS = """
 update endpoints e set url = 'https://127.0.0.1:' || p.port || '/webhooks'
@@ -66,11 +70,11 @@ class Organization:
         self.healthy += await self._load(customers).closed_loop(events=len(customers))
         await wait_for_arrivals(self._receivers, len(self.healthy), counter="healthy")
 
-    async def phase(self, name: str, events: Sequence[tuple[float, int]]) -> Phase:
+    async def phase(self, name: str, events: Sequence[tuple[float, int]], sample_seconds: float) -> Phase:
         """Post each event at its time, and wait for those that go to healthy endpoints."""
         times, customers = zip(*events, strict=True)
         cpu, counts = self._relay.cpu_seconds(), self._receivers.request_counts()
-        sampling = asyncio.create_task(self._sample_memory(name, times[-1]))
+        sampling = asyncio.create_task(self._sample_memory(name, times[-1], sample_seconds))
         try:
             accepted = await self._load(customers).open_loop(times)
             memory = await sampling
@@ -91,12 +95,12 @@ class Organization:
         }
         return Phase(healthy, figures, memory)
 
-    async def _sample_memory(self, name: str, seconds: float) -> list[float]:
+    async def _sample_memory(self, name: str, seconds: float, interval: float) -> list[float]:
         samples = []
-        for number in range(1, MEMORY_SAMPLES + 1):
-            await asyncio.sleep(seconds / MEMORY_SAMPLES)
+        for number in range(1, round(seconds / interval) + 1):
+            await asyncio.sleep(interval)
             samples.append(sum((await asyncio.to_thread(self._relay.memory_mib)).values()))
-            progress(f"{name}: {number / MEMORY_SAMPLES:.0%} of {seconds:.0f} s, {samples[-1]:.1f} MiB")
+            progress(f"{name}: {number * interval:.0f} of {seconds:.0f} s, {samples[-1]:.1f} MiB")
         return samples
 
     def _load(self, customers: Iterable[int]) -> Load:
@@ -132,15 +136,20 @@ async def measure(customers: int, rate: float, seconds: float) -> int:
     rng = random.Random(0)
     healthy = {number for number in range(1, customers + 1) if behavior(number) is Behavior.HEALTHY}
     baseline_seconds = min(seconds, max(MIN_BASELINE_SECONDS, BASELINE_SHARE * seconds))
-    baseline = [event for event in traffic(rng, customers, rate, baseline_seconds) if event[1] in healthy]
+    baseline, settling = (
+        [event for event in traffic(rng, customers, rate, span) if event[1] in healthy]
+        for span in (baseline_seconds, min(seconds, SETTLING_SECONDS))
+    )
+    interval = seconds / MEMORY_SAMPLES
     progress(f"creating {customers:,} customers")
     async with deploy(WORKING_TREE) as relay:
         log = relay.env.directory / "arrivals"
         async with start_organization(relay, customers, str(log)) as organization:
             progress("sending each healthy customer its first event")
             await organization.warm_up(sorted(healthy, reverse=True))
-            without = await organization.phase("healthy endpoints only", baseline)
-            mixed = await organization.phase("all endpoints", traffic(rng, customers, rate, seconds))
+            await organization.phase("settling", settling, interval)
+            without = await organization.phase("healthy endpoints only", baseline, interval)
+            mixed = await organization.phase("all endpoints", traffic(rng, customers, rate, seconds), interval)
         arrived_at = first_arrivals(organization.healthy, read_arrivals(log))
     before, after = (
         percentiles("healthy: post to arrival", (arrived_at[each.delivery] - each.posted_at for each in phase.healthy))
@@ -163,6 +172,8 @@ def main() -> None:
     options = parser.parse_args()
     if options.rate * min(options.seconds, MIN_BASELINE_SECONDS) < 100:
         parser.error("a p99 needs at least 100 events. Raise --rate or --seconds.")
+    if options.customers + 3 * options.rate * options.seconds > MAX_ARRIVALS:  # No phase is longer than --seconds.
+        parser.error("the receivers cannot log that many events. Lower --rate or --seconds.")
     run(measure(options.customers, options.rate, options.seconds))
 
 
