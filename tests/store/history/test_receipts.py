@@ -47,7 +47,7 @@ async def test_receipts_sharing_key_range_do_not_mix_deliveries(harness: Harness
     await harness.append(event(receipt=first), added)
     view = await harness.receipts.get(TENANT, first)
     assert view is not None
-    assert view.deliveries == []
+    assert view.deliveries == ()
 
 
 async def test_delivery_view_has_all_fields(harness: Harness) -> None:

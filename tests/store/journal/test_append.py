@@ -98,7 +98,7 @@ async def test_unrouted_event_is_dead_letter_with_open_receipt(harness: Harness)
     receipt = await harness.receipts.get(TENANT, added.envelope.receipt_id)
     assert receipt is not None
     assert (receipt.reason, receipt.expected, receipt.outcome) == (DeadReason.NO_ROUTE, 0, None)
-    assert receipt.deliveries == []
+    assert receipt.deliveries == ()
 
 
 async def test_event_fans_out_to_five_thousand_endpoints(harness: Harness) -> None:

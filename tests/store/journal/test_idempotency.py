@@ -208,6 +208,6 @@ async def test_key_cannot_be_pruned_during_replay(harness: Harness) -> None:
     async with harness.database.transaction() as connection:
         replay = Journal(single_connection(connection), key_retention_seconds=KEY_RETENTION_SECONDS)
         assert results(await replay.append(versions, [event(key=idempotency_key("k"))])) == [RESULTS.REPLAYED]
-        with pytest.raises(asyncpg.LockNotAvailableError):
-            async with harness.database.dedicated_connection() as pruner:
+        async with harness.database.dedicated_connection() as pruner:
+            with pytest.raises(asyncpg.LockNotAvailableError):
                 await pruner.execute("set local lock_timeout = '50ms'; delete from idempotency_keys")

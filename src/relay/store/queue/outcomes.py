@@ -80,13 +80,15 @@ def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
     If an endpoint has any other attempt, all its attempts are left out, because a circuit breaker depends on
     their order.
     """
-    troubled = {
-        a.endpoint_id
-        for a in attempts
-        if a.move is not DeliveryTransition.ACK or a.attempt > 1 or a.generation > 0 or _affects_endpoint(a)
-    }
+    troubled = {a.endpoint_id for a in attempts if not _is_first_success(a) or _affects_endpoint(a)}
     plain = [a for a in attempts if a.endpoint_id not in troubled] if troubled else attempts
     return sorted(plain, key=attrgetter("delivery_id"))
+
+
+def _is_first_success(attempt: AttemptRecord) -> bool:
+    # A 2xx response can still have an error, such as a reset during its body. The delivery's row has no column for it.
+    is_clean = attempt.move is DeliveryTransition.ACK and attempt.error_class is None and attempt.reason is None
+    return is_clean and attempt.attempt == 1 and attempt.generation == 0
 
 
 def _affects_endpoint(attempt: AttemptRecord) -> bool:
