@@ -34,7 +34,7 @@ STATEMENTS = {
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",
     Loop.SEQUENCER: b"release_ordered",
-    Loop.REPLAYER: b"from replays p0",
+    Loop.REPLAYER: b"select true from replays",
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",
     Loop.PRUNER: b"delete from idempotency_keys",

@@ -244,7 +244,7 @@ def _swimlane(timeline: DeliveryTimeline, number: int, scale: TimeScale, closed_
     ) - name_x
     if last.mark is Milestone.ACKED and closed_x is not None and closed_x > scale.x(last.end):
         at = scale.x(last.end)
-        segments.append(Segment(at, closed_x - at, 0.0, "proved", "acked; waiting for the other endpoints"))
+        segments.append(Segment(at, closed_x - at, 0.0, "proved", "acked; waiting for the receipt to close"))
     return Swimlane(
         top=top,
         y=top + SWIMLANE_LINE,
