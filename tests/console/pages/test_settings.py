@@ -117,6 +117,18 @@ async def test_created_key_works_and_is_shown_once(harness: ConsoleHarness, admi
     assert secret_on(created) not in (await browser.get(KEYS)).markup
 
 
+async def test_consume_key_is_limited_to_its_endpoint(harness: ConsoleHarness, browser: Browser) -> None:
+    await browser.get("/console/endpoints/new")
+    await browser.post("/console/endpoints/new", {"name": "worker", "transport": "pull"})
+    (endpoint,) = await harness.relay.pages("/v1/endpoints")
+    admin = await harness.relay.credentials.key("admin", name="ada")
+    browser = await signed_in(harness, admin)
+    assert 'value="consume"' in (await browser.get(KEYS)).markup
+    await browser.post(KEYS, {"name": "worker", "scopes": "consume", "endpoint": endpoint["id"]})
+    (key,) = await harness.relay.sql("select endpoint_id from keys where name = 'worker'")
+    assert f"ep_{key['endpoint_id'].hex}" == endpoint["id"]
+
+
 async def test_first_key_ends_anonymous_access(browser: Browser) -> None:
     assert (await browser.get(KEYS)).is_empty
     created = await browser.post(KEYS, {"name": "first", "scopes": "admin"})
@@ -132,6 +144,7 @@ async def test_first_key_ends_anonymous_access(browser: Browser) -> None:
         ({"name": "x"}, 'id="key-scopes-error"'),
         ({"name": "ada", "scopes": "read"}, 'id="key-name-error"'),
         ({"name": "x", "scopes": "read", "source": "unknown"}, 'id="key-source-error"'),
+        ({"name": "x", "scopes": "consume", "endpoint": "ep_" + "0" * 32}, 'id="key-endpoint-error"'),
     ],
 )
 async def test_invalid_key_form_shows_field_error_and_keeps_input(

@@ -26,7 +26,8 @@ PAGE_SIZE = 50
 _SCOPES = (
     (Scope.INGEST, "Send events and acknowledgments"),
     (Scope.READ, "View everything in the tenant except the audit log"),
-    (Scope.ADMIN, "Change everything in the tenant (includes ingest and read)"),
+    (Scope.CONSUME, "Receive from one pull endpoint (cannot be combined with other scopes)"),
+    (Scope.ADMIN, "Change everything in the tenant (includes the scopes above)"),
     (Scope.OPERATOR, "Administer every tenant, and create and remove tenants"),
 )
 _AUTH_METHODS = (
@@ -56,11 +57,11 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 async def create_key(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
     expiry = {name: to_rfc3339(text) for name, text in visit.form.filled("expires_at").items()}
-    body = visit.form.filled("name", "source") | expiry | {"scopes": visit.form.many("scopes")}
+    body = visit.form.filled("name", "source", "endpoint") | expiry | {"scopes": visit.form.many("scopes")}
     try:
         created = await keys.create_key(visit.client, parse_body(KeyNew, body))
     except ProblemError as rejection:
-        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source", "expires_at")))
+        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source", "endpoint", "expires_at")))
     return _secret_page(
         visit, f"Key {created.name} created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
     )
