@@ -6,7 +6,7 @@ credentials version. They look customers up on demand, so a change to a customer
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, fields
 from datetime import datetime
@@ -14,7 +14,7 @@ from datetime import datetime
 import asyncpg
 import msgspec
 
-from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, tenant_changes
+from relay.domain.auth.audit import AuditAction, AuditActor, tenant_changes
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import tenant_partition
 from relay.domain.auth.tenants import Customer, TenantConfig, TenantKind, Unrouted
@@ -65,20 +65,27 @@ class TenantStore:
 
     async def create(self, tenant: str, config: TenantConfig, *, credentials_version: int | None = None) -> TenantRow:
         """Create a tenant. Raise `NoSuchTenant` if a customer's parent is not an organization."""
-        async with self._database.transaction() as connection:
+        author = self._author
+        # A customer normally needs only one statement, so it saves the round trips for BEGIN and COMMIT.
+        needs_transaction = config.parent is None or config.strict_schemas
+        async with self._database.transaction() if needs_transaction else self._database.connection() as connection:
             if config.parent is None:
                 await _bump_credentials(connection, credentials_version)
-            elif await connection.fetchval(statements.text("hold_organization"), config.parent) is None:
-                raise NoSuchTenant
             with _unique():
                 created_at = await connection.fetchval(
-                    statements.text("insert_tenant"), tenant, *_columns(config), tenant_partition(tenant)
+                    statements.text("insert_tenant"),
+                    tenant,
+                    *_columns(config),
+                    tenant_partition(tenant),
+                    *((author.entry_id, author.actor, author.tenant) if author else (None, None, None)),
+                    AuditAction.TENANT_CREATE,
+                    msgspec.json.encode(_audit_details(config)).decode(),
                 )
+            if created_at is None:
+                raise NoSuchTenant
             if config.strict_schemas:
                 await connection.execute(statements.text("bump_schemas"))
-            row = TenantRow(tenant, config, created_at, created_at)
-            await self._audit(connection, row, AuditAction.TENANT_CREATE, ())
-        return row
+        return TenantRow(tenant, config, created_at, created_at)
 
     async def change(
         self, tenant: str, decide: Callable[[TenantConfig], TenantConfig], *, credentials_version: int | None = None
@@ -107,9 +114,17 @@ class TenantStore:
                 updated_at = await connection.fetchval(statements.text("update_tenant"), tenant, *_columns(config))
             if config.strict_schemas != before.config.strict_schemas:
                 await connection.execute(statements.text("bump_schemas"))
-            row = TenantRow(tenant, config, before.created_at, updated_at)
-            await self._audit(connection, row, AuditAction.TENANT_CHANGE, changes)
-        return row
+            await audit.append(
+                connection,
+                self._author,
+                config.parent or tenant,  # A customer is a resource of its organization, so that log gets the entry.
+                AuditAction.TENANT_CHANGE,
+                tenant,
+                name=config.name,
+                changes=changes,
+                details=_audit_details(config),
+            )
+        return TenantRow(tenant, config, before.created_at, updated_at)
 
     async def get(self, reference: str, organization: str | None = None) -> TenantRow | None:
         """Return the tenant with this id, or the customer of `organization` with this uid or Svix id."""
@@ -161,16 +176,9 @@ class TenantStore:
             for organization, reference, tenant, parent, uid in rows
         }
 
-    async def _audit(
-        self, connection: Connection, row: TenantRow, action: AuditAction, changes: Sequence[FieldChange]
-    ) -> None:
-        """Record the change. A customer is a resource of its organization, so that log gets the entry."""
-        config = row.config
-        details = {} if config.kind is TenantKind.STANDARD else {"kind": config.kind, "uid": config.uid}
-        owner = config.parent or row.id
-        await audit.append(
-            connection, self._author, owner, action, row.id, name=config.name, changes=changes, details=details
-        )
+
+def _audit_details(config: TenantConfig) -> dict[str, object]:
+    return {} if config.kind is TenantKind.STANDARD else {"kind": config.kind, "uid": config.uid}
 
 
 async def _bump_credentials(connection: Connection, seen_version: int | None) -> None:

@@ -2,12 +2,24 @@
 
 -- name: insert_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, portal, svix id, throttle rate, partition
--- index: tenants_pkey
-insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
-                     max_endpoints, operational_events, strict_schemas, portal, svix_id, throttle_rate, partition)
-values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14, $15, $16)
-returning created_at;
+--             operational events, strict schemas, portal, svix id, throttle rate, partition,
+--             audit entry id or null, actor, actor's tenant, action, details
+-- index: tenants_pkey or tenants_top_level, audit_pkey
+-- Insert a tenant and its audit entry. Return no row if the parent is not an organization. The lock blocks the parent's
+-- removal or conversion until the transaction ends.
+with inserted as (
+    insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
+                         max_endpoints, operational_events, strict_schemas, portal, svix_id, throttle_rate, partition)
+    select $1, $2, $3, $4::text, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14, $15, $16
+    where $4 is null
+       or exists (select from tenants t where t.id = $4 and t.kind = 'organization' and t.removed_at is null for share)
+    returning id, name, parent, created_at
+), audited as (
+    insert into audit (id, at, tenant, actor, actor_tenant, action, subject, name, changes, details)
+    select $17::uuid, clock_timestamp(), coalesce(i.parent, i.id), $18, $19, $20, i.id, i.name, '[]', $21::text::jsonb
+    from inserted i where $17 is not null
+)
+select i.created_at from inserted i;
 
 -- name: update_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
@@ -100,12 +112,6 @@ order by t.id desc limit $3;
 -- index: tenants_svix_id
 -- The customer may have been deleted.
 select t.id from tenants t where t.parent = $1 and t.svix_id = $2 order by t.removed_at desc limit 1;
-
--- name: hold_organization
--- parameters: tenant
--- index: tenants_pkey or tenants_top_level
--- Return a row if the tenant is an organization, and block its removal or conversion until the transaction ends.
-select t.id from tenants t where t.id = $1 and t.kind = 'organization' and t.removed_at is null for share;
 
 -- name: has_customers
 -- parameters: tenant
