@@ -789,6 +789,22 @@ async def test_endpoint_without_recent_response_is_suspect(harness: Harness) -> 
     assert len((await harness.claim(batch=10)).deliveries) == 1
 
 
+async def test_claim_does_not_clear_the_suspect_status(harness: Harness) -> None:
+    await add_endpoint_with_backlog(harness, backlog=30)
+    await harness.sql("update endpoint_state set answered_at = now() - interval '601 s'")
+    assert [len((await harness.claim(batch=10)).deliveries) for _ in range(2)] == [1, 1]
+
+
+async def test_success_after_a_quiet_period_writes_no_endpoint_state(harness: Harness) -> None:
+    await add_endpoint_with_backlog(harness, backlog=30)
+    await harness.sql("update endpoint_state set answered_at = now() - interval '5 min'")
+    (claimed,) = (await harness.claim(batch=1)).deliveries
+    written = "select xmin::text from endpoint_state"
+    before = await harness.value(written)
+    await harness.record(attempt(claimed, feedback=RESPONDED))
+    assert await harness.value(written) == before
+
+
 async def test_response_time_is_written_once_per_minute(harness: Harness) -> None:
     await add_endpoint_with_backlog(harness, backlog=30)
     claimed = (await harness.claim(batch=3)).deliveries

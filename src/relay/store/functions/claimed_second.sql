@@ -2,6 +2,6 @@
 --
 -- The value never decreases, even if the clock is set back. It is part of the table's key, so lookups can skip the row
 -- versions that an old snapshot keeps alive.
-create or replace function claimed_second(p_before bigint, p_now timestamptz) returns bigint language sql immutable as $$
+create or replace function claimed_second(p_before bigint, p_now timestamptz) returns bigint language sql stable as $$
     select greatest(p_before, extract(epoch from p_now)::bigint)
 $$;

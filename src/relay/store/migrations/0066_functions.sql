@@ -179,6 +179,14 @@ language sql stable as $$
     select least(p_last, greatest(p_first, now() - interval '10 seconds') - interval '1 second')
 $$;
 
+-- Return the next value of `endpoint_state.claimed_second`: the current Unix time in seconds.
+--
+-- The value never decreases, even if the clock is set back. It is part of the table's key, so lookups can skip the row
+-- versions that an old snapshot keeps alive.
+create or replace function claimed_second(p_before bigint, p_now timestamptz) returns bigint language sql stable as $$
+    select greatest(p_before, extract(epoch from p_now)::bigint)
+$$;
+
 -- Return a receipt's outcome for the given counters, or null if it is still open.
 --
 -- A receipt closes when all of its deliveries are acknowledged or discarded. An unrouted event counts as one delivery.
