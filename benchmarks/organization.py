@@ -1,11 +1,12 @@
 """Measure what 100,000 customers, customer creation and payload filters cost: `make bench-organization`.
 
-Two deployments run side by side, one with a single tenant and one with many customers. Each ratio compares two
-consecutive loads, and the median over all rounds is reported. The exit code is 1 if a ratio exceeds its limit.
+Three deployments run side by side: a single tenant, the same with a filter, and many customers. They take turns in
+short bursts and in every order, so that changes in the machine's speed affect them alike. The median over all rounds
+is reported, and the exit code is 1 if a ratio exceeds its limit.
 
-Autovacuum would charge one load for the dead rows of earlier ones, so tables are vacuumed between loads instead. A
-load's cost includes the flush of its last statistics, but not the idle CPU time during the wait for that flush.
-Every five minutes, the dispatcher also merges the statistics into hourly rows. That counts only if it overlaps a load.
+Autovacuum would charge one round for the dead rows of earlier ones, so tables are vacuumed between rounds instead. A
+round's cost includes the flush of its last statistics, but not the idle CPU time. Every five minutes, the dispatcher
+also merges the statistics into hourly rows. That counts only if it overlaps a round.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ import json
 import random
 import statistics
 import time
-from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID
 
@@ -37,8 +38,9 @@ from relay.tools.loadtest.processes import ChildProcess, child_process
 from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
 
 CONNECTIONS = 64
-EVENTS_PER_ROUND = 15_000
-STEADY_RATE, STEADY_SECONDS, CUSTOMERS_PER_SECOND = 500, 6, 100
+EVENTS_PER_BURST = 5_000
+STEADY_RATE, STEADY_SECONDS, CUSTOMERS_PER_SECOND = 500, 2, 100
+PAIRS_PER_ROUND = 4
 TIMEOUT_SECONDS = 600.0
 FLUSH_WAIT_SECONDS = FLUSH_INTERVAL_SECONDS + 1
 
@@ -118,28 +120,33 @@ class Deployment:
         async with self.env.database() as database, database.connection() as connection:
             await connection.execute("vacuum (analyze)", timeout=TIMEOUT_SECONDS)
 
-    async def load(self, label: str, tenants: Iterable[str]) -> asyncio.Task[float]:
-        """Deliver one event for each of `tenants` at full load.
-
-        Return a task that waits for the last flush of statistics, and then returns the CPU microseconds per event. Only
-        the other deployment may be used until the task is done.
-        """
+    async def deliver(self, tenants: Iterable[str]) -> None:
+        """Deliver one event for each of `tenants` at full load."""
         requests, arrived = self.events(tenants), self.sink.request_counts()["requests"]
-        before = self.cpu_seconds()
         await self.post(requests, "202")
         await self.drain()
         if self.sink.request_counts()["requests"] - arrived != len(requests):
             raise RuntimeError("the sink did not receive each event exactly once")
-        return asyncio.create_task(self._cost(label, len(requests), before))
 
-    async def _cost(self, label: str, events: int, before: dict[str, float]) -> float:
-        await asyncio.sleep(FLUSH_WAIT_SECONDS)
+
+async def cpu_per_event(loads: Mapping[str, tuple[Deployment, Iterator[str]]]) -> list[float]:
+    """Send one round of events to each deployment's tenants, and return the CPU microseconds per event."""
+    before = {label: deployment.cpu_seconds() for label, (deployment, _) in loads.items()}
+    started = time.monotonic()
+    orders = list(itertools.permutations(loads.values()))
+    for order in orders:
+        for deployment, tenants in order:
+            await deployment.deliver(itertools.islice(tenants, EVENTS_PER_BURST))
+    await asyncio.sleep(FLUSH_WAIT_SECONDS)
+    elapsed, events, totals = time.monotonic() - started, len(orders) * EVENTS_PER_BURST, []
+    for label, (deployment, _) in loads.items():
         cost = {
-            name: (seconds - before[name] - self.idle_cores[name] * FLUSH_WAIT_SECONDS) / events * 1e6
-            for name, seconds in self.cpu_seconds().items()
+            name: (seconds - before[label][name] - deployment.idle_cores[name] * elapsed) / events * 1e6
+            for name, seconds in deployment.cpu_seconds().items()
         }
-        report(f"  {label:28}" + "   ".join(f"{name} {us:6.1f} µs" for name, us in cost.items()))
-        return sum(cost.values())
+        report(f"  {label:24}" + "   ".join(f"{name} {us:6.1f} µs" for name, us in cost.items()))
+        totals.append(sum(cost.values()))
+    return totals
 
 
 async def disable_autovacuum(env: BenchEnvironment) -> None:
@@ -175,54 +182,58 @@ def random_customers(customers: int) -> Iterator[str]:
     return itertools.cycle(uids)
 
 
-async def p99_ratio(many: Deployment, uids: Iterator[str], label: str) -> float:
-    """Return the ingest p99 while customers are being created, relative to the p99 without that."""
-    events = STEADY_RATE * STEADY_SECONDS
-    quiet = await many.post(many.events(itertools.islice(uids, events)), "202", rate=STEADY_RATE)
-    creations = [
-        many.request("/v1/tenants", json.dumps({"name": "New", "uid": f"{label}-{number}"}).encode())
-        for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)
-    ]
-    busy, _ = await asyncio.gather(
-        many.post(many.events(itertools.islice(uids, events)), "202", rate=STEADY_RATE),
-        many.post(creations, "201", rate=CUSTOMERS_PER_SECOND),
-    )
+async def ingest_p99(many: Deployment, uids: Iterator[str], new_uids: Iterable[str] = ()) -> float:
+    """Return the ingest p99 in milliseconds at a steady rate, while a customer is created for each of `new_uids`."""
+    events = many.events(itertools.islice(uids, STEADY_RATE * STEADY_SECONDS))
+    loads = [many.post(events, "202", rate=STEADY_RATE)]
+    if creations := [many.request("/v1/tenants", json.dumps({"name": "New", "uid": uid}).encode()) for uid in new_uids]:
+        loads.append(many.post(creations, "201", rate=CUSTOMERS_PER_SECOND))
+    latencies, *_ = await asyncio.gather(*loads)
     await many.drain()
-    before, during = quiet.seconds_at(0.99), busy.seconds_at(0.99)
-    report(f"  ingest p99 {before * 1000:.1f} ms, and {during * 1000:.1f} ms while creating customers")
-    return during / before
+    return latencies.seconds_at(0.99) * 1000
+
+
+async def p99_ratios(many: Deployment, uids: Iterator[str], label: str) -> list[float]:
+    """Return the ingest p99 with customer creation relative to that without, for several pairs of short loads.
+
+    One stall of the machine decides the p99 of a load, so many short loads are more reliable than a long one.
+    """
+    ratios = []
+    for pair in range(PAIRS_PER_ROUND):
+        new_uids = [f"{label}-{pair}-{number}" for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)]
+        quiet, busy = await ingest_p99(many, uids), await ingest_p99(many, uids, new_uids)
+        report(f"  ingest p99 {quiet:.1f} ms, and {busy:.1f} ms while creating customers")
+        ratios.append(busy / quiet)
+    return ratios
 
 
 async def run(customers: int, rounds: int) -> int:
     """Print the measurements, and return 1 if a ratio exceeds its limit."""
-    spread, filtered, creating = [], [], []
-    uids, own = random_customers(customers), [TENANT] * EVENTS_PER_ROUND
-    report(f"starting one deployment with a single tenant and one with {customers:,} customers")
-    async with deploy(0) as single, deploy(customers) as many:
-        await asyncio.gather(single.measure_idle(), many.measure_idle())
-        await asyncio.gather(
-            await many.load("each customer's first event", itertools.islice(uids, customers)),
-            await single.load("single tenant, warm-up", own),
-        )
-        await asyncio.gather(disable_autovacuum(single.env), disable_autovacuum(many.env))
+    spread, filtering, creating = [], [], []
+    uids, own = random_customers(customers), itertools.repeat(TENANT)
+    report(f"starting two deployments with a single tenant and one with {customers:,} customers")
+    async with deploy(0) as single, deploy(0) as filtered, deploy(customers) as many:
+        deployments = (single, filtered, many)
+        await filtered.set_filter(FILTER)
+        await asyncio.gather(*(each.measure_idle() for each in deployments))
+        report("sending each customer's first event")
+        await many.deliver(itertools.islice(uids, customers))
+        for each in (single, filtered):
+            await each.deliver(itertools.islice(own, EVENTS_PER_BURST))
+        await asyncio.gather(*(disable_autovacuum(each.env) for each in deployments))
+        loads = {"single tenant": (single, own), "with a filter": (filtered, own), "customers": (many, uids)}
         for number in range(1, rounds + 1):
             report(f"round {number} of {rounds}")
-            await asyncio.gather(single.vacuum(), many.vacuum())
-            plain, customer = await asyncio.gather(
-                await single.load("single tenant", own),
-                await many.load("customers", itertools.islice(uids, EVENTS_PER_ROUND)),
-            )
-            spread.append(customer / plain)
-            creating.append(await p99_ratio(many, uids, f"round-{number}"))
-            await single.set_filter(FILTER)
-            await single.vacuum()
-            # This wait also lets `many` flush the statistics of its steady loads before the next round.
-            filtered.append(await (await single.load("single tenant, filter", own)) / plain)
-            await single.set_filter(None)
+            # The wait lets `many` flush the statistics of its earlier loads.
+            await asyncio.gather(asyncio.sleep(FLUSH_WAIT_SECONDS), *(each.vacuum() for each in deployments))
+            plain, with_filter, with_customers = await cpu_per_event(loads)
+            spread.append(with_customers / plain)
+            filtering.append(with_filter / plain)
+            creating += await p99_ratios(many, uids, f"round-{number}")
     results = (
         ("CPU per delivery, customers to a single tenant", statistics.median(spread), 1.3),
         ("ingest p99, with to without customer creation", statistics.median(creating), 1.5),
-        ("CPU per event, with to without a filter", statistics.median(filtered), 1.1),
+        ("CPU per event, with to without a filter", statistics.median(filtering), 1.1),
     )
     for name, ratio, limit in results:
         report(f"{name:50}{ratio:6.2f}, limit {limit}: {'met' if ratio <= limit else 'missed'}")
