@@ -1,8 +1,12 @@
 """Measure what 100,000 customers, customer creation and payload filters cost: `make bench-organization`.
 
-Three deployments run side by side: a single tenant, the same with a filter, and many customers. They take turns in
-short bursts and in every order, so that changes in the machine's speed affect them alike. The median over all rounds
-is reported, and the exit code is 1 if a ratio exceeds its limit.
+Three deployments run side by side: one with many customers, and two with a single tenant, which have the filter in
+alternate rounds. They take turns in short bursts and in every order, so that changes in the machine's speed affect them
+alike. The CPU ratios are medians over the rounds. The p99 ratio is the median over pairs of steady loads on the
+deployment with customers, so it misses a stall that affects few loads. The exit code is 1 if a ratio exceeds its limit.
+
+Each event goes to a different customer, and each customer gets one every few minutes. An endpoint that has been quiet
+for over ten minutes costs one more write.
 
 Autovacuum would charge one round for the dead rows of earlier ones, so tables are vacuumed between rounds instead. A
 round's cost includes the flush of its last statistics, but not the idle CPU time. Every five minutes, the dispatcher
@@ -97,11 +101,6 @@ class Deployment:
             await asyncio.wait_for(done, TIMEOUT_SECONDS)
         return latencies
 
-    async def drain(self) -> None:
-        async with asyncio.timeout(TIMEOUT_SECONDS):
-            while await self.env.count_pending():  # noqa: ASYNC110 - other processes do the work
-                await asyncio.sleep(0.25)
-
     def cpu_seconds(self) -> dict[str, float]:
         services = {"gateway": tree_seconds(self.gateway.pid), "dispatcher": tree_seconds(self.dispatcher.pid)}
         return {**services, POSTGRES: self.env.postgres_seconds()}
@@ -120,17 +119,22 @@ class Deployment:
         async with self.env.database() as database, database.connection() as connection:
             await connection.execute("vacuum (analyze)", timeout=TIMEOUT_SECONDS)
 
-    async def deliver(self, tenants: Iterable[str]) -> None:
-        """Deliver one event for each of `tenants` at full load."""
-        requests, arrived = self.events(tenants), self.sink.request_counts()["requests"]
-        await self.post(requests, "202")
-        await self.drain()
-        if self.sink.request_counts()["requests"] - arrived != len(requests):
-            raise RuntimeError("the sink did not receive each event exactly once")
+    async def deliver(self, tenants: Iterable[str], *, rate: float | None = None) -> Histogram:
+        """Post one event for each of `tenants`, wait until all have arrived, and return the latencies of the 202s."""
+        requests = self.events(tenants)
+        expected = self.sink.request_counts()["requests"] + len(requests)
+        latencies = await self.post(requests, "202", rate=rate)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            # Polling the database instead would add to the CPU time that is being measured.
+            while (arrived := self.sink.request_counts()["requests"]) < expected:  # noqa: ASYNC110 - another process
+                await asyncio.sleep(0.05)
+        if arrived > expected:
+            raise RuntimeError("the sink received an event more than once")
+        return latencies
 
 
 async def cpu_per_event(loads: Mapping[str, tuple[Deployment, Iterator[str]]]) -> list[float]:
-    """Send one round of events to each deployment's tenants, and return the CPU microseconds per event."""
+    """Send one round of events to each deployment's tenants, and return each one's CPU microseconds per event."""
     before = {label: deployment.cpu_seconds() for label, (deployment, _) in loads.items()}
     started = time.monotonic()
     orders = list(itertools.permutations(loads.values()))
@@ -184,12 +188,10 @@ def random_customers(customers: int) -> Iterator[str]:
 
 async def ingest_p99(many: Deployment, uids: Iterator[str], new_uids: Iterable[str] = ()) -> float:
     """Return the ingest p99 in milliseconds at a steady rate, while a customer is created for each of `new_uids`."""
-    events = many.events(itertools.islice(uids, STEADY_RATE * STEADY_SECONDS))
-    loads = [many.post(events, "202", rate=STEADY_RATE)]
+    loads = [many.deliver(itertools.islice(uids, STEADY_RATE * STEADY_SECONDS), rate=STEADY_RATE)]
     if creations := [many.request("/v1/tenants", json.dumps({"name": "New", "uid": uid}).encode()) for uid in new_uids]:
         loads.append(many.post(creations, "201", rate=CUSTOMERS_PER_SECOND))
     latencies, *_ = await asyncio.gather(*loads)
-    await many.drain()
     return latencies.seconds_at(0.99) * 1000
 
 
@@ -199,9 +201,13 @@ async def p99_ratios(many: Deployment, uids: Iterator[str], label: str) -> list[
     One stall of the machine decides the p99 of a load, so many short loads are more reliable than a long one.
     """
     ratios = []
+    await ingest_p99(many, uids)  # The first load after a pause is slower.
     for pair in range(PAIRS_PER_ROUND):
         new_uids = [f"{label}-{pair}-{number}" for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)]
-        quiet, busy = await ingest_p99(many, uids), await ingest_p99(many, uids, new_uids)
+        if pair % 2:
+            busy, quiet = await ingest_p99(many, uids, new_uids), await ingest_p99(many, uids)
+        else:
+            quiet, busy = await ingest_p99(many, uids), await ingest_p99(many, uids, new_uids)
         report(f"  ingest p99 {quiet:.1f} ms, and {busy:.1f} ms while creating customers")
         ratios.append(busy / quiet)
     return ratios
@@ -212,20 +218,21 @@ async def run(customers: int, rounds: int) -> int:
     spread, filtering, creating = [], [], []
     uids, own = random_customers(customers), itertools.repeat(TENANT)
     report(f"starting two deployments with a single tenant and one with {customers:,} customers")
-    async with deploy(0) as single, deploy(0) as filtered, deploy(customers) as many:
-        deployments = (single, filtered, many)
-        await filtered.set_filter(FILTER)
+    async with deploy(0) as first, deploy(0) as second, deploy(customers) as many:
+        deployments = (first, second, many)
         await asyncio.gather(*(each.measure_idle() for each in deployments))
         report("sending each customer's first event")
         await many.deliver(itertools.islice(uids, customers))
-        for each in (single, filtered):
+        for each in (first, second):
             await each.deliver(itertools.islice(own, EVENTS_PER_BURST))
         await asyncio.gather(*(disable_autovacuum(each.env) for each in deployments))
-        loads = {"single tenant": (single, own), "with a filter": (filtered, own), "customers": (many, uids)}
         for number in range(1, rounds + 1):
             report(f"round {number} of {rounds}")
+            single, filtered = (first, second) if number % 2 else (second, first)
+            await asyncio.gather(single.set_filter(None), filtered.set_filter(FILTER))
             # The wait lets `many` flush the statistics of its earlier loads.
             await asyncio.gather(asyncio.sleep(FLUSH_WAIT_SECONDS), *(each.vacuum() for each in deployments))
+            loads = {"single tenant": (single, own), "with a filter": (filtered, own), "customers": (many, uids)}
             plain, with_filter, with_customers = await cpu_per_event(loads)
             spread.append(with_customers / plain)
             filtering.append(with_filter / plain)
@@ -243,7 +250,7 @@ async def run(customers: int, rounds: int) -> int:
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.organization")
     parser.add_argument("--customers", type=command.positive(int), default=100_000)
-    parser.add_argument("--rounds", type=command.positive(int), default=3)
+    parser.add_argument("--rounds", type=command.positive(int), default=4)
     options = parser.parse_args()
     command.run(run(options.customers, options.rounds))
 
