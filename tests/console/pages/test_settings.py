@@ -127,6 +127,7 @@ async def test_consume_key_is_limited_to_its_endpoint(harness: ConsoleHarness, b
     await browser.post(KEYS, {"name": "worker", "scopes": "consume", "endpoint": endpoint["id"]})
     (key,) = await harness.relay.sql("select endpoint_id from keys where name = 'worker'")
     assert f"ep_{key['endpoint_id'].hex}" == endpoint["id"]
+    assert f'href="/console/endpoints/{endpoint["id"]}"' in (await browser.get(KEYS)).markup
 
 
 async def test_first_key_ends_anonymous_access(browser: Browser) -> None:

@@ -27,7 +27,7 @@ _SCOPES = (
     (Scope.INGEST, "Send events and acknowledgments"),
     (Scope.READ, "View everything in the tenant except the audit log"),
     (Scope.CONSUME, "Receive from one pull endpoint (cannot be combined with other scopes)"),
-    (Scope.ADMIN, "Change everything in the tenant (includes the scopes above)"),
+    (Scope.ADMIN, "Change everything in the tenant (includes ingest, read and consume)"),
     (Scope.OPERATOR, "Administer every tenant, and create and remove tenants"),
 )
 _AUTH_METHODS = (
