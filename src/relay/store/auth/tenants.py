@@ -66,7 +66,7 @@ class TenantStore:
     async def create(self, tenant: str, config: TenantConfig, *, credentials_version: int | None = None) -> TenantRow:
         """Create a tenant. Raise `NoSuchTenant` if a customer's parent is not an organization."""
         author = self._author
-        # A customer normally needs only one statement, so it saves the round trips for BEGIN and COMMIT.
+        # A customer without strict schemas takes one statement, which needs no round trips for BEGIN and COMMIT.
         needs_transaction = config.parent is None or config.strict_schemas
         async with self._database.transaction() if needs_transaction else self._database.connection() as connection:
             if config.parent is None:
@@ -191,6 +191,8 @@ def _unique() -> Iterator[None]:
     try:
         yield
     except asyncpg.UniqueViolationError as error:
+        if error.table_name != "tenants":
+            raise
         raise NameTaken("uid" if error.constraint_name == "tenants_uid" else "id") from error
 
 

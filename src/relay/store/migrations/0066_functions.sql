@@ -182,7 +182,7 @@ $$;
 -- Return the next value of `endpoint_state.claimed_second`: the current Unix time in seconds.
 --
 -- The value never decreases, even if the clock is set back. It is part of the table's key, so lookups can skip the row
--- versions that an old snapshot keeps alive.
+-- versions that an old snapshot keeps alive. PostgreSQL would not inline this function if it were declared immutable.
 create or replace function claimed_second(p_before bigint, p_now timestamptz) returns bigint language sql stable as $$
     select greatest(p_before, extract(epoch from p_now)::bigint)
 $$;
@@ -850,7 +850,7 @@ begin
     return histogram;
 end $$;
 
--- Return whether an endpoint's `answered_at` needs refreshing. To limit writes, that happens at most once a minute.
+-- Return whether a response should refresh an endpoint's `answered_at`. To limit writes, it must be a minute old.
 create or replace function was_quiet(s endpoint_state, p_now timestamptz) returns boolean language sql stable as $$
     select s.answered_at is null or s.answered_at < p_now - interval '1 minute'
 $$;

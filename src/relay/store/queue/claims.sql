@@ -64,7 +64,7 @@ with locked as materialized (
     set tokens = p.tokens - p.rows, tokens_at = looked_at(s.tokens_at, now()),
         full_at = case when p.rows >= p.slots then now() end,
         looked_from = greatest(claimed_before(p.first_due, p.last_due), p.looked_from),
-        -- Assume that a healthy endpoint responds again, so that its success needs no write. A failure clears this.
+        -- Refresh this now, so that recording a success needs no second write. A failed or throttled attempt clears it.
         answered_at = case when p.is_suspect then s.answered_at else now() end,
         -- A rarely used endpoint has few row versions to skip. Keeping its key avoids an index entry.
         claimed_second = case when s.tokens_at < now() - interval '10 seconds' then s.claimed_second

@@ -1,0 +1,47 @@
+"""A customer and its audit entry are stored together, and only under an organization."""
+
+import asyncio
+from uuid import uuid4
+
+import pytest
+
+from relay.domain.auth.audit import AuditActor
+from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.store.auth.tenants import TenantStore
+from relay.store.db.errors import NoSuchTenant
+from tests.support.installation import eventually
+
+PARENT = "acct_shop"
+CUSTOMER = TenantConfig("Ada", TenantKind.CUSTOMER, parent=PARENT, uid="ada")
+CONVERT = "update tenants set kind = 'standard' where id = $1"
+
+
+@pytest.fixture
+async def tenants(harness):
+    """A store with one organization, which attributes changes to a key."""
+    store = TenantStore(harness.database)
+    await store.create(PARENT, TenantConfig("Shop", TenantKind.ORGANIZATION))
+    return store.with_author(AuditActor(entry_id=uuid4(), actor="key:backend", tenant=PARENT))
+
+
+async def test_creation_is_audited_in_the_organization(harness, tenants):
+    await tenants.create("acct_ada", CUSTOMER)
+    (entry,) = await harness.sql("select tenant, actor, action, subject, name, details ->> 'uid' from audit")
+    assert tuple(entry) == (PARENT, "key:backend", "tenant.create", "acct_ada", "Ada", "ada")
+
+
+@pytest.mark.parametrize("change", [CONVERT, "update tenants set removed_at = now() where id = $1"])
+async def test_creation_waits_for_a_change_to_the_parent_and_then_stores_nothing(harness, tenants, change):
+    async def is_waiting():
+        return await harness.value(
+            "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
+        )
+
+    async with harness.database.transaction() as connection:
+        await connection.execute(change, PARENT)
+        creating = asyncio.create_task(tenants.create("acct_ada", CUSTOMER))
+        await eventually(is_waiting, 10, "the creation waits for the parent's lock")
+    with pytest.raises(NoSuchTenant):
+        await creating
+    assert await tenants.get("acct_ada") is None
+    assert await harness.value("select count(*) from audit") == 0
