@@ -152,9 +152,9 @@ class PageMonitor:
             self._record_error(f"request to another origin: {request.method} {request.url}")
 
     def _on_failure(self, request: Request) -> None:
-        # Leaving a page aborts its event stream, its polling and its favicon request. A download aborts its navigation.
+        # Leaving a page aborts its event stream, polling, font and favicon. A download aborts its navigation.
         is_poll = request.resource_type == "xhr" and request.method == "GET"
-        may_abort = is_poll or request.resource_type in {"eventsource", "document", "other"}
+        may_abort = is_poll or request.resource_type in {"eventsource", "document", "font", "other"}
         if not (may_abort and request.failure == "net::ERR_ABORTED"):
             self._record_error(f"request failed: {request.method} {request.url}: {request.failure}")
 

@@ -54,12 +54,15 @@ async def test_log_lines_use_only_documented_events_and_fields(running: SharedRe
 async def test_worker_crash_and_shutdown_logs_are_documented(installation: Installation) -> None:
     installation.environment["RELAY_LOG_LEVEL"] = "debug"
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
+
+    async def have_started(workers: int) -> bool:
+        return dispatcher.log.read_text().count('"event":"process_started"') == workers
+
+    # A worker can report that it is ready before it logs its start.
+    await eventually(lambda: have_started(1), DEADLINE, "the first worker starts")
     kill(dispatcher.worker(), signal.SIGKILL)
-
-    async def is_replaced() -> bool:
-        return dispatcher.log.read_text().count('"event":"process_started"') == 2
-
-    await eventually(is_replaced, DEADLINE, "the next worker starts")
+    await eventually(lambda: have_started(2), DEADLINE, "the next worker starts")
+    assert gateway.started
     assert gateway.stop() == dispatcher.stop() == 0
 
     lines = logged(gateway, dispatcher)
