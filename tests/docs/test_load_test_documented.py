@@ -1,5 +1,8 @@
 """Tests that the load test page matches the recorded measurements."""
 
+import json
+
+from benchmarks.compare import chart
 from relay.tools.loadtest.reports import sweep as sweep_report
 from scripts.docs import sweep_file
 from scripts.generate_docs import COMMAND, SWEEP, SWEEP_PAGE, SWEEP_RESULT
@@ -13,6 +16,8 @@ def test_tables_match_recorded_result() -> None:
 
 def test_plots_match_recorded_result() -> None:
     drawn = sweep_report.plots(sweep_file.decode(SWEEP_RESULT.read_bytes()))
+    latencies = json.loads(SWEEP_RESULT.with_name("latency.json").read_bytes())
+    drawn["latency.svg"] = chart.draw(latencies["rounds"], chart.RATES)
     assert {path.name: path.read_text() for path in SWEEP_RESULT.parent.glob("*.svg")} == drawn, HINT
 
 
