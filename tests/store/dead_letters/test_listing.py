@@ -202,6 +202,14 @@ async def test_dead_letter_includes_failure_details(harness: Harness, store: Dea
     )
 
 
+async def test_dead_letter_has_url_of_attempt_that_is_dated_later(harness: Harness, store: DeadLetters) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    record = attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE)
+    await harness.record(record._replace(phases=record.phases._replace(wait_ms=60_000.0)))
+    (letter,) = await read_all(store, DeadLetterFilter())
+    assert letter.display_url == record.display_url
+
+
 async def test_unrouted_event_is_dead_letter_without_endpoint(harness: Harness, store: DeadLetters) -> None:
     added = event()
     await harness.append(added)

@@ -146,8 +146,8 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
 -- name: show_dead_deliveries
 -- parameters: tenants text[], deliveries uuid[]
 -- index: deliveries_pkey, receipts_pkey, endpoints_pkey, delivery_attempts_pkey
--- Include the URL of the last attempt, if any. The timestamp in an id comes from the gateway's clock, so the search
--- starts one day earlier.
+-- Include the URL of the last attempt, if any. The time range only rules out partitions. It has margins because the
+-- timestamp in an id comes from the gateway's clock, and an attempt's time partly from the dispatcher's.
 select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type,
        event_id_of(r.id, r.event_id) as event_id,
        d.dead_reason::text as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
@@ -158,7 +158,7 @@ cross join lateral (select * from receipts r0 where r0.id = d.receipt_id offset 
 cross join lateral (select * from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 left join lateral (
     select a0.display_url from all_attempts a0
-    where a0.delivery_id = d.id and a0.display_url is not null and a0.at <= d.dead_at
+    where a0.delivery_id = d.id and a0.display_url is not null and a0.at < d.dead_at + interval '1 hour'
       and a0.at >= to_timestamp(('x' || left(replace(d.id::text, '-', ''), 12))::bit(48)::bigint / 1000.0)
                    - interval '1 day'
     order by a0.at desc limit 1
