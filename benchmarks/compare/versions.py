@@ -22,7 +22,7 @@ class Version:
     python: str
 
 
-WORKING_TREE = Version("working tree", sys.executable)
+WORKING_TREE = Version("current", sys.executable)
 
 
 def find_version(reference: str, report: Callable[[str], None]) -> Version:

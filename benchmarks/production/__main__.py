@@ -97,7 +97,9 @@ class Organization:
 
     async def _sample_memory(self, name: str, seconds: float, interval: float) -> list[float]:
         samples = []
-        for number in range(1, round(seconds / interval) + 1):
+        count = max(1, round(seconds / interval))
+        interval = seconds / count
+        for number in range(1, count + 1):
             await asyncio.sleep(interval)
             samples.append(sum((await asyncio.to_thread(self._relay.memory_mib)).values()))
             progress(f"{name}: {number * interval:.0f} of {seconds:.0f} s, {samples[-1]:.1f} MiB")

@@ -137,7 +137,7 @@ def run(module, *arguments):
 def test_every_scenario_runs(tmp_path):
     run("benchmarks.compare", "--output", tmp_path / "figures.json")
     results = {
-        name: each["working tree"][0] for name, each in json.loads((tmp_path / "figures.json").read_text()).items()
+        name: each["current"][0] for name, each in json.loads((tmp_path / "figures.json").read_text()).items()
     }
     assert list(results) == list(SCENARIOS)
     assert all(value > 0 for name in ("light", "full", "drain", "start") for value in results[name].values())
@@ -148,5 +148,5 @@ def test_every_scenario_runs(tmp_path):
 @pytest.mark.timeout(600)
 def test_chart_compares_two_versions(tmp_path):
     run("benchmarks.compare.chart", "--against", ROOT, "--rates", 50, 100, "--output", tmp_path / "latency.svg")
-    assert list(json.loads((tmp_path / "latency.json").read_text())["rounds"]) == [ROOT.name, "working tree"]
+    assert list(json.loads((tmp_path / "latency.json").read_text())["rounds"]) == [ROOT.name, "current"]
     assert (tmp_path / "latency.svg").read_text().count("<polyline") == 4
