@@ -18,6 +18,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import contextlib
+import functools
 import itertools
 import json
 import random
@@ -43,7 +44,9 @@ from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
 
 CONNECTIONS = 64
 EVENTS_PER_BURST = 5_000
-STEADY_RATE, STEADY_SECONDS, CUSTOMERS_PER_SECOND = 500, 2, 100
+STEADY_RATES = (200, 500)
+"""Events per second. The higher rate keeps two cores nearly busy."""
+STEADY_SECONDS, CUSTOMERS_PER_SECOND = 2, 100
 PAIRS_PER_ROUND = 4
 TIMEOUT_SECONDS = 600.0
 FLUSH_WAIT_SECONDS = FLUSH_INTERVAL_SECONDS + 1
@@ -186,36 +189,38 @@ def random_customers(customers: int) -> Iterator[str]:
     return itertools.cycle(uids)
 
 
-async def ingest_p99(many: Deployment, uids: Iterator[str], new_uids: Iterable[str] = ()) -> float:
+async def ingest_p99(many: Deployment, uids: Iterator[str], rate: int, new_uids: Iterable[str] = ()) -> float:
     """Return the ingest p99 in milliseconds at a steady rate, while a customer is created for each of `new_uids`."""
-    loads = [many.deliver(itertools.islice(uids, STEADY_RATE * STEADY_SECONDS), rate=STEADY_RATE)]
+    loads = [many.deliver(itertools.islice(uids, rate * STEADY_SECONDS), rate=rate)]
     if creations := [many.request("/v1/tenants", json.dumps({"name": "New", "uid": uid}).encode()) for uid in new_uids]:
         loads.append(many.post(creations, "201", rate=CUSTOMERS_PER_SECOND))
     latencies, *_ = await asyncio.gather(*loads)
     return latencies.seconds_at(0.99) * 1000
 
 
-async def p99_ratios(many: Deployment, uids: Iterator[str], label: str) -> list[float]:
+async def p99_ratios(many: Deployment, uids: Iterator[str], rate: int, label: str) -> list[float]:
     """Return the ingest p99 with customer creation relative to that without, for several pairs of short loads.
 
     One stall of the machine decides the p99 of a load, so many short loads are more reliable than a long one.
     """
     ratios = []
-    await ingest_p99(many, uids)  # The first load after a pause is slower.
+    measure = functools.partial(ingest_p99, many, uids, rate)
+    await measure()  # The first load after a pause is slower.
     for pair in range(PAIRS_PER_ROUND):
-        new_uids = [f"{label}-{pair}-{number}" for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)]
+        new_uids = [f"{label}-{rate}-{pair}-{number}" for number in range(CUSTOMERS_PER_SECOND * STEADY_SECONDS)]
         if pair % 2:
-            busy, quiet = await ingest_p99(many, uids, new_uids), await ingest_p99(many, uids)
+            busy, quiet = await measure(new_uids), await measure()
         else:
-            quiet, busy = await ingest_p99(many, uids), await ingest_p99(many, uids, new_uids)
-        report(f"  ingest p99 {quiet:.1f} ms, and {busy:.1f} ms while creating customers")
+            quiet, busy = await measure(), await measure(new_uids)
+        report(f"  ingest p99 at {rate} events/s: {quiet:.1f} ms, and {busy:.1f} ms while creating customers")
         ratios.append(busy / quiet)
     return ratios
 
 
 async def run(customers: int, rounds: int) -> int:
     """Print the measurements, and return 1 if a ratio exceeds its limit."""
-    spread, filtering, creating = [], [], []
+    spread, filtering = [], []
+    creating: dict[int, list[float]] = {rate: [] for rate in STEADY_RATES}
     uids, own = random_customers(customers), itertools.repeat(TENANT)
     report(f"starting two deployments with a single tenant and one with {customers:,} customers")
     async with deploy(0) as first, deploy(0) as second, deploy(customers) as many:
@@ -236,14 +241,18 @@ async def run(customers: int, rounds: int) -> int:
             plain, with_filter, with_customers = await cpu_per_event(loads)
             spread.append(with_customers / plain)
             filtering.append(with_filter / plain)
-            creating += await p99_ratios(many, uids, f"round-{number}")
+            for rate, ratios in creating.items():
+                ratios.extend(await p99_ratios(many, uids, rate, f"round-{number}"))
     results = (
         ("CPU per delivery, customers to a single tenant", statistics.median(spread), 1.3),
-        ("ingest p99, with to without customer creation", statistics.median(creating), 1.5),
+        *(
+            (f"ingest p99 at {rate} events/s, with to without customer creation", statistics.median(ratios), 1.5)
+            for rate, ratios in creating.items()
+        ),
         ("CPU per event, with to without a filter", statistics.median(filtering), 1.1),
     )
     for name, ratio, limit in results:
-        report(f"{name:50}{ratio:6.2f}, limit {limit}: {'met' if ratio <= limit else 'missed'}")
+        report(f"{name:64}{ratio:6.2f}, limit {limit}: {'met' if ratio <= limit else 'missed'}")
     return 0 if all(ratio <= limit for _, ratio, limit in results) else 1
 
 
