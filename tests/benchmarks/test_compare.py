@@ -136,9 +136,7 @@ def run(module, *arguments):
 @pytest.mark.timeout(600)
 def test_every_scenario_runs(tmp_path):
     run("benchmarks.compare", "--output", tmp_path / "figures.json")
-    results = {
-        name: each["current"][0] for name, each in json.loads((tmp_path / "figures.json").read_text()).items()
-    }
+    results = {name: each["current"][0] for name, each in json.loads((tmp_path / "figures.json").read_text()).items()}
     assert list(results) == list(SCENARIOS)
     assert all(value > 0 for name in ("light", "full", "drain", "start") for value in results[name].values())
     assert results["light"]["WAL per event, bytes"] > 300
