@@ -7,7 +7,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.events.idempotency import ANY_CONTENT, InvalidIdempotencyKey, check_key, message_key
-from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, TEST_EVENT_TYPE, InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
@@ -59,12 +59,14 @@ class JournalPublisher:
         return Published(receipt_id, receipt_id != submission.envelope.receipt_id)
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
-        """Publish an event to one endpoint, without schema validation.
+        """Publish a test event to one endpoint, without schema validation.
 
         If the endpoint has been removed, store nothing and raise `ProblemError` (`not_found`).
         """
         submission = self._build(caller, _parse(event), NOT_VALIDATED)
         submission.target_endpoint = endpoint
+        if event.type != TEST_EVENT_TYPE:
+            submission.envelope = submission.envelope._replace(source=EXAMPLE_SOURCE_PREFIX + caller.source)
         return await self._accept(submission)
 
     def _check_size(self, payload: bytes) -> None:

@@ -123,6 +123,17 @@ async def test_replay_skips_void_erased_and_test_events(harness):
     assert await replay(harness, await harness.create(event_types=["*", "relay.test"]), "all") == 0
 
 
+async def test_catalog_example_is_not_replayed_to_another_endpoint(harness):
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"example": {"invoice": "in_example"}})
+    tested = await harness.create()
+    assert (await harness.send("POST", f"{ENDPOINTS}/{tested['id']}/test", {"type": "invoice.paid"})).status == 202
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+
+    other = await harness.create()
+    assert [await replay(harness, other, mode) for mode in ("missing", "all")] == [0, 0]
+    assert await replay(harness, tested, "all") == 1
+
+
 async def test_operational_events_are_not_replayed_to_a_wildcard(harness):
     await harness.sql("update tenants set operational_events = true")
     await harness.create(event_types=["relay.*"])

@@ -28,6 +28,9 @@ MAX_EVENT_TYPE_LENGTH = 128
 
 TEST_EVENT_TYPE = "relay.test"
 
+EXAMPLE_SOURCE_PREFIX = "example:"
+"""Starts the source of a test event that has a real type, so that replays do not send it to other endpoints."""
+
 MAX_RECENT_TENANTS = 1_000
 
 MAX_SHARED_RULES = 16

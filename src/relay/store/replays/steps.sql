@@ -45,7 +45,8 @@ order by d.id for no key update;
 -- name: delivery_histories
 -- parameters: tenant, endpoint, receipts uuid[], journal days date[]
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
--- Return what has become of each event's delivery to the endpoint. Void, erased and pruned events are omitted.
+-- Return what has become of each event's delivery to the endpoint. Void, erased and pruned events are omitted, and so
+-- are catalog examples that were sent to another endpoint (see EXAMPLE_SOURCE_PREFIX).
 select w.receipt as receipt_id, d.id,
        case when d.id is null then 'missing'
             when d.status = 'delivered' then 'delivered'
@@ -56,7 +57,7 @@ cross join lateral (
     select from receipts r where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
 ) r
 cross join lateral (
-    select from journal j where j.day = w.day and j.receipt_id = w.receipt and j.erased_at is null offset 0
+    select j.source from journal j where j.day = w.day and j.receipt_id = w.receipt and j.erased_at is null offset 0
 ) j
 left join lateral (
     select d0.id, d0.status, d0.generation_attempts from deliveries d0
@@ -64,7 +65,8 @@ left join lateral (
                     and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
-) d on true;
+) d on true
+where d.id is not null or j.source not like 'example:%';
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]
