@@ -11,3 +11,4 @@ def test_erases_by_subject_and_by_receipt(shell):
     assert shell.run("erase", receipts[2]).returncode == shell.run("erase", "--yes").returncode == 2
     assert shell.run_json("erase", receipts[2], "--yes")["erased"]
     assert shell.run_json("erase", "--subject", "Zoe", "--yes")["total"] == 0
+    assert b"--tenant" in shell.run("erase", "--subject", "nobody", "--yes").stderr

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from tests.api.openapi_document import response_example
 from tests.cli.conftest import Shell, run_on_terminal
 from tests.cli.scripted_api import Call, ScriptedResponse, scripted
@@ -38,6 +40,13 @@ def test_tenant_option_overrides_the_variable() -> None:
         for tenant in ("*", "", "a b"):
             assert shell.run("dlq", "discard", "--yes", "--tenant", tenant).returncode == 2
     assert [call.tenant for call in api.calls] == ["ada", "bob", "cyd", None]
+
+
+@pytest.mark.parametrize("command", ["receipt", "keys list", "sources list", "schemas list"])
+def test_empty_list_suggests_a_command_in_the_same_tenant(command: str) -> None:
+    with scripted(lambda _: (200, {"data": [], "next_cursor": None})) as api:
+        output = run_on_terminal(Shell(RELAY_URL=api.url), *command.split(), "--tenant", "cus_42")
+    assert "--tenant cus_42`" in output
 
 
 def test_replay_to_a_disabled_endpoint_suggests_commands_in_the_same_tenant() -> None:

@@ -110,6 +110,13 @@ async def test_read_key_cannot_submit_forms(
 # Keys
 
 
+async def test_key_without_a_scope_is_rejected(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    before = await ids_of(harness, "keys")
+    page = await (await signed_in(harness, admin)).post(KEYS, {"name": "x"})
+    assert (page.status, "at least one scope" in page.text) == (422, True)
+    assert await ids_of(harness, "keys") == before
+
+
 async def test_created_key_works_and_is_shown_once(harness: ConsoleHarness, admin: IssuedCredential) -> None:
     browser = await signed_in(harness, admin)
     created = await browser.post(KEYS, {"name": "new", "scopes": "read"})

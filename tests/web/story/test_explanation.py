@@ -99,3 +99,9 @@ def test_in_flight_attempt_keeps_previous_error_visible() -> None:
 def test_internal_failure_is_named_although_no_attempt_was_made(status: str, reason: str | None) -> None:
     entry = delivery(status=status, attempts=0, reason=reason, last_error="local: Too many open files")
     assert "Too many open files" in explain(receipt(entry), {}, NOW, CommandHints())
+
+
+def test_dead_letter_of_disabled_endpoint_suggests_resuming_before_redriving() -> None:
+    entry = delivery(status="dead", attempts=0, reason="endpoint_disabled")
+    explanation = explain(receipt(entry), {}, NOW, CommandHints())
+    assert explanation.index("relay endpoints resume") < explanation.index("relay redrive")

@@ -20,6 +20,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -47,7 +48,7 @@ def list_all(streams: Streams) -> None:
     if streams.json:
         streams.document(keys)
     elif not keys:
-        streams.line("No keys yet. Create one with `relay keys create ops --scope admin`.")
+        streams.line(f"No keys yet. Create one with `{suggest('keys', 'create', 'ops', '--scope', 'admin')}`.")
     else:
         rows = [
             (k["id"], k["name"], ", ".join(k["scopes"]), k["source"] or "", k.get("expires_at") or "") for k in keys

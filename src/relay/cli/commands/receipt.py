@@ -122,7 +122,7 @@ def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[s
         streams.line(
             "No matching receipts."
             if any(filters.values())
-            else "No receipts yet. Send an event with `relay send invoice.paid`."
+            else f"No receipts yet. Send an event with `{suggest('send', 'invoice.paid')}`."
         )
     else:
         show(streams, receipts_table(receipts))

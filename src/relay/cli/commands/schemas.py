@@ -18,6 +18,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
@@ -49,7 +50,7 @@ def list_all(streams: Streams, limit: int | None, event_type: str | None) -> Non
         streams.line(
             "No matching schemas."
             if event_type
-            else "No schemas yet. Upload one with `relay schemas put TYPE/vN FILE`."
+            else f"No schemas yet. Upload one with `{suggest('schemas', 'put', 'TYPE/vN', 'FILE')}`."
         )
         return
     names = ("name", "size_bytes", "sha256", "created_at")

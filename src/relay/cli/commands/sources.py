@@ -48,7 +48,7 @@ def list_all(streams: Streams) -> None:
     if streams.json:
         streams.document(sources)
     elif not sources:
-        streams.line("No sources yet. Create one with `relay sources create billing --auth hmac`.")
+        streams.line(f"No sources yet. Create one with `{suggest('sources', 'create', 'billing', '--auth', 'hmac')}`.")
     else:
         rows = [
             (

@@ -111,6 +111,8 @@ def _dead_letter_cause(receipt: Json, delivery: Json, failed: str, advice: Advic
         )
     last = f" after {failed}" if failed else ""
     dead = f"the delivery became a dead letter at stage {delivery['boundary']} ({reason}){last}"
+    if reason == DeadReason.ENDPOINT_DISABLED:
+        return f"{dead}. If the endpoint is still disabled, use {advice.resume(delivery)}. Then use {redrive}"
     return f"{dead}. To retry it, use {redrive}"
 
 

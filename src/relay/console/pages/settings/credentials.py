@@ -58,6 +58,8 @@ async def create_key(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
     expiry = {name: to_rfc3339(text) for name, text in visit.form.filled("expires_at").items()}
     body = visit.form.filled("name", "source", "endpoint") | expiry | {"scopes": visit.form.many("scopes")}
+    if not body["scopes"]:
+        return await show_keys(visit, {"scopes": "Select at least one scope."})
     try:
         created = await keys.create_key(visit.client, parse_body(KeyNew, body))
     except ProblemError as rejection:
