@@ -52,7 +52,7 @@ def test_verdicts(p99, memory, met):
     ("arguments", "verdicts"),
     [
         ("benchmarks.production --customers 200 --rate 100 --seconds 3", 2),
-        ("benchmarks.organization --customers 100 --rounds 1", 3),
+        ("benchmarks.organization --customers 100 --rounds 1", 4),
     ],
 )
 def test_short_run_exits_with_its_verdict(arguments, verdicts):
