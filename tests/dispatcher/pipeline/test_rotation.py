@@ -8,7 +8,7 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
-from relay.dispatcher.pipeline.rotation import BULK_CLAIM, MAX_READY, REFILL_SECONDS, RETRY_SECONDS, Rotation
+from relay.dispatcher.pipeline.rotation import MAX_READY, RETRY_SECONDS, Rotation
 from relay.domain.delivery.outcome import DeferralReason
 from relay.store.queue.claims import Remainder
 from relay.store.queue.scans import SCAN_SIZE
@@ -56,30 +56,6 @@ def test_full_endpoint_waits_for_one_of_its_own_slots(rotation, queues):
     assert rotation.take(9, 0.0) == []
     queues.release(mine)
     assert rotation.take(9, 0.0) == [A]
-
-
-def fill_in_bulk(rotation, queues):
-    """Fill endpoint A with one large claim, and return its queue."""
-    (queue,) = {queues.acquire(A, 0.0) for _ in range(BULK_CLAIM)}
-    put_back(rotation, {A: Remainder(0.0, BULK_CLAIM, DeferralReason.ENDPOINT_CONCURRENCY)})
-    return queue
-
-
-def test_endpoint_filled_in_bulk_waits_for_three_quarters_of_its_slots(rotation, queues):
-    queue = fill_in_bulk(rotation, queues)
-    for _ in range(BULK_CLAIM * 3 // 4):
-        assert rotation.take(9, 0.0) == []
-        queues.release(queue)
-    assert [rotation.take(9, now) for now in (0.0, 1.0)] == [[A], []]
-
-
-def test_slow_responses_delay_a_bulk_refill_only_briefly(rotation, queues):
-    queue = fill_in_bulk(rotation, queues)
-    assert rotation.take(9, 1.0) == []
-    queues.release(queue)
-    assert rotation.take(9, 2.0) == []
-    assert rotation.next_timer == 2.0 + REFILL_SECONDS
-    assert [rotation.take(9, now) for now in (2.0 + REFILL_SECONDS, 3.0, 4.0)] == [[A], [], []]
 
 
 def test_suspect_endpoints_take_turns_for_their_shared_slot(rotation, queues):

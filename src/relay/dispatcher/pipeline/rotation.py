@@ -30,11 +30,6 @@ RETRY_SECONDS = 0.010
 CONTENDED_SECONDS = 0.003
 """The same, after another dispatcher had locked an endpoint. Such locks last milliseconds."""
 
-BULK_CLAIM = 64
-REFILL_SECONDS = 0.020
-"""After a claim of `BULK_CLAIM` deliveries fills an endpoint, its next turn waits up to this long for three quarters of
-its slots. Taking each free slot at once would split a backlog into ever smaller claims."""
-
 
 class Rotation:
     """The endpoints that may have deliveries to claim, in one process. Times are monotonic seconds.
@@ -49,8 +44,8 @@ class Rotation:
         # Dictionaries serve as ordered sets.
         self._ready: dict[UUID, None] = {}
         self._suspects: dict[UUID, None] = {}
-        # Maps each endpoint at its concurrency limit to that limit and the size of the claim that reached it.
-        self._full: dict[UUID, tuple[int, int]] = {}
+        # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
+        self._full: dict[UUID, int] = {}
         self._timers: list[tuple[float, UUID]] = []
         self._scheduled: dict[UUID, float] = {}
         self._turns_until_scan = 0
@@ -109,7 +104,7 @@ class Rotation:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
             elif blocked_by is DeferralReason.ENDPOINT_CONCURRENCY:
-                self._wait_for_slot(endpoint, busy.get(endpoint, 0) + claimed, claimed)
+                self._wait_for_slot(endpoint, busy.get(endpoint, 0) + claimed)
             elif claimed:
                 # The lower limit leaves room for announced endpoints, and keeps the scan moving.
                 self.add([endpoint], limit=SCAN_SIZE)
@@ -122,32 +117,23 @@ class Rotation:
             self._scheduled[endpoint] = at
             heapq.heappush(self._timers, (at, endpoint))
 
-    def _wait_for_slot(self, endpoint: UUID, in_flight: int, claimed: int) -> None:
+    def _wait_for_slot(self, endpoint: UUID, in_flight: int) -> None:
         if in_flight:
-            self._full[endpoint] = (in_flight, claimed)
+            self._full[endpoint] = in_flight
         elif len(self._suspects) < MAX_WAITING:
             self._suspects[endpoint] = None
-
-    def _refill(self, now: float) -> None:
-        """Give a turn to each full endpoint that has free slots again."""
-        freed = [each for each, (limit, _) in self._full.items() if self._queues.in_flight(each) < limit]
-        for endpoint in freed:
-            limit, claimed = self._full[endpoint]
-            if claimed >= BULK_CLAIM and self._queues.in_flight(endpoint) > limit // 4:
-                self._schedule(endpoint, now + REFILL_SECONDS)
-            else:
-                del self._full[endpoint]
-                self._scheduled.pop(endpoint, None)
-                self.add([endpoint])
 
     def _end_waits(self, count: int, now: float) -> None:
         while self.next_timer <= now:
             at, endpoint = heapq.heappop(self._timers)
             if self._scheduled.get(endpoint) == at:
                 del self._scheduled[endpoint]
-                self._full.pop(endpoint, None)
                 self.add([endpoint])
-        self._refill(now)
+        if self._full:
+            freed = [each for each, limit in self._full.items() if self._queues.in_flight(each) < limit]
+            for endpoint in freed:
+                del self._full[endpoint]
+            self.add(freed)
         if self._suspects and len(self._ready) < count:
             admitted = list(islice(self._suspects, min(count, self._queues.suspect_slots(now))))
             for endpoint in admitted:
