@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import re
 from collections.abc import AsyncIterator
-from itertools import count
 
 import pytest
 
@@ -19,15 +17,13 @@ from tests.support.database import TEMPLATE, Server
 from tests.support.tenant_moves import COPIED, TENANT, copy_tenant, export_script, leave_tenant, run_script
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/", headers={"X-Of": "a\tb\\\\.\n"})
-_numbers = count(1)
 
 
 @pytest.fixture
 async def target_dsn(database_server: Server) -> AsyncIterator[str]:
     """Yield the DSN of the target database."""
-    name = f"relay_moved_to_{os.getpid()}_{next(_numbers)}"
-    yield await database_server.clone(TEMPLATE, name)
-    await database_server.drop(name)
+    async with database_server.copy_of(TEMPLATE) as dsn:
+        yield dsn
 
 
 @pytest.fixture

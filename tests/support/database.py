@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from datetime import UTC, date, datetime
 from itertools import count
@@ -73,12 +73,26 @@ class Server:
     @asynccontextmanager
     async def copy_of(self, template: str) -> AsyncIterator[str]:
         """Yield the DSN of a clone, and drop the clone on exit."""
-        name = f"relay_test_{os.getpid()}_{next(_database_counter)}"
+        name = _unique_name()
         dsn = await self.clone(template, name)
         try:
             yield dsn
         finally:
             await self.run(f"drop database if exists {name} with (force)")
+
+    @contextmanager
+    def sync_copy_of(self, template: str) -> Iterator[str]:
+        """Like `copy_of`, for a fixture that has no event loop."""
+        name = _unique_name()
+        dsn = asyncio.run(self.clone(template, name))
+        try:
+            yield dsn
+        finally:
+            asyncio.run(self.drop(name))
+
+
+def _unique_name() -> str:
+    return f"relay_test_{os.getpid()}_{next(_database_counter)}"
 
 
 @pytest.fixture(scope="session")
@@ -134,9 +148,8 @@ async def database(database_dsn: str) -> AsyncIterator[Database]:
 @pytest.fixture(scope="module")
 def shared_dsn(database_server: Server) -> Iterator[str]:
     """The DSN of a database that a module's tests share, because cloning takes longer than most of them."""
-    name = "relay_test_shared"
-    yield asyncio.run(database_server.clone(TEMPLATE, name))
-    asyncio.run(database_server.drop(name))
+    with database_server.sync_copy_of(TEMPLATE) as dsn:
+        yield dsn
 
 
 async def tables_containing(harness, text: str) -> set[str]:

@@ -68,18 +68,14 @@ def relay(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[Showcase]:
     """One Relay with two gateway workers for all tests. A test that would disturb the sample data uses `tenant`."""
-    name = "relay_test_browser"
-    dsn = asyncio.run(database_server.clone(TEMPLATE, name))
-    installation = Installation(tmp_path_factory.mktemp("console"), dsn, LONG_TIMEOUTS)
-    try:
+    with database_server.sync_copy_of(TEMPLATE) as dsn:
+        installation = Installation(tmp_path_factory.mktemp("console"), dsn, LONG_TIMEOUTS)
         try:
             with showcase(installation) as made:
                 yield made
         finally:
             installation.close()
         asyncio.run(assert_consistent(dsn))
-    finally:
-        asyncio.run(database_server.drop(name))
 
 
 @pytest.fixture
