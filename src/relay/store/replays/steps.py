@@ -15,7 +15,7 @@ from relay.domain import ids
 from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.operational import RESERVED_PREFIX
-from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.dead_letters.redrive import Entropy
@@ -106,7 +106,9 @@ class ReplaySteps:
             await connection.execute(statements.text("lock_replayed_deliveries"), tenant, endpoint, receipts)
             await connection.execute(statements.text("lock_receipts"), tenant, receipts)
         days = [ids.day_of(receipt) for receipt in receipts]
-        rows = await connection.fetch(statements.text("delivery_histories"), tenant, endpoint, receipts, days)
+        rows = await connection.fetch(
+            statements.text("delivery_histories"), tenant, endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX
+        )
         selected = [row for row in rows if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
         if replay.spec.dry_run or not selected:
             return len(selected)

@@ -43,10 +43,10 @@ where d.id = any ((select deliveries_of($3::uuid[]))::uuid[])
 order by d.id for no key update;
 
 -- name: delivery_histories
--- parameters: tenant, endpoint, receipts uuid[], journal days date[]
+-- parameters: tenant, endpoint, receipts uuid[], journal days date[], source prefix of examples
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
--- Return what has become of each event's delivery to the endpoint. Void, erased and pruned events are omitted, and so
--- are catalog examples that were sent to another endpoint (see EXAMPLE_SOURCE_PREFIX).
+-- Return the state of each event's delivery to the endpoint. Void, erased and pruned events are omitted, and so are
+-- catalog examples that were sent to another endpoint.
 select w.receipt as receipt_id, d.id,
        case when d.id is null then 'missing'
             when d.status = 'delivered' then 'delivered'
@@ -66,7 +66,7 @@ left join lateral (
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
 ) d on true
-where d.id is not null or j.source not like 'example:%';
+where d.id is not null or not starts_with(j.source, $5);
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]
