@@ -50,7 +50,7 @@ def command(streams: Streams, receipt_id: str | None, subject: str | None, yes: 
         erasure = _wait(relay, erasure, streams)
     streams.result(erasure, f"Events erased: {erasure['count']} ({erasure['id']})")
     if not erasure["count"]:
-        streams.note("This tenant has no events with that subject. To erase a customer's events, pass --tenant.")
+        streams.note("This tenant has no unerased events with that subject. For a customer's events, pass --tenant.")
 
 
 def _wait(relay: ApiClient, erasure: dict[str, Any], streams: Streams) -> dict[str, Any]:
