@@ -62,3 +62,17 @@ async def test_narrow_period_ends_when_idle_endpoints_cost_more_than_a_wide_scan
     store = Store()
     await store.read(1.0)
     assert [await store.read(0.6, MIDDLE) for _ in range(3)] == [True, True, False]
+    assert store.asked == (FIRST_ENDPOINT, False)
+
+
+async def test_wide_scan_reaches_the_last_page_after_a_slow_one():
+    store = Store()
+    assert [await store.read(1.0, MIDDLE), await store.read(), await store.read()] == [False, False, True]
+
+
+async def test_wide_scan_starts_at_the_first_page():
+    store = Store()
+    await store.read(1.0)
+    await store.read(resume_after=MIDDLE)
+    store.now += 60
+    assert [await store.read(), await store.read()] == [True, False]

@@ -2,12 +2,14 @@
 
 Scans become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The scanner then
 switches to narrow scans, which read only the recent part of each endpoint's queue, and spends at most a fortieth of the
-time on full ("wide") scans.
+time on the slow pages of full ("wide") scans. A wide scan always covers every endpoint, because only it finds a
+delivery that committed late.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
 
@@ -18,10 +20,18 @@ SLOW_SECONDS = 0.030
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 
 
+@dataclass(slots=True)
+class _ScanTime:
+    """The seconds that one scan has taken."""
+
+    total: float = 0.0
+    in_slow_pages: float = 0.0
+
+
 class Scanner:
     """Reads the queue one page at a time. A scan starts on request, or `poll_seconds` after the last one ended.
 
-    If a page takes longer than `slow_seconds`, scans are narrow for at least `narrow_seconds`.
+    If a page of a wide scan takes longer than `slow_seconds`, the next scans are narrow for at least `narrow_seconds`.
     """
 
     def __init__(
@@ -41,7 +51,9 @@ class Scanner:
         self._after = FIRST_ENDPOINT
         self._is_requested = True
         self._started_at = self._ended_at = float("-inf")
-        self._narrow_until = self._last_wide_seconds = self._narrow_scan_seconds = 0.0
+        self._is_narrow = False
+        self._narrow_until = 0.0
+        self._scan, self._last_wide = _ScanTime(), _ScanTime()
 
     def request(self) -> None:
         """Ask for a scan. If one is in progress, another follows it."""
@@ -56,29 +68,29 @@ class Scanner:
 
     async def next_page(self) -> ScanPage:
         """Raises `StoreUnavailable`."""
-        started = self._monotonic()
-        narrow = started < self._narrow_until
-        page = await self._store.page(self._after, narrow=narrow)
-        if self._after == FIRST_ENDPOINT:
-            self._is_requested, self._started_at, self._narrow_scan_seconds = False, started, 0.0
+        started, is_first = self._monotonic(), self._after == FIRST_ENDPOINT
+        if is_first:
+            self._is_narrow = started < self._narrow_until
+        page = await self._store.page(self._after, narrow=self._is_narrow)
+        if is_first:
+            self._is_requested, self._started_at, self._scan = False, started, _ScanTime()
         self._after, self._ended_at = page.resume_after, self._monotonic()
-        if narrow:
-            self._after_narrow_page(self._ended_at - started)
-        else:
-            self._after_wide_page(self._ended_at - started)
+        seconds = self._ended_at - started
+        self._scan.total += seconds
+        if seconds > self._slow_seconds:
+            self._scan.in_slow_pages += seconds
+        if self._after == FIRST_ENDPOINT:
+            if not self._is_narrow:
+                self._finish_wide_scan()
+        elif self._is_narrow and self._scan.total > self._last_wide.total:
+            # A narrow scan also visits idle endpoints. With very many of them, a wide scan is cheaper.
+            self._after, self._is_requested, self._narrow_until = FIRST_ENDPOINT, True, 0.0
         return page
 
-    def _after_narrow_page(self, seconds: float) -> None:
-        # A narrow scan also visits idle endpoints. With very many of them, it costs more than a wide scan.
-        if self._after != FIRST_ENDPOINT:
-            self._narrow_scan_seconds += seconds
-            if self._narrow_scan_seconds > self._last_wide_seconds:
-                self._narrow_until = 0.0
-
-    def _after_wide_page(self, seconds: float) -> None:
-        previous, self._last_wide_seconds = self._last_wide_seconds, seconds
-        if seconds > self._slow_seconds:
-            # Use the faster of the last two. A single slow page usually means a stall, after which rows arrive late and
+    def _finish_wide_scan(self) -> None:
+        if self._scan.in_slow_pages:
+            # Use the faster of the last two. A single slow scan usually means a stall, after which rows arrive late and
             # need another wide scan soon.
-            pause = max(self._narrow_seconds, NARROW_TO_WIDE_RATIO * min(seconds, previous))
-            self._narrow_until = self._ended_at + pause
+            seconds = min(self._scan.in_slow_pages, self._last_wide.in_slow_pages)
+            self._narrow_until = self._ended_at + max(self._narrow_seconds, NARROW_TO_WIDE_RATIO * seconds)
+        self._last_wide = self._scan
