@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import socket
 from dataclasses import replace
+from datetime import UTC, datetime
 from typing import Any
 from uuid import UUID
 
@@ -33,11 +34,13 @@ from relay.domain.telemetry.events import (
     TelemetryEvent,
 )
 from relay.net import transfer
+from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http.request import HttpDestination
+from tests.dispatcher.maintenance.test_retention import move_to_just_before
 from tests.store.harness import single_connection
 from tests.support.claiming import claim_due
 from tests.support.deliveries import new_id
@@ -201,6 +204,20 @@ async def test_local_failure_costs_no_attempt_and_is_logged_once(
     recorded = [replace(each, delivery_id=None) for each in harness.emitted(SendsFailedHere)]
     assert recorded == [SendsFailedHere(1, "billing", "Too many open files")]
     assert (await harness.delivery(receipt)).attempts == 1
+
+
+async def test_connection_lost_while_reading_an_older_event_costs_no_attempt(
+    harness: DispatchHarness, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    receipt = await harness.event(await harness.endpoint(receiver.url("/ok")))
+    await move_to_just_before(harness, receipt, datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0))
+    text, disconnect = statements.text, "select pg_terminate_backend(pg_backend_pid()), $1::date[], $2::uuid[]"
+    monkeypatch.setattr(statements, "text", lambda name: disconnect if name == "read_claimed_events" else text(name))
+    async with harness.dispatching():
+        await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
+        monkeypatch.undo()
+        await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
+    assert [each.header("relay-attempt") for each in receiver.received()] == ["1"]
 
 
 async def test_outcomes_are_written_after_database_reconnects(harness: DispatchHarness, receiver: Receiver) -> None:

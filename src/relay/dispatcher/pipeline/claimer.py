@@ -12,13 +12,14 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.dispatcher.pipeline.admission import Admission
+from relay.dispatcher.pipeline.admission import UNAVAILABLE_DELAY_SECONDS, Admission
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.rotation import CONTENDED_SECONDS, Rotation
 from relay.dispatcher.pipeline.scanner import NARROW_SECONDS, SLOW_SECONDS, Scanner
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain import ids
+from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.pacing import MAX_PAUSE_SECONDS, pause_after
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
@@ -30,7 +31,7 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     PermitsAwaited,
 )
-from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM, Claim
+from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM, Claim, ClaimInterrupted
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import SCAN_SIZE
@@ -188,14 +189,18 @@ class Claimer:
 
     async def _lease(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
         runtime = self._runtime
-        return await self._queue.claims.claim(
-            endpoints,
-            batch=self.batch,
-            token=ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES)),
-            lease_seconds=self._config.lease_seconds,
-            allowance=allowance,
-            quorum=self._admission.needs_quorum,
-        )
+        try:
+            return await self._queue.claims.claim(
+                endpoints,
+                batch=self.batch,
+                token=ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES)),
+                lease_seconds=self._config.lease_seconds,
+                allowance=allowance,
+                quorum=self._admission.needs_quorum,
+            )
+        except ClaimInterrupted as error:
+            self._recorder.release(error.leases, HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
+            raise
 
     def _emit_blocked(self, claim: Claim) -> None:
         for consumer, reason in claim.newly_blocked:

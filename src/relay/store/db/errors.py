@@ -19,7 +19,7 @@ _ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
 class StoreUnavailable(Exception):
     """The database did not respond, so the operation may or may not have happened.
 
-    Subclasses identify specific causes. With any subclass but `CommitUnconfirmed`, nothing was changed.
+    Subclasses identify specific causes. With any in this module but `CommitUnconfirmed`, nothing was changed.
     """
 
 

@@ -15,7 +15,8 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
 from relay.store.replication.quorum import XidEpoch
 
@@ -31,6 +32,14 @@ PROBE_GRACE_SECONDS = 5.0
 _BRIEF_BLOCKS = (None, DeferralReason.ENDPOINT_CONCURRENCY, DeferralReason.RATE_LIMIT)
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
+
+
+class ClaimInterrupted(StoreUnavailable):
+    """A claim could not read its events. The caller must release `leases`: (delivery id, lease token) pairs."""
+
+    def __init__(self, message: str, leases: Sequence[tuple[UUID, UUID]]) -> None:
+        super().__init__(message)
+        self.leases = leases
 
 
 class Remainder(NamedTuple):
@@ -118,6 +127,9 @@ class ClaimStore:
         Args:
             allowance: This process's limits, which apply in addition to each endpoint's own.
             quorum: Also read the server's timeline, which a quorum check needs.
+
+        Raises:
+            ClaimInterrupted: The database failed after the leases were committed.
         """
         limits = (
             endpoints,
@@ -145,8 +157,11 @@ class ClaimStore:
                 PROBE_GRACE_SECONDS,
                 quorum,
             )
-            leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
-            events = await _events(connection, leased)
+        leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
+        try:
+            events = await self._events(leased)
+        except StoreUnavailable as error:
+            raise ClaimInterrupted(str(error), [(row["id"], token) for row in leased]) from error
         claim = Claim()
         # Each endpoint's columns are repeated in all of its rows.
         for row in {row["endpoint_id"]: row for row in rows}.values():
@@ -157,15 +172,15 @@ class ClaimStore:
             claim.before_xid, claim.numbering = rows[0]["before_xid"], XidEpoch(rows[0]["timeline"], session)
         return claim
 
-
-async def _events(connection: Connection, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
-    """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""
-    days = {row["receipt_id"]: row["journal_day"] for row in leased if row["event_id"] is None}
-    if not days:
-        return leased
-    rows = await connection.fetch(statements.text("read_claimed_events"), list(days.values()), list(days))
-    older = {row["receipt_id"]: row for row in rows}
-    return [older.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
+    async def _events(self, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
+        """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""
+        days = {row["receipt_id"]: row["journal_day"] for row in leased if row["event_id"] is None}
+        if not days:
+            return leased
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("read_claimed_events"), list(days.values()), list(days))
+        older = {row["receipt_id"]: row for row in rows}
+        return [older.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
 
 
 def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
