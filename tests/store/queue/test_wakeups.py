@@ -72,6 +72,22 @@ async def test_listener_detects_silently_dead_connection(database_dsn: str) -> N
             )
 
 
+async def test_listener_asks_the_server_to_detect_a_dead_machine() -> None:
+    """Otherwise a dead first responder would keep its lock. No session can read another's settings."""
+    startup = asyncio.get_running_loop().create_future()
+
+    async def read_startup(reader, writer):
+        length = int.from_bytes(await reader.readexactly(4))
+        startup.set_result(await reader.readexactly(length - 4))
+        writer.close()
+
+    async with await asyncio.start_server(read_startup, "127.0.0.1", 0) as server:
+        dsn = f"postgresql://relay@127.0.0.1:{server.sockets[0].getsockname()[1]}/relay?sslmode=disable"
+        with pytest.raises(StoreUnavailable):
+            await WakeupListener(dsn, name="listener").listen(WakeupCounter())
+    assert b"tcp_keepalives_idle=10" in startup.result()
+
+
 async def test_idle_connection_reports_keepalives(database_dsn: str) -> None:
     woken, keepalives = WakeupCounter(), WakeupCounter()
     task = asyncio.create_task(

@@ -43,6 +43,14 @@ _REPEATABLE_READ = "set transaction isolation level repeatable read"
 
 Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
+TCP_SETTINGS = {
+    "tcp_keepalives_idle": "10",
+    "tcp_keepalives_interval": "5",
+    "tcp_keepalives_count": "3",
+    "tcp_user_timeout": "25s",
+}
+"""Make the server end a dead machine's session, and release its locks, within seconds. The defaults take hours."""
+
 _SESSION_SETTINGS = {
     # Replanning every claim would add a third of PostgreSQL's work per delivery. Tests check the generic plans.
     "plan_cache_mode": "force_generic_plan",
@@ -55,11 +63,7 @@ _SESSION_SETTINGS = {
     # Release the locks of a stalled client. Relay does no slow work between the statements of a transaction.
     # `statement_timeout` is set per pool, so that a statement does not long outlive its caller.
     "idle_in_transaction_session_timeout": "10s",
-    # Detect a dead client machine within seconds. The defaults take hours.
-    "tcp_keepalives_idle": "10",
-    "tcp_keepalives_interval": "5",
-    "tcp_keepalives_count": "3",
-    "tcp_user_timeout": "25s",
+    **TCP_SETTINGS,
 }
 
 
@@ -70,7 +74,7 @@ async def _skip_reset(_: Connection) -> None:
     """
 
 
-_TRANSACTION_SETTINGS = {name: value for name, value in _SESSION_SETTINGS.items() if not name.startswith("tcp_")}
+_TRANSACTION_SETTINGS = {name: value for name, value in _SESSION_SETTINGS.items() if name not in TCP_SETTINGS}
 """The settings sent with each transaction when a pooler is used.
 
 TCP settings are omitted because the server's TCP connection belongs to the pooler.

@@ -19,7 +19,7 @@ import asyncpg
 
 from relay.store.db import errors
 from relay.store.db.address import connect
-from relay.store.db.database import CONNECT_TIMEOUT, Database
+from relay.store.db.database import CONNECT_TIMEOUT, TCP_SETTINGS, Database
 
 CHANNEL = "relay_wakeups"
 
@@ -86,7 +86,7 @@ class WakeupListener:
                 self._dsn,
                 timeout=self._connect_seconds,
                 command_timeout=self._ping_timeout_seconds,
-                server_settings={"application_name": self._name},
+                server_settings={"application_name": self._name, **TCP_SETTINGS},
             )
         lost, interrupted = asyncio.Event(), asyncio.Event()
         connection.add_termination_listener(lambda _: lost.set())
