@@ -41,6 +41,13 @@ def test_forked_workers_share_only_the_listening_socket(installation):
     assert dispatcher.stop() == 0
 
 
+def test_service_starts_if_its_launcher_ignores_sigchld(installation):
+    (installation.directory / "sitecustomize.py").write_text(
+        "import signal; signal.signal(signal.SIGCHLD, signal.SIG_IGN)"
+    )
+    assert installation.dispatcher().stop() == 0
+
+
 @pytest.mark.parametrize("library", ["asyncpg", "fastapi"])
 async def test_broken_library_fails_startup(installation, library):
     """The loader imports the first, and the gateway's thread imports the second."""
