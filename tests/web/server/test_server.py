@@ -214,9 +214,10 @@ async def test_invalid_framing_returns_400(rest: bytes) -> None:
         await wire.wait_closed()
 
 
-async def test_garbage_after_request_does_not_affect_response() -> None:
+@pytest.mark.parametrize("garbage", [b"\x16\x03\x01 nonsense\r\n\r\n", CHUNKED + b"zz\r\n"], ids=["head", "body"])
+async def test_garbage_after_request_does_not_affect_response(garbage: bytes) -> None:
     async with served(echo) as server, await RawConnection.connect(server.url) as wire:
-        reply = await wire.exchange(POST + b"content-length: 2\r\n\r\nok\x16\x03\x01 nonsense\r\n\r\n")
+        reply = await wire.exchange(POST + b"content-length: 2\r\n\r\nok" + garbage)
         assert (reply.status, reply.body, reply.headers["connection"]) == (200, b"ok", "close")
         await wire.wait_closed()
 

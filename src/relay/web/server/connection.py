@@ -259,14 +259,17 @@ class HttpConnection(asyncio.Protocol):
         self._cancel_head_timer()
         if self.transport.is_closing():
             return
+        if len(self._exchanges) > 1 and self._exchanges[-1].more_body:
+            self._exchanges.pop()  # The invalid request is pipelined, so the application has not seen it.
         exchange = self._unanswered()
         if exchange is not None:
             exchange.keep_alive = False
             if not exchange.more_body:
                 self._ignores_input = True
+                self.resume_reading()  # Closing with unread data would reset the connection.
                 return
             exchange.disconnect()
-        if exchange is None or not (exchange.response_started or len(self._exchanges) > 1):
+        if exchange is None or not exchange.response_started:
             self.transport.write(encode_closing(Problem(ErrorCode.MALFORMED, detail)))
         self.transport.close()
 

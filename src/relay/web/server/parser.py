@@ -11,7 +11,10 @@ from starlette.types import Scope
 from relay.web.server.exchange import Exchange
 
 HEAD_BYTES = 64 * 1024
-"""Size limit for the request line and headers together. It also applies to trailers and chunk extensions."""
+"""Size limit for the request line and headers together. It also applies to trailers and chunk extensions.
+
+It bounds memory, and is checked after each read. A larger head is accepted if the read that exceeds the limit ends it.
+"""
 
 _FRAMING = (b"content-length", b"transfer-encoding")
 
