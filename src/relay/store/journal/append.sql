@@ -21,7 +21,7 @@ from append_events_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $1
 -- else needs handling (outdated caches, a rate limit, an ordered endpoint, a used key), write nothing and return no
 -- row. The first line labels the statement in pg_stat_activity.
 /* append_events, one event */
-with usual as materialized (
+with eligible as materialized (
     select from versions v
     where v.rules = $21 and v.credentials = $22 and v.schemas = $23
       and not exists (select from tenants t where t.id = $4 and t.events_per_second is not null)
@@ -32,10 +32,10 @@ with usual as materialized (
     insert into idempotency_keys
         (tenant, source, key, fingerprint, receipt_id, journal_day, answer_head, answer_tail, expires_at)
     select $4, $5::text, $26::text, $27, $1::uuid, $2::date, $28, $29, now() + make_interval(secs => $30)
-    from usual where $26 is not null
+    from eligible where $26 is not null
     on conflict do nothing returning true
 ), head as (
-    update journal_heads h set next_number = h.next_number + 1 from usual
+    update journal_heads h set next_number = h.next_number + 1 from eligible
     where h.partition = $3 and ($26 is null or exists (select from claimed))
     returning h.next_number - 1 as number
 ), delivery as (

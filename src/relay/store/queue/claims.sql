@@ -6,6 +6,9 @@
 -- Both return one row per leased delivery, and one row with null delivery columns for each other endpoint that has
 -- pending deliveries. `seconds` is the time until the endpoint should be visited again. `written_by` is the low 32 bits
 -- of the id of the transaction that queued the delivery. It is valid on `timeline` and precedes `before_xid`.
+--
+-- In `endpoint_state`, `looked_from` is the due time from which claims read the queue (see scans.sql). `found_closed_at`
+-- and `found_closed_reason` record that a limit blocks the endpoint, whereas a `closed` circuit breaker blocks nothing.
 
 -- name: claim_unblocked
 -- parameters: endpoints uuid[], busy integer[], windows integer[], shares integer[], token uuid,
