@@ -5,7 +5,6 @@ from __future__ import annotations
 import argparse
 import functools
 import json
-from pathlib import Path
 
 from benchmarks.compare import command
 from benchmarks.compare.report import table
@@ -33,8 +32,16 @@ async def compare(options: argparse.Namespace) -> None:
 
 def main() -> None:
     parser = command.new_parser("benchmarks.compare", __doc__, rounds=3, seconds=6)
-    parser.add_argument("--only", type=scenario_names, default=list(SCENARIOS), metavar=",".join(SCENARIOS))
-    parser.add_argument("--output", type=Path, metavar="FILE", help="also write every round's figures as JSON")
+    parser.add_argument(
+        "--only",
+        type=scenario_names,
+        default=list(SCENARIOS),
+        metavar=",".join(SCENARIOS),
+        help="the scenarios to run; default: all",
+    )
+    parser.add_argument(
+        "--output", type=command.output_file, metavar="FILE", help="also write every round's figures as JSON"
+    )
     command.run(compare(parser.parse_args()))
 
 

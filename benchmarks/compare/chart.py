@@ -8,7 +8,6 @@ import json
 import statistics
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
-from pathlib import Path
 
 from benchmarks.compare import command
 from benchmarks.compare.deployment import Deployment
@@ -73,7 +72,9 @@ def main() -> None:
     parser = command.new_parser("benchmarks.compare.chart", __doc__, rounds=3, seconds=3)
     parser.add_argument("--rates", type=command.positive(int), nargs="+", default=RATES, metavar="RATE")
     default = ROOT / "docs/performance/latency.svg"
-    parser.add_argument("--output", type=Path, default=default, metavar="FILE", help="the JSON is written beside it")
+    parser.add_argument(
+        "--output", type=command.output_file, default=default, metavar="FILE", help="the JSON is written beside it"
+    )
     command.run(chart(parser.parse_args()))
 
 

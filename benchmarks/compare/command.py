@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import contextlib
 import math
 import signal
 import sys
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from pathlib import Path
 from typing import Any
 
 import uvloop
@@ -29,18 +31,28 @@ def progress(line: str) -> None:
 def positive(kind: type[int | float]) -> Callable[[str], float]:
     """Return an argparse type for finite numbers above zero."""
 
-    def positive_number(text: str) -> float:
-        if not 0 < kind(text) < math.inf:
-            raise ValueError(text)
-        return kind(text)
+    def parse(text: str) -> float:
+        with contextlib.suppress(ValueError):
+            if 0 < kind(text) < math.inf:
+                return kind(text)
+        raise argparse.ArgumentTypeError(f"{text!r} is not a positive {'integer' if kind is int else 'number'}")
 
-    return positive_number
+    return parse
 
 
 def load_seconds(text: str) -> float:
-    if not MIN_SECONDS <= float(text) <= MAX_SECONDS:
+    seconds = positive(float)(text)
+    if not MIN_SECONDS <= seconds <= MAX_SECONDS:
         raise argparse.ArgumentTypeError(f"must be from {MIN_SECONDS:g} to {MAX_SECONDS:g}")
-    return float(text)
+    return seconds
+
+
+def output_file(text: str) -> Path:
+    """Check an output path before the benchmark runs, so that a typo does not cost its results."""
+    path = Path(text)
+    if path.is_dir() or not path.parent.is_dir():
+        raise argparse.ArgumentTypeError(f"{text!r} is not a file name in an existing directory")
+    return path
 
 
 def new_parser(module: str, description: str | None, *, rounds: int, seconds: float) -> argparse.ArgumentParser:
@@ -48,7 +60,11 @@ def new_parser(module: str, description: str | None, *, rounds: int, seconds: fl
     parser.add_argument("--against", metavar="COMMIT", help="a commit, or the path of a checkout with a .venv")
     parser.add_argument("--rounds", type=positive(int), default=rounds, metavar="N", help="default: %(default)s")
     parser.add_argument(
-        "--seconds", type=load_seconds, default=seconds, metavar="S", help="of each load; default: %(default)s"
+        "--seconds",
+        type=load_seconds,
+        default=seconds,
+        metavar="S",
+        help=f"the duration of each load, from {MIN_SECONDS:g} to {MAX_SECONDS:g}; default: %(default)s",
     )
     return parser
 

@@ -124,7 +124,7 @@ async def _costs(
     events = await post(seconds)
     await traffic.settle()
     figures = with_total("CPU per event", "µs", growth(cpu, relay.cpu_seconds(), 1e6 / len(events)))
-    figures |= _memory(relay, "after the load")
+    figures |= {"events": len(events)} | _memory(relay, "after the load")
     written = growth(storage, await relay.storage_bytes(), 1 / len(events))
     await relay.sql.execute("vacuum")
     vacuumed = growth(storage, await relay.storage_bytes(), 1 / len(events))

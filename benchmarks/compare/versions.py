@@ -39,7 +39,7 @@ def find_version(reference: str, report: Callable[[str], None]) -> Version:
         ) from error
     checkout = CACHE / commit
     if not (checkout / ".installed").exists():
-        report(f"installing {commit[:7]} into {checkout}")
+        report(f"installing {commit[:7]} into {checkout}, which takes up to a minute")
         _install(commit, checkout)
     return Version(commit[:7], str(checkout / ".venv/bin/python"))
 

@@ -88,7 +88,7 @@ class Organization:
         figures |= {
             "TLS handshakes per 100 events": percent["handshakes"],
             "resumed TLS sessions per 100 events": percent["resumed"],
-            "500 responses per 100 events": percent["failed"],
+            "500 responses per 100 events, with retries": percent["failed"],
             "events": len(events),
             "backlog at the end": await self._relay.env.count_pending(),
             **with_total("memory at the end", "MiB", self._relay.memory_mib()),
@@ -147,7 +147,7 @@ async def measure(customers: int, rate: float, seconds: float) -> int:
     async with deploy(WORKING_TREE) as relay:
         log = relay.env.directory / "arrivals"
         async with start_organization(relay, customers, str(log)) as organization:
-            progress("sending each healthy customer its first event")
+            progress("sending each healthy customer its first event, which takes up to a minute")
             await organization.warm_up(sorted(healthy, reverse=True))
             await organization.phase("settling", settling, interval)
             without = await organization.phase("healthy endpoints only", baseline, interval)

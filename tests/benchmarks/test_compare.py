@@ -15,7 +15,7 @@ import pytest
 
 from benchmarks.compare.__main__ import scenario_names
 from benchmarks.compare.chart import draw, figure_name
-from benchmarks.compare.command import load_seconds, positive
+from benchmarks.compare.command import load_seconds, output_file, positive
 from benchmarks.compare.load import Accepted
 from benchmarks.compare.payloads import MIN_BYTES, order_event
 from benchmarks.compare.report import table
@@ -69,7 +69,7 @@ def test_scenario_names_are_validated():
 
 @pytest.mark.parametrize("text", ["0", "-1", "nan", "inf", "soon"])
 def test_durations_must_be_positive_and_finite(text):
-    with pytest.raises(ValueError, match=text):
+    with pytest.raises(argparse.ArgumentTypeError, match=text):
         positive(float)(text)
 
 
@@ -77,6 +77,12 @@ def test_durations_must_be_positive_and_finite(text):
 def test_load_must_be_measurable(text):
     with pytest.raises(argparse.ArgumentTypeError):
         load_seconds(text)
+
+
+@pytest.mark.parametrize("name", ["missing/figures.json", "."])
+def test_unusable_output_path_is_rejected(tmp_path, name):
+    with pytest.raises(argparse.ArgumentTypeError):
+        output_file(str(tmp_path / name))
 
 
 def test_installed_checkout_is_used_as_it_is(tmp_path):
