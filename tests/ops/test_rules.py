@@ -55,7 +55,13 @@ def test_configuration_and_rules_are_valid(programs: PrometheusPrograms) -> None
     assert f"{len(RULES)} rule files found" in result.stdout
 
 
-@pytest.mark.parametrize("path", RULE_TESTS, ids=lambda path: str(path.stem))
+@pytest.mark.parametrize(
+    "path",
+    [
+        pytest.param(path, id=path.stem, marks=pytest.mark.slow if path.stem == "processes" else ())
+        for path in RULE_TESTS
+    ],
+)
 def test_promtool_rule_tests_pass(programs: PrometheusPrograms, path: Path) -> None:
     result = run_promtool(programs, "test", "rules", path)
     assert result.returncode == 0, result.stdout + result.stderr

@@ -6,6 +6,8 @@ import pytest
 
 from relay.cli.main import main
 
+pytestmark = pytest.mark.slow
+
 
 def test_bench_drains_its_backlog(capsys):
     assert main(["loadtest", "bench", "--events", "1000", "--workers", "1", "--seconds", "0", "--json"]) == 0
@@ -16,7 +18,6 @@ def test_bench_drains_its_backlog(capsys):
     assert min(report[part]["rate"] for part in ("client_floor", "queue_floor", "drain")) > 0
 
 
-@pytest.mark.slow
 def test_fan_out_closes_every_receipt_once(capsys):
     """The command fails if a receipt does not close exactly once."""
     sizes = ["--endpoints", "20", "--events", "10", "--workers", "2", "--rounds", "1"]
