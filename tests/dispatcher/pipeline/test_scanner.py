@@ -58,6 +58,11 @@ async def test_narrow_period_is_short_after_one_slow_page_and_long_after_two():
     assert [await store.read(seconds) for seconds in (1, 5, 1, 5, 35, 0)] == [False, True, False, True, True, False]
 
 
+async def test_narrow_period_lasts_a_minute_at_most():
+    store = Store()
+    assert [await store.read(seconds) for seconds in (9, 5, 9, 59, 1, 0)] == [False, True, False, True, True, False]
+
+
 async def test_narrow_period_ends_when_idle_endpoints_cost_more_than_a_wide_scan():
     store = Store()
     await store.read(1.0)

@@ -1,9 +1,9 @@
 """Scan the queue for endpoints with deliveries that no notification has announced, such as retries.
 
 Scans become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The scanner then
-switches to narrow scans, which read only the recent part of each endpoint's queue, and spends at most a fortieth of the
-time on the slow pages of full ("wide") scans. A wide scan always covers every endpoint, because only it finds a
-delivery that committed late.
+switches to narrow scans, which read only the recent part of each endpoint's queue, and aims to spend a fortieth of the
+time on the slow pages of full ("wide") scans. Only a wide scan finds a delivery that committed late, so one starts at
+least once a minute and always covers every endpoint. A narrow scan that takes longer than a wide one is abandoned.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ MIN_INTERVAL_SECONDS = 0.010
 """Minimum time between the starts of two scans."""
 
 SLOW_SECONDS = 0.030
-NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
+NARROW_SECONDS, MAX_NARROW_SECONDS = 2.0, 60.0
+NARROW_TO_WIDE_RATIO = 40.0
 
 
 @dataclass(slots=True)
@@ -92,5 +93,6 @@ class Scanner:
             # Use the faster of the last two. A single slow scan usually means a stall, after which rows arrive late and
             # need another wide scan soon.
             seconds = min(self._scan.in_slow_pages, self._last_wide.in_slow_pages)
-            self._narrow_until = self._ended_at + max(self._narrow_seconds, NARROW_TO_WIDE_RATIO * seconds)
+            pause = min(NARROW_TO_WIDE_RATIO * seconds, MAX_NARROW_SECONDS)
+            self._narrow_until = self._ended_at + max(self._narrow_seconds, pause)
         self._last_wide = self._scan
