@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import os
+import signal
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from functools import partial
 
@@ -28,6 +29,8 @@ def run(
     body: Callable[[ForkedWorkers, asyncio.Event], Coroutine[None, None, None]],
 ) -> None:
     """Fork the workers of `roles`, then run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
+    # A launcher may have ignored this signal. The kernel would then discard every child's exit status.
+    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
     fork_if_pid1()
     workers = [role for role in roles for _ in range(worker_count(role, settings))]
     with startup_errors(), forked_workers(workers) as forked:

@@ -67,8 +67,6 @@ class ForkedWorkers:
         """Start forking one worker for each item of `roles`. Do nothing if this process cannot fork safely."""
         if threading.active_count() > 1 or not adopt_orphans(enabled=True):
             return
-        # A launcher may have ignored this signal. The kernel would then discard every child's exit status.
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
         pairs = [socket.socketpair() for _ in roles]
         report, loader_end = socket.socketpair()
         self._sockets = [(role, pair[0]) for role, pair in zip(roles, pairs, strict=True)]
