@@ -266,7 +266,7 @@ class HttpConnection(asyncio.Protocol):
             exchange.keep_alive = False
             if not exchange.more_body:
                 self._ignores_input = True
-                self.resume_reading()  # Closing with unread data would reset the connection.
+                self.resume_reading()  # Discard what has arrived. Unread data turns a close into a reset.
                 return
             exchange.disconnect()
         if exchange is None or not exchange.response_started:
