@@ -152,9 +152,9 @@ class PageMonitor:
             self._record_error(f"request to another origin: {request.method} {request.url}")
 
     def _on_failure(self, request: Request) -> None:
-        # Leaving a page aborts its event stream, polling, font and favicon. A download aborts its navigation.
-        is_poll = request.resource_type == "xhr" and request.method == "GET"
-        may_abort = is_poll or request.resource_type in {"eventsource", "document", "font", "other"}
+        # Leaving a page aborts whatever it is still loading, and a download aborts its navigation. A missing or blocked
+        # resource is still recorded, because it also causes a console error.
+        may_abort = request.method == "GET" or request.resource_type == "document"
         if not (may_abort and request.failure == "net::ERR_ABORTED"):
             self._record_error(f"request failed: {request.method} {request.url}: {request.failure}")
 
