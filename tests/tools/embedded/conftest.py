@@ -22,6 +22,7 @@ import asyncpg
 import pytest
 
 import relay
+from relay.portability.processes import read_process
 from relay.tools.embedded import running_dsn
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster
@@ -243,3 +244,9 @@ def nobody() -> OtherUser:
             continue
         return user
     pytest.skip("no Python that an ordinary user can run together with Relay's files")
+
+
+def has_exited(pid: int) -> bool:
+    """Return whether the process is gone, or is being torn down by the kernel and has lost its command line."""
+    process = read_process(pid)
+    return process is None or process.args == ("",)

@@ -22,7 +22,7 @@ from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.embedded.replication.roles import ALONE_FILE, ServerRoles, check_promotable, check_standalone
 from relay.tools.embedded.timing import Timing
-from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, message_with, rows
+from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, has_exited, message_with, rows
 
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name"
 
@@ -161,7 +161,7 @@ def test_furthest_standby_is_promoted_when_primary_is_lost(
     old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
     assert repair_until_streaming(folder, servers)
-    assert read_process(old_primary) is None
+    assert has_exited(old_primary)
     assert primary_of(folder) == [ahead]
     assert rows(before, "SELECT n FROM kept ORDER BY n") == [(1,), (2,)]
     write(folder)
@@ -181,7 +181,7 @@ def test_primary_without_directory_is_stopped_before_promotion(folder: Path, ser
     old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
     servers.repair()
-    assert read_process(old_primary) is None
+    assert has_exited(old_primary)
 
 
 @pytest.mark.slow
@@ -191,7 +191,7 @@ def test_unresponsive_standby_is_restarted_before_promotion(folder: Path, server
     os.kill(frozen, signal.SIGSTOP)
     remove(folder, "r1")
     assert repair_until_streaming(folder, servers)
-    assert read_process(frozen) is None
+    assert has_exited(frozen)
     assert stored_rows(folder) == [1]
 
 
@@ -396,7 +396,7 @@ def test_orphaned_primary_without_directory_is_stopped_before_promotion(folder: 
     remove(folder, "r1")
     servers = EmbeddedReplicas(folder, 3, quorum=2)
     servers.start()
-    assert read_process(old_primary) is None
+    assert has_exited(old_primary)
     assert primary_of(folder) == ["r2"]
     assert stored_rows(folder) == [1, 2]
     servers.stop()

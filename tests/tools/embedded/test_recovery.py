@@ -23,7 +23,15 @@ from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.timing import Timing
 from tests.support.logs import logged_text
-from tests.tools.embedded.conftest import READY_SECONDS, cancel_at, fetch, message_with, rows, server_process
+from tests.tools.embedded.conftest import (
+    READY_SECONDS,
+    cancel_at,
+    fetch,
+    has_exited,
+    message_with,
+    rows,
+    server_process,
+)
 
 MakeServer = Callable[..., EmbeddedServer]
 ENDLESS = "SELECT count(*) FROM generate_series(1, 1000000000000)"
@@ -117,7 +125,7 @@ def test_orphaned_backends_are_terminated(initialized: Path, make_server: MakeSe
         kill(server)
         assert wait_until(lambda: find_orphans(str(name)) == [child], READY_SECONDS)
         server.start()
-        assert read_process(child) is None
+        assert has_exited(child)
         client.communicate(timeout=READY_SECONDS)
         assert client.returncode != 0
 
@@ -135,7 +143,7 @@ async def test_orphaned_server_is_adopted(initialized: Path, make_server: MakeSe
     assert await fetch(server.dsn, "SELECT pg_postmaster_start_time()") == [before]
     pid = server.pid
     server.stop()
-    assert read_process(pid) is None
+    assert has_exited(pid)
 
 
 async def test_orphaned_server_with_other_settings_is_restarted(initialized: Path, make_server: MakeServer) -> None:
