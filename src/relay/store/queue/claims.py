@@ -15,7 +15,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
 from relay.store.replication.quorum import XidEpoch
@@ -101,6 +101,25 @@ class Claim:
         }
 
 
+class _LeaseRequest(NamedTuple):
+    """The arguments of `ClaimStore.claim`."""
+
+    endpoints: Sequence[UUID]
+    batch: int
+    token: UUID
+    lease_seconds: float
+    allowance: Allowance
+    quorum: bool
+
+    def concurrency(self) -> tuple[list[int], list[int]]:
+        """Return each endpoint's deliveries in flight in this process, and its concurrency limit."""
+        allowance = self.allowance
+        return (
+            [allowance.busy.get(each, 0) for each in self.endpoints],
+            [allowance.windows.get(each, allowance.others) for each in self.endpoints],
+        )
+
+
 class ClaimStore:
     """Claims from the delivery queue. `database` may commit asynchronously."""
 
@@ -131,32 +150,10 @@ class ClaimStore:
         Raises:
             ClaimInterrupted: The database failed after the leases were committed.
         """
-        limits = (
-            endpoints,
-            [allowance.busy.get(each, 0) for each in endpoints],
-            [allowance.windows.get(each, allowance.others) for each in endpoints],
-        )
-        rows: list[asyncpg.Record] = []
+        request = _LeaseRequest(endpoints, batch, token, lease_seconds, allowance, quorum)
         async with self._database.connection() as connection:
             session = connection.get_server_pid()
-            if not allowance.stuck and allowance.suspect >= len(endpoints):
-                shares = [(batch + index) // len(endpoints) for index in reversed(range(len(endpoints)))]
-                rows = await connection.fetch(
-                    statements.text("claim_unblocked"), *limits, shares, token, lease_seconds, quorum
-                )
-            rows = rows or await connection.fetch(
-                statements.text("claim_deliveries"),
-                *limits,
-                allowance.stuck,
-                allowance.suspect,
-                batch,
-                token,
-                lease_seconds,
-                self._limits.breaker is not None,
-                self._limits.timeout_seconds,
-                PROBE_GRACE_SECONDS,
-                quorum,
-            )
+            rows = await _lease_unblocked(connection, request) or await _lease_any(connection, request, self._limits)
         leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
         try:
             events = await self._events(leased)
@@ -181,6 +178,41 @@ class ClaimStore:
             rows = await connection.fetch(statements.text("read_claimed_events"), list(days.values()), list(days))
         older = {row["receipt_id"]: row for row in rows}
         return [older.get(row["receipt_id"]) if row["event_id"] is None else row for row in leased]
+
+
+async def _lease_unblocked(connection: Connection, request: _LeaseRequest) -> list[asyncpg.Record]:
+    """Run the cheap statement for the common case. Return no rows if any endpoint needs `_lease_any`."""
+    count = len(request.endpoints)
+    if request.allowance.stuck or request.allowance.suspect < count:
+        return []
+    shares = [(request.batch + index) // count for index in reversed(range(count))]
+    return await connection.fetch(
+        statements.text("claim_unblocked"),
+        request.endpoints,
+        *request.concurrency(),
+        shares,
+        request.token,
+        request.lease_seconds,
+        request.quorum,
+    )
+
+
+async def _lease_any(connection: Connection, request: _LeaseRequest, limits: QueueLimits) -> list[asyncpg.Record]:
+    """Run the statement that handles endpoints in any state."""
+    return await connection.fetch(
+        statements.text("claim_deliveries"),
+        request.endpoints,
+        *request.concurrency(),
+        request.allowance.stuck,
+        request.allowance.suspect,
+        request.batch,
+        request.token,
+        request.lease_seconds,
+        limits.breaker is not None,
+        limits.timeout_seconds,
+        PROBE_GRACE_SECONDS,
+        request.quorum,
+    )
 
 
 def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
