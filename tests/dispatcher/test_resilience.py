@@ -40,7 +40,6 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http.request import HttpDestination
-from tests.dispatcher.maintenance.test_retention import move_to_just_before
 from tests.store.harness import single_connection
 from tests.support.claiming import claim_due
 from tests.support.deliveries import new_id
@@ -48,6 +47,7 @@ from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.failing_inserts import reject_attempt_inserts
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
+from tests.support.partitions import move_to_just_before
 from tests.support.receiver import Receiver
 from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import fast_runtime
@@ -210,7 +210,8 @@ async def test_connection_lost_while_reading_an_older_event_costs_no_attempt(
     harness: DispatchHarness, receiver: Receiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     receipt = await harness.event(await harness.endpoint(receiver.url("/ok")))
-    await move_to_just_before(harness, receipt, datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0))
+    midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
+    await move_to_just_before(harness.database, receipt, midnight)
     text, disconnect = statements.text, "select pg_terminate_backend(pg_backend_pid()), $1::date[], $2::uuid[]"
     monkeypatch.setattr(statements, "text", lambda name: disconnect if name == "read_claimed_events" else text(name))
     async with harness.dispatching():

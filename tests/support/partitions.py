@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import date, timedelta
+from datetime import date, datetime, timedelta
 from uuid import UUID
 
 from relay.domain import ids
@@ -62,6 +62,20 @@ where $4::interval is not null and $2::date is not null and delivery_id = any (a
     select d.id from deliveries d where d.receipt_id = any ($1::uuid[])))
 """
 
+_MOVE_EVENT = """
+update journal set day = $3::date, receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid where receipt_id = $1
+"""
+_MOVE_DELIVERY = """
+update deliveries set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
+    receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid
+where receipt_id = $1
+"""
+_MOVE_RECEIPT = """
+update receipts set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
+    event_id = event_id_of(id, event_id)
+where id = $1
+"""
+
 
 async def backdate(database: Database, receipts: list[UUID], days: int) -> list[UUID]:
     """Move events and their related rows `days` days into the past, and return their new receipt ids.
@@ -78,6 +92,15 @@ async def backdate(database: Database, receipts: list[UUID], days: int) -> list[
             for statement in (_AGE, _AGE_GENERATIONS, _AGE_DELIVERIES, _AGE_RECEIPTS, _AGE_KEYS):
                 await connection.execute(statement, *moved)
     return aged
+
+
+async def move_to_just_before(database: Database, receipt: UUID, midnight: datetime) -> None:
+    """Backdate an event to the last millisecond before `midnight`."""
+    digits = f"{int(midnight.timestamp() * 1000) - 1:012x}"
+    day = (midnight - timedelta(days=1)).date()
+    async with database.transaction() as connection:
+        for statement in (_MOVE_EVENT, _MOVE_DELIVERY, _MOVE_RECEIPT):
+            await connection.execute(statement, receipt, f"{digits[:8]}-{digits[8:]}", day)
 
 
 async def create_partition(database: Database, parent: str, day: date) -> None:

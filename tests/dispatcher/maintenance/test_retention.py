@@ -16,7 +16,7 @@ from relay.store.maintenance.retention import RetentionPeriods
 from tests.support.consistency import assert_consistent
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
 from tests.support.installation import eventually
-from tests.support.partitions import DROP_FUTURE_PARTITIONS, backdate, create_partition
+from tests.support.partitions import DROP_FUTURE_PARTITIONS, backdate, create_partition, move_to_just_before
 from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 
@@ -168,7 +168,7 @@ async def test_ingest_and_delivery_work_without_partitions(harness: DispatchHarn
     )
     _, yesterdays = await harness.events(2, await harness.endpoint(receiver.url("/ok")))
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
-    await move_to_just_before(harness, yesterdays, midnight)
+    await move_to_just_before(harness.database, yesterdays, midnight)
     assert await value(harness, "select count(*) from journal_default") == 2
     async with harness.dispatching(runtime=FAST_RUNTIME), harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 2)
@@ -182,31 +182,6 @@ async def test_ingest_and_delivery_work_without_partitions(harness: DispatchHarn
 
 def measured(harness: DispatchHarness) -> list[QueueMeasured]:
     return harness.emitted(QueueMeasured)
-
-
-async def move_to_just_before(harness: DispatchHarness, receipt: Any, midnight: datetime) -> None:
-    """Backdate an event to the last millisecond before `midnight`."""
-    digits = f"{int(midnight.timestamp() * 1000) - 1:012x}"
-    id_prefix = f"{digits[:8]}-{digits[8:]}"
-    day = (midnight - timedelta(days=1)).date()
-    await harness.execute(_MOVE_EVENT, receipt, id_prefix, day)
-    await harness.execute(_MOVE_DELIVERY, receipt, id_prefix, day)
-    await harness.execute(_MOVE_RECEIPT, receipt, id_prefix, day)
-
-
-_MOVE_EVENT = """
-update journal set day = $3::date, receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid where receipt_id = $1
-"""
-_MOVE_DELIVERY = """
-update deliveries set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
-    receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid
-where receipt_id = $1
-"""
-_MOVE_RECEIPT = """
-update receipts set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
-    event_id = event_id_of(id, event_id)
-where id = $1
-"""
 
 
 async def test_removed_endpoint_secret_is_deleted(harness: DispatchHarness, receiver: Receiver) -> None:
