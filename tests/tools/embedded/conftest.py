@@ -247,6 +247,6 @@ def nobody() -> OtherUser:
 
 
 def has_exited(pid: int) -> bool:
-    """Return whether the process is gone, or is being torn down by the kernel and has lost its command line."""
+    """Return whether the process is gone, or Linux is tearing it down and has removed its command line."""
     process = read_process(pid)
-    return process is None or process.args == ("",)
+    return process is None or (process.is_exact and process.args == ("",))
