@@ -169,8 +169,12 @@ async def collect_plans(dsn: str, rows: int) -> dict[str, dict[str, PlanSummary]
     for statement in EXPLAINED:
         await prepare(soon, statement)
     found["not_analyzed"] = await plans_of(soon)
+    # An external server may keep PostgreSQL's default sample size. The embedded server takes a smaller sample.
+    await filler.execute("set default_statistics_target = 100")
     await bulk.analyze(filler)
     found["replanned"] = await plans_of(early)
+    await filler.execute("reset default_statistics_target")
+    await bulk.analyze(filler)
     late = await session(dsn)
     for statement in EXPLAINED:
         await prepare(late, statement)

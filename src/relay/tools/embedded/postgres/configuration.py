@@ -162,6 +162,11 @@ def _autovacuum() -> Sequence[PostgresSetting]:
         PostgresSetting("autovacuum_naptime", "10s", "Queue tables produce dead rows quickly."),
         PostgresSetting("autovacuum_vacuum_cost_limit", "2000", "Let vacuum keep up with the queue."),
         PostgresSetting("autovacuum_vacuum_scale_factor", "0.05", "Vacuum earlier than the default of 20% dead rows."),
+        PostgresSetting(
+            "default_statistics_target",
+            "10",
+            "Sample 3,000 rows instead of 30,000. ANALYZE runs often, and its CPU time delays deliveries.",
+        ),
     )
 
 
