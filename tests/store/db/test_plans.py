@@ -37,7 +37,15 @@ ROWS = 100_000
 ENDPOINTS = 2_000
 LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
 DATABASE = "relay_plans"
-STAGES = ("filled_after_planning", "not_analyzed", "replanned", "analyzed")
+EMBEDDED_STATISTICS_TARGET, DEFAULT_STATISTICS_TARGET = 10, 100
+STAGES = (
+    "filled_after_planning",
+    "not_analyzed",
+    "replanned_small_sample",
+    "analyzed_small_sample",
+    "replanned",
+    "analyzed",
+)
 
 # Plans do not show the constraint that an insert relies on, or the statements inside a function.
 UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "keep_verification"} | {
@@ -153,6 +161,11 @@ async def fill(connection: Connection, rows: int = ROWS, endpoints: int = ENDPOI
     )
 
 
+async def analyze(connection: Connection, statistics_target: int) -> None:
+    await connection.execute(f"set default_statistics_target = {statistics_target}")
+    await bulk.analyze(connection)
+
+
 async def plans_of(connection: Connection) -> dict[str, PlanSummary]:
     return {each.name: await explain(connection, each) for each in EXPLAINED}
 
@@ -169,17 +182,15 @@ async def collect_plans(dsn: str, rows: int) -> dict[str, dict[str, PlanSummary]
     for statement in EXPLAINED:
         await prepare(soon, statement)
     found["not_analyzed"] = await plans_of(soon)
-    # An external server may keep PostgreSQL's default sample size. The embedded server takes a smaller sample.
-    await filler.execute("set default_statistics_target = 100")
-    await bulk.analyze(filler)
-    found["replanned"] = await plans_of(early)
-    await filler.execute("reset default_statistics_target")
-    await bulk.analyze(filler)
-    late = await session(dsn)
-    for statement in EXPLAINED:
-        await prepare(late, statement)
-    found["analyzed"] = await plans_of(late)
-    for each in (early, soon, filler, late):
+    for target, suffix in ((EMBEDDED_STATISTICS_TARGET, "_small_sample"), (DEFAULT_STATISTICS_TARGET, "")):
+        await analyze(filler, target)
+        found[f"replanned{suffix}"] = await plans_of(early)
+        late = await session(dsn)
+        for statement in EXPLAINED:
+            await prepare(late, statement)
+        found[f"analyzed{suffix}"] = await plans_of(late)
+        await late.close()
+    for each in (early, soon, filler):
         await each.close()
     return found
 
@@ -209,7 +220,7 @@ def full_database(full_plans: dict[str, dict[str, PlanSummary]], plans_dsn: str)
         filler = await session(plans_dsn)
         if not await filler.fetchval("select exists (select from endpoints)"):
             await fill(filler)
-            await bulk.analyze(filler)
+            await analyze(filler, DEFAULT_STATISTICS_TARGET)
         await filler.close()
 
     asyncio.run(fill_if_empty())
