@@ -70,7 +70,9 @@ class _Forwarder(asyncio.Protocol):
         self._peer.resume_reading()
 
     def connection_lost(self, _: Exception | None) -> None:
-        self._peer.close()
+        # A second close() breaks asyncio's TLS transport, and asyncpg still uses it to end the session.
+        if not self._peer.is_closing():
+            self._peer.close()
 
 
 class _Client(_Forwarder):
