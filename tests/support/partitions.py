@@ -62,20 +62,6 @@ where $4::interval is not null and $2::date is not null and delivery_id = any (a
     select d.id from deliveries d where d.receipt_id = any ($1::uuid[])))
 """
 
-_MOVE_EVENT = """
-update journal set day = $3::date, receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid where receipt_id = $1
-"""
-_MOVE_DELIVERY = """
-update deliveries set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
-    receipt_id = overlay(receipt_id::text placing $2 from 1)::uuid
-where receipt_id = $1
-"""
-_MOVE_RECEIPT = """
-update receipts set journal_day = $3::date, id = overlay(id::text placing $2 from 1)::uuid,
-    event_id = event_id_of(id, event_id)
-where id = $1
-"""
-
 
 async def backdate(database: Database, receipts: list[UUID], days: int) -> list[UUID]:
     """Move events and their related rows `days` days into the past, and return their new receipt ids.
@@ -83,24 +69,24 @@ async def backdate(database: Database, receipts: list[UUID], days: int) -> list[
     All events must be from the same day.
     """
     (day,) = {ids.day_of(each) for each in receipts}
-    target_day = day - timedelta(days=days)
-    await create_partition(database, "journal", target_day)
+    await create_partition(database, "journal", day - timedelta(days=days))
     aged = [UUID(int=each.int - (days * 86_400_000 << 80)) for each in receipts]
-    async with database.transaction() as connection:
-        for receipt, old in zip(receipts, aged, strict=True):
-            moved = ([receipt], target_day, str(old)[:13], timedelta(days=days))
-            for statement in (_AGE, _AGE_GENERATIONS, _AGE_DELIVERIES, _AGE_RECEIPTS, _AGE_KEYS):
-                await connection.execute(statement, *moved)
+    await _move(database, dict(zip(receipts, aged, strict=True)), timedelta(days=days))
     return aged
 
 
 async def move_to_just_before(database: Database, receipt: UUID, midnight: datetime) -> None:
-    """Backdate an event to the last millisecond before `midnight`."""
-    digits = f"{int(midnight.timestamp() * 1000) - 1:012x}"
-    day = (midnight - timedelta(days=1)).date()
+    """Move an event's ids to the last millisecond before `midnight`. Keep its timestamps, and create no partition."""
+    milliseconds = int(midnight.timestamp() * 1000) - 1
+    await _move(database, {receipt: UUID(int=milliseconds << 80 | receipt.int % 2**80)}, timedelta(0))
+
+
+async def _move(database: Database, new_ids: dict[UUID, UUID], age: timedelta) -> None:
+    """Give each event's rows the time prefix and day of its new id, and subtract `age` from their timestamps."""
     async with database.transaction() as connection:
-        for statement in (_MOVE_EVENT, _MOVE_DELIVERY, _MOVE_RECEIPT):
-            await connection.execute(statement, receipt, f"{digits[:8]}-{digits[8:]}", day)
+        for receipt, new_id in new_ids.items():
+            for statement in (_AGE, _AGE_GENERATIONS, _AGE_DELIVERIES, _AGE_RECEIPTS, _AGE_KEYS):
+                await connection.execute(statement, [receipt], ids.day_of(new_id), str(new_id)[:13], age)
 
 
 async def create_partition(database: Database, parent: str, day: date) -> None:
