@@ -26,6 +26,7 @@ from relay.store.db.database import _SESSION_SETTINGS, Connection
 from relay.store.db.statements import Statement
 from relay.store.dead_letters.listing import MIN_TIME, DeadLetters
 from relay.store.queue.scans import FIRST_ENDPOINT
+from relay.tools.embedded.postgres.configuration import STATISTICS_TARGET as EMBEDDED_STATISTICS_TARGET
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, event, idempotency_key, new_id, single_connection, throttled_for
 from tests.support.claiming import claim_arguments
@@ -37,7 +38,7 @@ ROWS = 100_000
 ENDPOINTS = 2_000
 LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
 DATABASE = "relay_plans"
-EMBEDDED_STATISTICS_TARGET, DEFAULT_STATISTICS_TARGET = 10, 100
+DEFAULT_STATISTICS_TARGET = 100
 STAGES = (
     "filled_after_planning",
     "not_analyzed",

@@ -14,6 +14,7 @@ from relay.portability.files import fsync_leaves_drive_cache
 
 SETTINGS_FILE = "relay.conf"
 HBA_FILE = "pg_hba.conf"
+STATISTICS_TARGET = 10
 
 INCLUDE = f"""
 # Relay rewrites this included file at each start. Settings below this line override it.
@@ -164,8 +165,8 @@ def _autovacuum() -> Sequence[PostgresSetting]:
         PostgresSetting("autovacuum_vacuum_scale_factor", "0.05", "Vacuum earlier than the default of 20% dead rows."),
         PostgresSetting(
             "default_statistics_target",
-            "10",
-            "Sample 3,000 rows instead of 30,000. ANALYZE runs often, and its CPU time delays deliveries.",
+            str(STATISTICS_TARGET),
+            "Sample fewer rows. ANALYZE runs often, and its CPU time delays deliveries.",
         ),
     )
 
