@@ -20,6 +20,9 @@ from relay.web.server.server import serve
 
 Headers = Iterable[tuple[str, str]]
 
+_TIMEOUTS = ConnectionTimeouts(grace=0.0, half_closed=0.0)
+"""These tests' clients half-close a connection only when they disconnect."""
+
 
 @dataclass(frozen=True, slots=True)
 class Reply:
@@ -102,9 +105,7 @@ async def served(app: ASGIApp) -> AsyncIterator[tuple[str, int]]:
     stop = asyncio.Event()
     with socket.create_server(("127.0.0.1", 0)) as listener:
         serving = asyncio.create_task(
-            serve(
-                app, listener, stop=stop, ready=lambda: None, drain_seconds=30, timeouts=ConnectionTimeouts(grace=0.0)
-            )
+            serve(app, listener, stop=stop, ready=lambda: None, drain_seconds=30, timeouts=_TIMEOUTS)
         )
         try:
             yield listener.getsockname()

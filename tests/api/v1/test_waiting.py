@@ -45,11 +45,10 @@ async def until_waiting(harness: Harness, count: int) -> None:
     await harness.receipts.until(lambda: harness.receipts.last_size == count)
 
 
-async def until_poller_stops() -> None:
-    """Wait until the shared polling task has ended."""
-    pollers = [task for task in asyncio.all_tasks() if task.get_name() == "waiting for receipts"]
-    async with asyncio.timeout(DEADLINE):
-        await asyncio.gather(*pollers)
+def running_poller() -> asyncio.Task[None]:
+    """Return the shared polling task, which ends when no request is waiting."""
+    [poller] = (task for task in asyncio.all_tasks() if task.get_name() == "polling for waiting requests")
+    return poller
 
 
 async def test_wait_returns_when_receipt_closes(harness: Harness) -> None:
@@ -95,8 +94,9 @@ async def test_client_disconnect_ends_wait(harness: Harness) -> None:
     async with socket_client(harness) as client:
         request = wait_for(client, accepted)
         await until_waiting(harness, 1)
+        poller = running_poller()
         request.cancel()
-        await until_poller_stops()
+        await poller
 
 
 async def test_database_outage_fails_all_waiters(isolated_harness: Harness) -> None:
@@ -135,9 +135,10 @@ async def test_waiters_share_one_poll_that_stops_when_idle(harness: Harness) -> 
         asyncio.create_task(watcher.until_ready(each, seconds=DEADLINE, gone=disconnected)) for each in receipts * 2
     ]
     await watched.until(lambda: watched.polls >= 3)
+    poller = running_poller()
     await harness.sql("update receipts set outcome = 'delivered', closed_at = now(), acked = 1")
     await asyncio.gather(*waits)
-    await until_poller_stops()
+    await asyncio.wait_for(poller, DEADLINE)
     assert watched.max_concurrent == 1
     assert watched.polls < len(receipts)
 
