@@ -424,7 +424,7 @@ def session_cluster() -> Iterator[Cluster]:
 
 @pytest.fixture
 async def cluster(session_cluster: Cluster) -> AsyncIterator[Cluster]:
-    """The shared cluster, healed after the previous test."""
+    """The shared cluster, healed after the previous test. Any server can be the primary, on any timeline."""
     await session_cluster.heal()
     yield session_cluster
     session_cluster.thaw()

@@ -59,21 +59,21 @@ async def until_released(harness: DispatchHarness) -> None:
     await harness.until(was_released)
 
 
-async def void(harness: DispatchHarness, receipt: UUID, log_from: int, *, timeline: int | None = None) -> VoidResult:
+async def void(harness: DispatchHarness, cluster: Cluster, receipt: UUID, log_from: int) -> VoidResult:
     journal = Journal(harness.database, key_retention_seconds=60)
-    timeline = (await harness.queue.replication_status()).horizon.numbering.timeline if timeline is None else timeline
+    timeline = (await harness.queue.replication_status()).horizon.numbering.timeline
     results = await journal.void(
         [receipt],
         lsn_before=log_from,
         timeline=timeline,
         standbys=1,
-        names=["r2", "r3"],
-        standby_setting="ANY 1 (r2, r3)",
+        names=cluster.standbys,
+        standby_setting=f"ANY 1 ({', '.join(cluster.standbys)})",
     )
     return results[receipt]
 
 
-async def until_confirmed(harness: DispatchHarness, receipt: UUID, log_from: int) -> None:
+async def until_confirmed(harness: DispatchHarness, cluster: Cluster, receipt: UUID, log_from: int) -> None:
     """Wait until an attempt to void the event reports that it is replicated.
 
     The check compares the standbys with the primary's current WAL position, which background activity also advances
@@ -81,7 +81,7 @@ async def until_confirmed(harness: DispatchHarness, receipt: UUID, log_from: int
     """
 
     async def is_confirmed() -> bool:
-        result = await void(harness, receipt, log_from)
+        result = await void(harness, cluster, receipt, log_from)
         assert result is not VoidResult.VOID
         return result is VoidResult.CONFIRMED
 
@@ -182,7 +182,7 @@ async def test_event_voided_during_quorum_wait_is_never_sent(
         receipt = await harness.event(endpoint)
         await harness.until(lambda: harness.emitted(DeliveriesClaimed) != [])
         await eventually(partial(old_enough, harness), 30.0, "the event is old enough to be voided")
-        assert await void(harness, receipt, log_from) is VoidResult.VOID
+        assert await void(harness, cluster, receipt, log_from) is VoidResult.VOID
         cluster.thaw()
         await harness.event(endpoint)
         await until_closed(harness, 1)
@@ -198,7 +198,7 @@ async def test_event_replicated_before_void_is_kept_and_sent(
     log_from = await wal_position(harness)
     receipt = await harness.event(endpoint)
     await cluster.wait_until_streaming(*cluster.standbys)
-    await until_confirmed(harness, receipt, log_from)
+    await until_confirmed(harness, cluster, receipt, log_from)
     async with harness.dispatching(QUORUM):
         await until_closed(harness, 1)
 
@@ -211,16 +211,16 @@ async def test_replicated_event_is_never_voided_under_write_load(
     receipt = await harness.event(endpoint)
     await cluster.wait_until_streaming(*cluster.standbys)
     writing = asyncio.create_task(write_forever(harness))
-    results = {await void(harness, receipt, log_from) for _ in range(20)}
+    results = {await void(harness, cluster, receipt, log_from) for _ in range(20)}
     writing.cancel()
     with pytest.raises(asyncio.CancelledError):  # The writer must not have failed earlier.
         await writing
     assert results <= {VoidResult.CONFIRMED, VoidResult.UNKNOWN}
-    await until_confirmed(harness, receipt, log_from)
+    await until_confirmed(harness, cluster, receipt, log_from)
 
 
-async def test_missing_event_is_reported_void(harness: DispatchHarness) -> None:
-    assert await void(harness, new_id(), await wal_position(harness)) is VoidResult.VOID
+async def test_missing_event_is_reported_void(harness: DispatchHarness, cluster: Cluster) -> None:
+    assert await void(harness, cluster, new_id(), await wal_position(harness)) is VoidResult.VOID
 
 
 async def test_possibly_sent_event_is_not_voided(
@@ -233,7 +233,7 @@ async def test_possibly_sent_event_is_not_voided(
         await until_closed(harness, 1)
         cluster.freeze()
         await harness.event(endpoint)
-        assert await void(harness, receipt, log_from) is VoidResult.UNKNOWN
+        assert await void(harness, cluster, receipt, log_from) is VoidResult.UNKNOWN
         assert (await harness.delivery(receipt)).status is DeliveryStatus.DELIVERED
         cluster.thaw()
 
@@ -247,9 +247,7 @@ async def test_revived_event_needs_new_confirmation(
     )
     cluster.freeze()
     receipt = await harness.event(endpoint)
-    await harness.execute(
-        "select void_events($1, pg_current_wal_insert_lsn(), 1, 1, '{r2,r3}', 'ANY 1 (r2, r3)')", [receipt]
-    )
+    assert await void(harness, cluster, receipt, await wal_position(harness)) is VoidResult.VOID
     cluster.thaw()
     async with harness.dispatching(QUORUM):
         await harness.event(other)

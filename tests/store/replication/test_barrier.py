@@ -137,15 +137,15 @@ async def test_confirming_now_detects_unresponsive_standbys(
         assert await times_out(barrier, now=True)
 
 
-@pytest.mark.parametrize("standby_names", ["ANY 2 (r2, r3)", "FIRST 1 (r2, r3)"])
+@pytest.mark.parametrize("standby_names", ["ANY 2 ({}, {})", "FIRST 1 ({}, {})"])
 async def test_confirmation_honors_synchronous_standby_names(
     barrier: AdjustableBarrier, cluster: Cluster, local_database: Database, standby_names: str
 ) -> None:
-    await cluster.alter_system(synchronous_standby_names=standby_names)
+    await cluster.alter_system(synchronous_standby_names=standby_names.format(*cluster.standbys))
     try:
         async with barrier.running():
             assert await barrier.confirmed()
-            cluster.freeze("r2")
+            cluster.freeze(cluster.standbys[0])
             await commit(local_database)
             assert await times_out(barrier)
             cluster.thaw()
