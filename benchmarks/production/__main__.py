@@ -1,7 +1,7 @@
 """Measure Relay with many customers, slow TLS receivers, failures and dead endpoints: `make bench-customers`.
 
-Only the healthy customers get events at first, and then all of them. The exit code is 1 if the others slow the healthy
-ones down, if memory grows, or if an event for a healthy endpoint does not arrive.
+Two new deployments get the same events at the same times, but the first gets none for failing or dead endpoints.
+The exit code is 1 if those slow the healthy ones down, if memory grows, or if a healthy endpoint misses an event.
 """
 
 from __future__ import annotations
@@ -10,8 +10,8 @@ import argparse
 import asyncio
 import contextlib
 import random
-from collections.abc import AsyncIterator, Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import AsyncIterator, Container, Iterable, Sequence
+from dataclasses import dataclass, replace
 
 from benchmarks.compare.command import positive, progress, run
 from benchmarks.compare.deployment import Deployment, deploy
@@ -21,7 +21,7 @@ from benchmarks.compare.report import table
 from benchmarks.compare.scenarios import Figures, first_arrivals, growth, percentiles, wait_for_arrivals, with_total
 from benchmarks.compare.versions import WORKING_TREE
 from benchmarks.customers import seed_customers
-from benchmarks.production.population import Behavior, behavior, traffic
+from benchmarks.production.population import Behavior, behavior, only, traffic
 from benchmarks.production.receivers import MAX_ARRIVALS
 from benchmarks.production.verdict import checks
 from relay.domain import ids
@@ -32,11 +32,8 @@ from relay.tools.loadtest.sink import read_arrivals
 from tests.support.certificates import issue
 
 PAYLOAD_BYTES = 2_048
-BASELINE_SHARE = 0.15
-"""The duration of the phase without failing and dead endpoints, as a share of `--seconds`."""
-MIN_BASELINE_SECONDS = 60.0
 SETTLING_SECONDS = 20.0
-"""Unmeasured traffic before the first phase. The aftermath of the warm-up would otherwise raise the baseline's p99."""
+"""Unmeasured traffic after the warm-up, whose aftermath would otherwise raise the p99."""
 MEMORY_SAMPLES = 20
 """The number of samples in `--seconds`. Sampling can delay deliveries, so all phases use the same interval."""
 
@@ -134,34 +131,35 @@ async def start_organization(relay: Deployment, customers: int, log: str) -> Asy
         yield Organization(relay, receivers)
 
 
-async def measure(customers: int, rate: float, seconds: float) -> int:
+async def measure(name: str, customers: int, rate: float, seconds: float, behaviors: Container[Behavior]) -> Phase:
+    """Measure a new deployment. Every call has the same schedule, and posts the events of customers in `behaviors`."""
     rng = random.Random(0)
-    healthy = {number for number in range(1, customers + 1) if behavior(number) is Behavior.HEALTHY}
-    baseline_seconds = min(seconds, max(MIN_BASELINE_SECONDS, BASELINE_SHARE * seconds))
-    baseline, settling = (
-        [event for event in traffic(rng, customers, rate, span) if event[1] in healthy]
-        for span in (baseline_seconds, min(seconds, SETTLING_SECONDS))
-    )
+    settling = traffic(rng, customers, rate, min(seconds, SETTLING_SECONDS))
+    events = traffic(rng, customers, rate, seconds)
+    healthy = [number for number in range(customers, 0, -1) if behavior(number) is Behavior.HEALTHY]
     interval = seconds / MEMORY_SAMPLES
-    progress(f"creating {customers:,} customers")
+    progress(f"{name}: creating {customers:,} customers")
     async with deploy(WORKING_TREE) as relay:
         log = relay.env.directory / "arrivals"
         async with start_organization(relay, customers, str(log)) as organization:
-            progress("sending each healthy customer its first event, which takes up to a minute")
-            await organization.warm_up(sorted(healthy, reverse=True))
-            await organization.phase("settling", settling, interval)
-            without = await organization.phase("healthy endpoints only", baseline, interval)
-            mixed = await organization.phase("all endpoints", traffic(rng, customers, rate, seconds), interval)
+            progress(f"{name}: sending each healthy customer its first event, which takes up to a minute")
+            await organization.warm_up(healthy)
+            await organization.phase(f"{name}, settling", only(settling, {Behavior.HEALTHY}), interval)
+            phase = await organization.phase(name, only(events, behaviors), interval)
         arrived_at = first_arrivals(organization.healthy, read_arrivals(log))
-    before, after = (
-        percentiles("healthy: post to arrival", (arrived_at[each.delivery] - each.posted_at for each in phase.healthy))
-        | phase.figures
-        for phase in (without, mixed)
-    )
+    latencies = (arrived_at[each.delivery] - each.posted_at for each in phase.healthy)
+    return replace(phase, figures=percentiles("healthy: post to arrival", latencies) | phase.figures)
+
+
+async def compare(customers: int, rate: float, seconds: float) -> int:
+    """Print the figures with and without failing and dead endpoints, and return the exit code."""
+    workloads = {"healthy endpoints only": {Behavior.HEALTHY}, "all endpoints": set(Behavior)}
+    phases = {name: await measure(name, customers, rate, seconds, behaviors) for name, behaviors in workloads.items()}
     title = f"{customers:,} customers, {rate:g} events/s"
-    print(table(title, {"healthy endpoints only": [before], "all endpoints": [after]}), end="\n\n")
+    print(table(title, {name: [phase.figures] for name, phase in phases.items()}), end="\n\n")
+    baseline, mixed = phases.values()
     p99 = "healthy: post to arrival p99, ms"
-    results = checks(before[p99], after[p99], mixed.memory)
+    results = checks(baseline.figures[p99], mixed.figures[p99], mixed.memory)
     print(*results, sep="\n")
     return 0 if all(check.is_met for check in results) else 1
 
@@ -170,13 +168,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.production", description=__doc__)
     parser.add_argument("--customers", type=positive(int), default=10_000, help="default: %(default)s")
     parser.add_argument("--rate", type=positive(float), default=200, help="events per second; default: %(default)s")
-    parser.add_argument("--seconds", type=positive(float), default=600, help="with all endpoints; default: %(default)s")
+    parser.add_argument("--seconds", type=positive(float), default=600, help="of each deployment; default: %(default)s")
     options = parser.parse_args()
-    if options.rate * min(options.seconds, MIN_BASELINE_SECONDS) < 100:
-        parser.error("a p99 needs at least 100 events. Raise --rate or --seconds.")
-    if options.customers + 3 * options.rate * options.seconds > MAX_ARRIVALS:  # No phase is longer than --seconds.
+    if options.rate * min(options.seconds, SETTLING_SECONDS) < 100:
+        parser.error("each phase needs at least 100 events. Raise --rate or --seconds.")
+    if options.customers + options.rate * (SETTLING_SECONDS + options.seconds) > MAX_ARRIVALS:
         parser.error("the receivers cannot log that many events. Lower --rate or --seconds.")
-    run(measure(options.customers, options.rate, options.seconds))
+    run(compare(options.customers, options.rate, options.seconds))
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import random
+from collections.abc import Container, Iterable
 from enum import Enum, auto
 
 RESPONSE_SECONDS = (0.05, 0.3)
@@ -36,3 +37,8 @@ def traffic(rng: random.Random, customers: int, rate: float, seconds: float) -> 
     numbers = range(1, customers + 1)
     weights = list(itertools.accumulate(1 / number for number in numbers))
     return list(zip(times, rng.choices(numbers, cum_weights=weights, k=len(times)), strict=True))
+
+
+def only(events: Iterable[tuple[float, int]], behaviors: Container[Behavior]) -> list[tuple[float, int]]:
+    """Return the events whose customer has one of these behaviors."""
+    return [(time, customer) for time, customer in events if behavior(customer) in behaviors]

@@ -11,7 +11,7 @@ from collections import Counter
 import pytest
 
 from benchmarks.compare.versions import ROOT
-from benchmarks.production.population import FAILURE_PROBABILITY, Behavior, behavior, traffic
+from benchmarks.production.population import FAILURE_PROBABILITY, Behavior, behavior, only, traffic
 from benchmarks.production.verdict import checks
 
 FLAT = [100.0] * 20
@@ -29,6 +29,11 @@ def test_traffic_is_skewed_and_two_percent_of_it_fails():
     assert sum(number <= 100 for number in customers) > len(customers) / 2
     assert shares[Behavior.FAILING] * FAILURE_PROBABILITY == pytest.approx(0.02, rel=0.15)
     assert shares[Behavior.HANGING] + shares[Behavior.REFUSING] == pytest.approx(0.01, rel=0.25)
+
+
+def test_baseline_keeps_the_times_of_healthy_customers():
+    events = [(0.1, 1), (0.2, 7), (0.3, 20), (0.4, 120), (0.5, 2)]
+    assert only(events, {Behavior.HEALTHY}) == [(0.1, 1), (0.5, 2)]
 
 
 @pytest.mark.parametrize(
