@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.async_api import expect
 
 from relay.console.notices import NOTICES
@@ -9,6 +10,7 @@ from relay.console.pages.receipts.view import redrive_button
 from tests.console.browser.conftest import Visitor
 
 
+@pytest.mark.slow
 async def test_failure_is_explained_in_three_clicks_and_redriven_in_two_more(visitor: Visitor) -> None:
     relay = visitor.relay
     lost = relay.send("order.shipped")

@@ -88,6 +88,7 @@ def attempted(harness: DispatchHarness) -> int:
 
 
 @pytest.mark.parametrize("trigger", slow_after(1, TRIGGERS))
+@pytest.mark.slow
 async def test_flapping_broker_gets_increasing_cooldowns(
     harness: DispatchHarness, receiver: Receiver, server: StreamServer, trigger: str
 ) -> None:

@@ -114,6 +114,7 @@ async def test_event_is_delivered_to_telegram_and_discord(harness: ChatHarness) 
     assert [each["text"] for each in harness.messages("/discord/4711")] == [f"alert.raised\n```json\n{formatted}\n```"]
 
 
+@pytest.mark.slow
 async def test_event_is_delivered_to_slack(harness):
     endpoint = harness.add("slack://T1/B2", WEBHOOK_TOKEN, "--name", "deploys", "--type", "deploy.*")
     assert (endpoint["transport"], endpoint["rate_per_second"]) == ("slack", 1)
@@ -121,6 +122,7 @@ async def test_event_is_delivered_to_slack(harness):
     assert [each["text"] for each in harness.messages("/slack/B2")] == ["deploy.done\n\n{}"]
 
 
+@pytest.mark.slow
 async def test_mentions_never_notify_anyone(harness: ChatHarness) -> None:
     """Covers the first send, a retry, a replay and a test event."""
     endpoint = harness.create("discord://4712", WEBHOOK_TOKEN, "pings", "ping.*")
@@ -141,6 +143,7 @@ async def _has_three_messages(harness: ChatHarness) -> bool:
     return len(harness.messages("/discord/4712")) == 3
 
 
+@pytest.mark.slow
 async def test_rejected_token_disables_the_endpoint_until_rotated(harness: ChatHarness) -> None:
     """A re-driven delivery waits, with a reason in the API, until the endpoint is resumed."""
     endpoint = harness.create("telegram://-1002", f"110201543:{BOT_SECRET}", "bills", "bill.*")
@@ -167,6 +170,7 @@ async def test_rejected_token_disables_the_endpoint_until_rotated(harness: ChatH
     assert len(harness.messages("/telegram/-1002")) == 1
 
 
+@pytest.mark.slow
 async def test_token_never_appears_in_api_metrics_or_logs(harness: ChatHarness) -> None:
     created = harness.add("discord://4713", WEBHOOK_TOKEN, "--type", "leak.*", "--name", "leaks")
     assert created["secret"] == "***"

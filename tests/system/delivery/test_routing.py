@@ -21,6 +21,7 @@ DELIVERED_SECONDS = 60.0
 RECOVERED_SECONDS = 60.0
 
 
+@pytest.mark.slow
 async def test_new_endpoint_is_routed_to_immediately_under_load(gateways_only: SharedRelay, receiver: Receiver) -> None:
     gateways = gateways_only.gateways
     load = Producer([gateway.url for gateway in gateways], connections=4)
