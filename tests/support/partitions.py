@@ -29,14 +29,9 @@ end $$
 """
 
 _AGE = """
-with moved as (
-    delete from journal where receipt_id = any ($1::uuid[]) returning *
-)
-insert into journal
-select ($2::date), overlay(m.receipt_id::text placing $3 from 1)::uuid, m.partition, m.number, m.tenant, m.source,
-       m.event_id, m.type, m.schema, m.received_at - $4::interval, m.content_type, m.payload, m.payload_sha256,
-       m.forwarded, m.hops, m.checked_us, m.assigned_us, m.committed_at - $4::interval
-from moved m
+update journal set receipt_id = overlay(receipt_id::text placing $3 from 1)::uuid, day = $2::date,
+    received_at = received_at - $4::interval, committed_at = committed_at - $4::interval
+where receipt_id = any ($1::uuid[])
 """
 _AGE_RECEIPTS = """
 update receipts set id = overlay(id::text placing $3 from 1)::uuid, journal_day = $2::date,
