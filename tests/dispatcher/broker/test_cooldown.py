@@ -21,7 +21,6 @@ from tests.support.installation import LOOPBACK
 from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 from tests.support.stream_server import StreamServer, valkey
-from tests.support.variants import slow_after
 
 COOLDOWN, WINDOW = 0.1, 1.5
 QUICK = replace(
@@ -87,7 +86,7 @@ def attempted(harness: DispatchHarness) -> int:
     return sum(len(event.attempts) for event in harness.emitted(AttemptsRecorded))
 
 
-@pytest.mark.parametrize("trigger", slow_after(1, TRIGGERS))
+@pytest.mark.parametrize("trigger", TRIGGERS)
 @pytest.mark.slow
 async def test_flapping_broker_gets_increasing_cooldowns(
     harness: DispatchHarness, receiver: Receiver, server: StreamServer, trigger: str

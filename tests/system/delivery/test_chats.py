@@ -114,7 +114,6 @@ async def test_event_is_delivered_to_telegram_and_discord(harness: ChatHarness) 
     assert [each["text"] for each in harness.messages("/discord/4711")] == [f"alert.raised\n```json\n{formatted}\n```"]
 
 
-@pytest.mark.slow
 async def test_event_is_delivered_to_slack(harness):
     endpoint = harness.add("slack://T1/B2", WEBHOOK_TOKEN, "--name", "deploys", "--type", "deploy.*")
     assert (endpoint["transport"], endpoint["rate_per_second"]) == ("slack", 1)

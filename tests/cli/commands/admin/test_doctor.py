@@ -85,7 +85,6 @@ def test_error_exits_1_and_terminal_shows_one_line_per_check(offline: Shell, tmp
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.slow
 def test_hanging_check_times_out(offline: Shell, tmp_path: Path) -> None:
     never_written = tmp_path / "certificate.pem"
     os.mkfifo(never_written)
