@@ -1,7 +1,8 @@
 """Measure Relay with many customers, slow TLS receivers, failures and dead endpoints: `make bench-customers`.
 
 Two new deployments get the same events at the same times, but the first gets none for failing or dead endpoints.
-The exit code is 1 if those slow the healthy ones down, if memory grows, or if a healthy endpoint misses an event.
+The exit code is 1 if healthy endpoints' p99 is over a fifth higher in the second, if memory grows, or if a healthy
+endpoint misses an event.
 """
 
 from __future__ import annotations
@@ -171,7 +172,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=positive(float), default=600, help="of each deployment; default: %(default)s")
     options = parser.parse_args()
     if options.rate * min(options.seconds, SETTLING_SECONDS) < 100:
-        parser.error("each phase needs at least 100 events. Raise --rate or --seconds.")
+        parser.error(f"the first {SETTLING_SECONDS:g} seconds need at least 100 events. Raise --rate.")
     if options.customers + options.rate * (SETTLING_SECONDS + options.seconds) > MAX_ARRIVALS:
         parser.error("the receivers cannot log that many events. Lower --rate or --seconds.")
     run(compare(options.customers, options.rate, options.seconds))
