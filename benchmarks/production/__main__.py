@@ -1,8 +1,8 @@
 """Measure Relay with many customers, slow TLS receivers, failures and dead endpoints: `make bench-customers`.
 
 Two new deployments get the same events at the same times, but the first gets none for failing or dead endpoints.
-The exit code is 1 if healthy endpoints' p99 is over a fifth higher in the second, if memory grows, or if a healthy
-endpoint misses an event.
+The exit code is 1 if healthy endpoints' p99 is over a fifth higher in the second, if memory grows by over 5%, or if a
+healthy endpoint misses an event.
 """
 
 from __future__ import annotations
@@ -161,7 +161,7 @@ async def compare(customers: int, rate: float, seconds: float) -> int:
     baseline, mixed = phases.values()
     p99 = "healthy: post to arrival p99, ms"
     results = checks(baseline.figures[p99], mixed.figures[p99], mixed.memory)
-    print(*results, sep="\n")
+    print("Every event for a healthy endpoint arrived.", *results, sep="\n")
     return 0 if all(check.is_met for check in results) else 1
 
 
@@ -169,10 +169,14 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m benchmarks.production", description=__doc__)
     parser.add_argument("--customers", type=positive(int), default=10_000, help="default: %(default)s")
     parser.add_argument("--rate", type=positive(float), default=200, help="events per second; default: %(default)s")
-    parser.add_argument("--seconds", type=positive(float), default=600, help="of each deployment; default: %(default)s")
+    parser.add_argument(
+        "--seconds", type=positive(float), default=600, help="measuring time per deployment; default: %(default)s"
+    )
     options = parser.parse_args()
     if options.rate * min(options.seconds, SETTLING_SECONDS) < 100:
-        parser.error(f"the first {SETTLING_SECONDS:g} seconds need at least 100 events. Raise --rate.")
+        parser.error(f"a p99 needs 100 events within --seconds, and within {SETTLING_SECONDS:g} s. Raise --rate.")
+    if {behavior(number) for number in range(1, options.customers + 1)} != set(Behavior):
+        parser.error("too few customers to include every kind of failing and dead endpoint. Use at least 120.")
     if options.customers + options.rate * (SETTLING_SECONDS + options.seconds) > MAX_ARRIVALS:
         parser.error("the receivers cannot log that many events. Lower --rate or --seconds.")
     run(compare(options.customers, options.rate, options.seconds))

@@ -31,6 +31,6 @@ def checks(p99_without: float, p99_with: float, memory: Sequence[float]) -> tupl
     fifth = max(1, len(memory) // 5)
     early, late = statistics.median(memory[fifth : 2 * fifth]), statistics.median(memory[-fifth:])
     return (
-        Check("healthy endpoints' p99, with to without failing and dead ones", p99_with / p99_without, MAX_P99_RATIO),
-        Check("memory, last fifth of the run to second fifth", late / early, MAX_MEMORY_RATIO),
+        Check("healthy endpoints' p99, all endpoints ÷ healthy only", p99_with / p99_without, MAX_P99_RATIO),
+        Check("memory, last fifth of the run ÷ second fifth", late / early, MAX_MEMORY_RATIO),
     )
