@@ -15,7 +15,7 @@ from relay.services import readiness
 from relay.store.db.database import Database
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HealthStore, LagSample
 from relay.store.queue.scans import FIRST_ENDPOINT
-from relay.store.replication.commit_settings import FSYNC_OFF
+from relay.store.replication.commit_settings import FSYNC_OFF, CommitSettings
 from tests.api.harness import DEADLINE, Harness, new_id
 from tests.support.quorum import single_node_barrier
 from tests.support.runtime import real_runtime
@@ -91,10 +91,13 @@ async def test_hanging_database_does_not_hang_readiness(harness: Harness) -> Non
     class HangingHealth(HealthStore):
         """A store in which every check returns immediately, except the dispatcher check."""
 
-        async def writes(self):
+        async def check_writable(self):
             return
 
-        async def look_for_late(self, _after):
+        async def commit_settings(self):
+            return CommitSettings(fsync=True, standby_names="", level="on", epoch=None)
+
+        async def sample_lag(self, _after):
             return LagSample(None, None)
 
     health = HangingHealth(harness.database)
