@@ -41,6 +41,8 @@ PROBE_SECONDS = 1.0 + 5.0
 
 COOLDOWN, MAX_COOLDOWN = 0.3, 0.6
 COOLDOWNS = {"breaker_cooldown_secs": str(COOLDOWN), "breaker_max_cooldown_secs": str(MAX_COOLDOWN)}
+BREAKER_THRESHOLD = 5
+"""The default number of failures that opens a circuit breaker."""
 FIRST_FAILURES = 10 * DISPATCHERS
 """Each dispatcher starts with four requests, and sends one at a time after its first failure, until the fifth failure
 is recorded.
@@ -188,8 +190,9 @@ async def failing_endpoint() -> AsyncIterator[FailingEndpoint]:
 
 
 def probes(requests: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
-    """Return the requests after the first gap of at least one cooldown."""
-    first = next(index for index, (a, b) in enumerate(pairwise(requests), 1) if b[0] - a[0] >= COOLDOWN)
+    """Return the requests after the first cooldown. A gap before the circuit breaker can open is just a slow start."""
+    gaps = enumerate(pairwise(requests), 1)
+    first = next(index for index, (a, b) in gaps if index >= BREAKER_THRESHOLD and b[0] - a[0] >= COOLDOWN)
     return list(requests[first:])
 
 
