@@ -90,13 +90,38 @@ $(VENV)/.collected: $(DEV)
 
 # domain-coverage runs tests/domain, so the main run leaves that directory out.
 .PHONY: test
-test:  ## Run every check and all tests except the slow ones (under 10 minutes)
+test:  ## Run every check and all tests except the slow ones (about 12 minutes)
 	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage $(VENV)/.collected
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
+# Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
+SLOW_PARTS := faults database deployment browser system components
+SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
+SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/tools/embedded
+SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
+SLOW_PATHS_browser := tests/console tests/portal
+SLOW_PATHS_system := tests/system tests/ops
+SLOW_PATHS_components := tests
+OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))
+
+# Every part installs all the tools, so that a new or moved test is never skipped for lack of one.
+.PHONY: test-slow
+test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)
+	$(if $(SLOW_PATHS_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))
+	@$(MAKE) --no-print-directory --silent -j 3 $(DEV) test-tools .tools/wheels .tools/kubernetes .tools/typescript
+	@$(PYTEST) -m slow --durations 10 $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
+
 .PHONY: test-full
-test-full: test .tools/wheels .tools/kubernetes .tools/typescript  ## Run `make test`, then the long drills, soaks and repeated failovers
-	@$(PYTEST) -m slow
+test-full:  ## Run `make test` and every slow part, then list the ones that failed (about 65 minutes)
+	@status=0; summary=; \
+	for target in test $(foreach part,$(SLOW_PARTS),'test-slow PART=$(part)'); do \
+		echo "make $$target"; \
+		started=$$(date +%s); \
+		if $(MAKE) --no-print-directory $$target; then result=passed; else result=FAILED; status=1; fi; \
+		summary="$$summary\n$$result  make $$target ($$(($$(date +%s) - started)) s)"; \
+	done; \
+	printf '%b\n' "$$summary"; \
+	exit $$status
 
 FUZZ_SECONDS ?= 600
 
