@@ -76,6 +76,7 @@ nav:
       - performance.md
       - tested.md
   - architecture.md
+  - migrations.md
   - Decisions:
       - decisions/index.md
       - decisions/authentication.md

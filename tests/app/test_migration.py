@@ -27,7 +27,7 @@ class ShortTimeoutInstallation(Installation):
 async def test_migration_is_exempt_from_default_timeout(database_dsn: str, monkeypatch: pytest.MonkeyPatch) -> None:
     slow = Migration(len(migrations()) + 1, "9999_slow", f"select pg_sleep({3 * SHORT_SECONDS})")
     all_migrations = [*migrations(), slow]
-    monkeypatch.setattr(migrate, "migrations", lambda: all_migrations)
+    monkeypatch.setattr(migrate.runner, "migrations", lambda: all_migrations)
     messages: list[str] = []
     assert await migrate_database(ShortTimeoutInstallation(Secret(database_dsn), ()), messages.append) == ["9999_slow"]
     assert ["9999_slow" in line for line in messages] == [True]

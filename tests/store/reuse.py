@@ -15,7 +15,8 @@ own_database = pytest.mark.asyncio(loop_scope="function")
 
 _WRITTEN_TABLES = """
 select oid::regclass::text from pg_class
-where relkind = 'r' and relnamespace = 'public'::regnamespace and relname <> 'schema_migrations'
+where relkind = 'r' and relnamespace = 'public'::regnamespace
+  and relname not in ('schema_migrations', 'schema_functions')
   and pg_relation_size(oid) > 0
 """
 _SCHEMA_SIZE = """

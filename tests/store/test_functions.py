@@ -1,43 +1,25 @@
-"""The files in `store/functions/` match the SQL functions that the migrations create."""
+"""The files in `store/functions/` are the only source of the SQL functions."""
 
-import re
 from importlib.resources import files
 
-from relay.store.db.database import Connection, Database
+from relay.store.db.migrate.functions import function_sources
 
-SOURCES = {
-    file.name.removesuffix(".sql"): file.read_text(encoding="utf-8")
-    for file in files("relay.store").joinpath("functions").iterdir()
-    if file.name.endswith(".sql")
-}
-
-
-def code_lines(sql: str) -> list[str]:
-    """Return the lines of `sql` without comments and blank lines. A `--` inside a string literal is kept."""
-    code = re.sub(r"('[^']*')|--.*", lambda match: match[1] or "", sql)
-    return [line.rstrip() for line in code.splitlines() if line.strip()]
+RETIRED = [
+    line
+    for line in files("relay.store").joinpath("functions/retired.txt").read_text(encoding="utf-8").splitlines()
+    if line and not line.startswith("#")
+]
 
 
-async def definitions(connection: Connection, schema: str) -> dict[str, list[str]]:
-    """Return each function's signature, attributes and body as PostgreSQL prints them."""
-    rows = await connection.fetch(
-        "select proname, pg_get_functiondef(oid) from pg_proc where pronamespace = $1::text::regnamespace", schema
-    )
-    found = {name: code_lines(sql.replace(f" {schema}.", " ", 1)) for name, sql in rows}
-    assert len(found) == len(rows), "an overloaded function cannot have one file per name"
-    return found
+async def test_every_function_has_one_file_or_is_retired(harness):
+    rows = await harness.sql("select proname from pg_proc where pronamespace = 'public'::regnamespace")
+    assert sorted(name for (name,) in rows) == sorted([*function_sources(), *RETIRED])
 
 
-async def test_function_files_match_the_migrated_database(database: Database) -> None:
-    async with database.transaction() as connection:
-        migrated = await definitions(connection, "public")
-        assert SOURCES.keys() == migrated.keys()
-
-        # Create the functions in an empty schema, so that each definition can come only from its file.
-        await connection.execute("create schema from_files; set local search_path = from_files, public")
-        await connection.execute("set local check_function_bodies = off")
-        for name, source in SOURCES.items():
+async def test_each_file_defines_its_function_with_a_valid_body(database):
+    """The runner installs functions without checking their bodies."""
+    replaced = "select array_agg(proname::text) from pg_proc where xmin = pg_current_xact_id()::xid"
+    for name, source in function_sources().items():
+        async with database.transaction() as connection:
             await connection.execute(source)
-            created = await definitions(connection, "from_files")
-            assert created.get(name) == migrated[name], f"functions/{name}.sql differs from the migrations"
-        assert (await definitions(connection, "from_files")).keys() == migrated.keys()
+            assert await connection.fetchval(replaced) == [name]

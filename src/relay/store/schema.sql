@@ -792,6 +792,17 @@ CREATE TABLE public.rule_changes (
     mark uuid DEFAULT gen_random_uuid() NOT NULL
 );
 
+CREATE TABLE public.schema_backfills (
+    number integer NOT NULL,
+    cursor text NOT NULL,
+    rows bigint NOT NULL
+);
+
+CREATE TABLE public.schema_functions (
+    name text NOT NULL,
+    sha256 bytea NOT NULL
+);
+
 CREATE TABLE public.schema_migrations (
     number integer NOT NULL,
     name text NOT NULL,
@@ -1083,6 +1094,12 @@ ALTER TABLE ONLY public.restores
 
 ALTER TABLE ONLY public.rule_changes
     ADD CONSTRAINT rule_changes_pkey PRIMARY KEY (version);
+
+ALTER TABLE ONLY public.schema_backfills
+    ADD CONSTRAINT schema_backfills_pkey PRIMARY KEY (number);
+
+ALTER TABLE ONLY public.schema_functions
+    ADD CONSTRAINT schema_functions_pkey PRIMARY KEY (name);
 
 ALTER TABLE ONLY public.schema_migrations
     ADD CONSTRAINT schema_migrations_pkey PRIMARY KEY (number);

@@ -5,12 +5,11 @@ from __future__ import annotations
 import asyncio
 import sys
 
-import asyncpg
 import pytest
 
-from relay.store.db.database import Connection, Database
+from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
-from relay.store.db.migrate import Migration, check_migrated, migrate, migrations
+from relay.store.db.migrate import check_migrated, migrate, migrations
 from scripts.dump_schema import SCHEMA, dump
 from tests.store.harness import Harness
 
@@ -29,22 +28,6 @@ async def main():
 asyncio.run(main())
 """
 TIMEOUT_SECONDS = 60.0
-
-LAST_BLOCKING_MIGRATION = 27
-"""Migrations up to this one wait for table locks. They predate the first installation."""
-LOCK_UNAVAILABLE = "RL001"
-FAIL_FAST_LOCKING = f"""
-create or replace function lock_alone(p_tables regclass[]) returns void language plpgsql as $$
-declare
-    wanted regclass;
-begin
-    foreach wanted in array p_tables loop
-        execute format('lock table only %s in access exclusive mode nowait', wanted);
-    end loop;
-exception when lock_not_available then
-    raise exception using errcode = '{LOCK_UNAVAILABLE}', message = format('%s is not to be had alone', wanted);
-end $$;
-set lock_timeout = '1s'"""
 
 
 async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
@@ -121,39 +104,3 @@ async def test_failed_migration_is_rolled_back(empty_database: Database) -> None
     assert await harness.sql("select * from schema_migrations") == []
     await harness.sql("drop table idempotency_keys")
     assert await migrate(empty_database) == [each.name for each in migrations()]
-
-
-async def lock_tables_like_pg_dump(connection: Connection) -> None:
-    """Take a read lock on every table until the transaction ends."""
-    tables = await connection.fetch(
-        "select c.oid::regclass::text from pg_class c"
-        " where c.relkind in ('r', 'p') and c.relnamespace = 'public'::regnamespace"
-    )
-    names = ", ".join(row[0] for row in tables)
-    await connection.execute(f"lock table {names} in access share mode")
-
-
-async def apply_during_read(reader: Database, writer: Connection, migration: Migration) -> str | None:
-    """Apply a migration during a long read. Return the SQLSTATE if it fails, or None if it succeeds."""
-    async with reader.connection() as reading, reading.transaction():
-        await lock_tables_like_pg_dump(reading)
-        try:
-            await writer.execute(migration.sql)
-        except asyncpg.PostgresError as error:
-            return error.sqlstate
-    return None
-
-
-async def test_no_migration_waits_for_exclusive_lock_behind_long_read(empty_database: Database) -> None:
-    """A waiting exclusive lock blocks every claim and request behind it, and a dump can read for hours."""
-    sqlstates = {}
-    async with empty_database.connection() as writer:
-        for migration in migrations():
-            if migration.number <= LAST_BLOCKING_MIGRATION:
-                await writer.execute(migration.sql)
-                continue
-            await writer.execute(FAIL_FAST_LOCKING)
-            sqlstates[migration.name] = await apply_during_read(empty_database, writer, migration)
-            if sqlstates[migration.name] is not None:
-                await writer.execute(migration.sql)
-    assert set(sqlstates.values()) == {None, LOCK_UNAVAILABLE}, sqlstates

@@ -22,7 +22,7 @@ from relay.store.backup.restores import RestoreRejected, describe_schema, load_d
 from relay.store.db.database import CommitMode
 from relay.store.db.errors import NotMigrated
 from relay.store.db.inspection import DatabaseInspector
-from relay.store.db.migrate import pending_migrations
+from relay.store.db.migrate import migrations, pending_migrations
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
 
 _COMMITS = CommitMode.SERVER_DEFAULT
@@ -39,7 +39,7 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage) -> Res
     total = format_size(archive.bytes_read)
     archive.bytes_read = 0
     try:
-        pending_migrations(contents.migrations)
+        pending_migrations(contents.migrations, migrations())
     except NotMigrated as error:
         raise CannotRun(f"Cannot restore {path}: {error}.") from error
     _check_backup_keys(settings, directory, contents)

@@ -1,0 +1,14 @@
+"""Upgrade the database while the previous release keeps running. `docs/migrations.md` has the rules for authors."""
+
+from relay.store.db.migrate.files import Migration, migrations, pending_migrations
+from relay.store.db.migrate.runner import MIGRATION_LOCK, MIGRATION_TIMEOUT_SECONDS, check_migrated, migrate
+
+__all__ = [
+    "MIGRATION_LOCK",
+    "MIGRATION_TIMEOUT_SECONDS",
+    "Migration",
+    "check_migrated",
+    "migrate",
+    "migrations",
+    "pending_migrations",
+]

@@ -1,0 +1,73 @@
+"""Read the files in `migrations/`, and find those that a database lacks."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from enum import Enum
+from importlib.resources import files
+
+from relay.store.db.errors import NotMigrated
+
+_FUNCTIONS = re.compile(r"^-- functions: (.+)$", re.MULTILINE)
+
+
+class MigrationKind(Enum):
+    """How a migration runs. The value is the middle part of a file name such as `0070_due_times.index.sql`."""
+
+    SCHEMA = ""
+    INDEX = "index"
+    BACKFILL = "backfill"
+
+
+@dataclass(frozen=True, slots=True)
+class Migration:
+    """A file in `migrations/`."""
+
+    number: int
+    name: str
+    sql: str
+
+    @property
+    def sha256(self) -> bytes:
+        return hashlib.sha256(self.sql.encode()).digest()
+
+    @property
+    def kind(self) -> MigrationKind:
+        return MigrationKind(self.name.partition(".")[2])
+
+    @property
+    def functions(self) -> list[str]:
+        """The SQL functions that must be installed first, as declared in `-- functions:` lines."""
+        return [name.strip() for line in _FUNCTIONS.findall(self.sql) for name in line.split(",")]
+
+
+def read_sql_files(directory: str) -> dict[str, str]:
+    """Return the contents of the `.sql` files in one of the store's directories, by name and in order."""
+    entries = sorted(files("relay.store").joinpath(directory).iterdir(), key=lambda entry: entry.name)
+    return {
+        entry.name.removesuffix(".sql"): entry.read_text(encoding="utf-8")
+        for entry in entries
+        if entry.name.endswith(".sql")
+    }
+
+
+def migrations() -> list[Migration]:
+    return [Migration(int(name[:4]), name, sql) for name, sql in read_sql_files("migrations").items()]
+
+
+def pending_migrations(applied: Mapping[int, bytes], bundled: Sequence[Migration]) -> list[Migration]:
+    """Return the migrations that remain, given each applied migration's hash. May raise `NotMigrated`."""
+    unknown = applied.keys() - {migration.number for migration in bundled}
+    if unknown:
+        raise NotMigrated(
+            f"the database has migration {max(unknown)}, which is unknown to this version of Relay: upgrade Relay"
+        )
+    for migration in bundled:
+        if applied.get(migration.number, migration.sha256) != migration.sha256:
+            raise NotMigrated(
+                f"migration {migration.name} in the database differs from the one in this version of Relay"
+            )
+    return [migration for migration in bundled if migration.number not in applied]

@@ -1,0 +1,142 @@
+"""Apply forward-only migrations, once each and in order.
+
+An applied file must never change, and its hash is checked. The SQL functions are written for the newest schema, so they
+are installed in the transaction that records the last migration. An advisory lock serializes concurrent runs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+
+from relay.store.db.database import Connection, Database, discard_connection
+from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate.backfills import run_backfill
+from relay.store.db.migrate.files import Migration, MigrationKind, migrations, pending_migrations
+from relay.store.db.migrate.functions import function_sources, install_functions, outdated_functions
+from relay.store.db.migrate.indexes import run_index_migration
+from relay.store.db.migrate.session import MigrationSession, Pacing
+from relay.store.db.migrate.steps import Step, plan_steps
+
+MIGRATION_TIMEOUT_SECONDS = 86_400.0
+"""Timeout for migrations, including any wait for another process. Indexing a large table can take hours."""
+
+MIGRATION_LOCK = 0x52454C41
+"""The advisory lock that a process holds while it changes the schema."""
+
+FUNCTIONS_STEP = "functions"
+"""The name under which a run reports that it updated the SQL functions, if it had no migration to apply."""
+
+_TABLE = """
+create table if not exists schema_migrations (
+    number integer primary key,
+    name text not null,
+    sha256 bytea not null,
+    applied_at timestamptz not null default now()
+)"""
+_RECORD = "insert into schema_migrations (number, name, sha256) values ($1, $2, $3)"
+
+_ONLINE_RUNNERS = {MigrationKind.INDEX: run_index_migration, MigrationKind.BACKFILL: run_backfill}
+
+
+async def migrate(
+    database: Database,
+    report: Callable[[str], None] = lambda _: None,
+    *,
+    bundled: Sequence[Migration] | None = None,
+    functions: Mapping[str, str] | None = None,
+    pacing: Pacing | None = None,
+) -> list[str]:
+    """Apply the missing migrations, update the SQL functions, and return the names of the migrations applied.
+
+    `bundled` and `functions` default to this version's files. `report` receives a message before each step, or a single
+    one for a new database, and more during a long step. Raise `NotMigrated` if an applied migration is unknown to this
+    version or differs from its file, or if a step cannot get its locks.
+    """
+    bundled = migrations() if bundled is None else bundled
+    functions = function_sources() if functions is None else functions
+    async with database.connection() as connection:
+        session = MigrationSession(connection, report, pacing or Pacing())
+        try:
+            await _lock(session, report)
+            applied = await _apply_pending(session, report, bundled, functions)
+        except BaseException:
+            # Closing the session releases the lock, whatever state the session is in.
+            discard_connection(connection)
+            raise
+        await connection.execute("select pg_advisory_unlock($1)", MIGRATION_LOCK)
+    return applied
+
+
+async def check_migrated(database: Database) -> None:
+    """Raise `NotMigrated` unless the database has exactly this version's migrations and SQL functions."""
+    async with database.connection() as connection:
+        known = await connection.fetchval("select to_regclass('schema_migrations') is not null")
+        missing = await _pending(connection, migrations()) if known else migrations()
+        if missing:
+            raise NotMigrated(f"the database is missing {len(missing)} migration(s): run `relay migrate`")
+        if outdated := await outdated_functions(connection, function_sources()):
+            raise NotMigrated(
+                f"{len(outdated)} SQL function(s) in the database differ from this version's: run `relay migrate`"
+            )
+
+
+async def _lock(session: MigrationSession, report: Callable[[str], None]) -> None:
+    """Poll for the migration lock. A blocking call would deadlock with the holder's concurrent index build."""
+    try_lock = partial(session.connection.fetchval, "select pg_try_advisory_lock($1)", MIGRATION_LOCK)
+    if await try_lock():
+        return
+    report("waiting for another process to finish migrating the database")
+    while not await try_lock():
+        await session.pause()
+
+
+async def _apply_pending(
+    session: MigrationSession, report: Callable[[str], None], bundled: Sequence[Migration], functions: Mapping[str, str]
+) -> list[str]:
+    connection = session.connection
+    await connection.execute(_TABLE)
+    pending = await _pending(connection, bundled)
+    if not pending and await outdated_functions(connection, functions):
+        report("updating SQL functions")
+        with session.step(FUNCTIONS_STEP):
+            await session.transact(partial(install_functions, connection, functions))
+        return [FUNCTIONS_STEP]
+    is_new = len(pending) == len(bundled)
+    if is_new:
+        report(f"creating tables ({len(pending)} migrations)")
+    steps = plan_steps(pending)
+    for step in steps:
+        if not is_new:
+            report(f"applying {step.name}")
+        with session.step(step.name):
+            await _apply_step(session, step, functions, is_last=step is steps[-1])
+    return [migration.name for migration in pending]
+
+
+async def _apply_step(session: MigrationSession, step: Step, functions: Mapping[str, str], *, is_last: bool) -> None:
+    connection, first = session.connection, step.migrations[0]
+    install_declared = partial(install_functions, connection, {name: functions[name] for name in first.functions})
+
+    async def record() -> None:
+        if is_last:
+            await install_functions(connection, functions)
+        await connection.executemany(_RECORD, [(each.number, each.name, each.sha256) for each in step.migrations])
+
+    async def change_schema() -> None:
+        await install_declared()
+        for script in step.scripts:
+            await connection.execute(script)
+        await record()
+
+    if first.kind is MigrationKind.SCHEMA:
+        await session.transact(change_schema, step.locked_tables)
+    else:
+        await session.transact(install_declared)
+        await _ONLINE_RUNNERS[first.kind](session, first)
+        await session.transact(record)
+
+
+async def _pending(connection: Connection, bundled: Sequence[Migration]) -> list[Migration]:
+    rows = await connection.fetch("select number, sha256 from schema_migrations order by number")
+    return pending_migrations({row["number"]: row["sha256"] for row in rows}, bundled)
