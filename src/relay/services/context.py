@@ -26,7 +26,7 @@ from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.schemas import SchemaStore
-from relay.store.db.errors import NoSuchTenant, StoreUnavailable
+from relay.store.db.errors import NoSuchTenant, OlderProcessRunning, StoreUnavailable
 from relay.store.db.filters import UnknownConsumer
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
@@ -172,6 +172,8 @@ class UseCase(Generic[P, R]):
         except NoSuchTenant:
             # The selected tenant was removed after authentication.
             raise ProblemError(tenant_gone(client.caller)) from None
+        except OlderProcessRunning as error:
+            raise ProblemError(Problem(ErrorCode.UPGRADE_IN_PROGRESS, str(error))) from None
 
 
 @contextmanager

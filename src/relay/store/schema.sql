@@ -951,6 +951,10 @@ CREATE TABLE public.tenants (
     CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
+CREATE TABLE public.unannounced_schema (
+    number integer NOT NULL
+);
+
 CREATE TABLE public.versions (
     singleton boolean DEFAULT true NOT NULL,
     rules bigint NOT NULL,
@@ -1124,6 +1128,9 @@ ALTER TABLE ONLY public.subject_key
 
 ALTER TABLE ONLY public.tenants
     ADD CONSTRAINT tenants_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.unannounced_schema
+    ADD CONSTRAINT unannounced_schema_pkey PRIMARY KEY (number);
 
 ALTER TABLE ONLY public.versions
     ADD CONSTRAINT versions_pkey PRIMARY KEY (singleton);
@@ -1301,6 +1308,10 @@ CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state 
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.note_unrouted_anew();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_rewriting();
+
+CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
+
+CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
 
 CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
         CASE

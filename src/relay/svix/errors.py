@@ -62,6 +62,8 @@ def invalid_values(errors: Iterable[tuple[Sequence[str], str, str]]) -> SvixErro
 def translate(problem: Problem) -> SvixError:
     """Convert one of Relay's errors to Svix's format."""
     status = problem.kind.status
+    if problem.code is ErrorCode.UPGRADE_IN_PROGRESS:  # Svix's `conflict` would mean that the resource exists.
+        return error(status, problem.detail, problem.code)
     if status != 422:
         return error(status, problem.detail, _CODES.get(status, problem.code), problem.to_response().headers)
     fields = problem.extra.get("errors")

@@ -51,6 +51,7 @@ class ErrorCode(StrEnum):
     LAST_KEY = "last_key"
     TENANT_IN_USE = "tenant_in_use"
     LIMIT_REACHED = "limit_reached"
+    UPGRADE_IN_PROGRESS = "upgrade_in_progress"
     PAYLOAD_ERASED = "payload_erased"
     PRECONDITION_FAILED = "precondition_failed"
     PAYLOAD_TOO_LARGE = "payload_too_large"
@@ -163,6 +164,11 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ),
     ErrorCode.LIMIT_REACHED: ErrorKind(
         409, "Limit reached", "The tenant already has the number of endpoints or event types in `limit`."
+    ),
+    ErrorCode.UPGRADE_IN_PROGRESS: ErrorKind(
+        409,
+        "Upgrade in progress",
+        "A running gateway or dispatcher is too old for this feature. Finish the upgrade, then repeat the request.",
     ),
     ErrorCode.PAYLOAD_ERASED: ErrorKind(410, "Payload erased", "The event's payload was permanently erased."),
     ErrorCode.PRECONDITION_FAILED: ErrorKind(

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import asyncpg
 
-from relay.store.db import statements
 from relay.store.endpoints.conversion import ConversionStep, convert_batch
 from tests.store.harness import TENANT
 from tests.store.reuse import own_database, reuse_database
@@ -45,11 +44,11 @@ async def test_any_update_converts_the_endpoint(harness):
 
 
 @own_database
-async def test_conversion_waits_for_processes_that_predate_the_migration(harness, database_dsn):
+async def test_conversion_waits_for_older_processes(harness, database_dsn):
     await add_old_endpoints(harness, 1)
+    await harness.sql("update unannounced_schema set number = 41")
     old = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
     try:
-        await harness.sql("update schema_migrations set applied_at = now()")
         assert await convert_batch(harness.database, harness.vault) is ConversionStep.POSTPONED
         assert await plain_rows(harness) == 1
     finally:
@@ -69,14 +68,3 @@ async def test_update_keeps_and_encrypts_what_an_old_gateway_wrote_to_a_converte
     await harness.endpoints.update(TENANT, endpoint, lambda config: config)
     assert await plain_rows(harness) == 0
     assert (await harness.destinations.read([endpoint]))[endpoint].url == URL
-
-
-async def test_session_with_hidden_start_time_counts_as_old(harness, database_dsn):
-    session = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
-    query = statements.text("has_sessions_without_masking")
-    try:
-        assert not await session.fetchval(query)
-        await session.execute("set role pg_read_all_data")
-        assert await session.fetchval(query)
-    finally:
-        await session.close()

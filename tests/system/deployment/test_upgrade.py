@@ -1,34 +1,175 @@
-"""Running processes survive a newer migration, but old versions cannot start (`docs/operations/upgrading.md`)."""
+"""The real processes of each release keep working during and after an upgrade (`docs/operations/upgrading.md`)."""
 
-from __future__ import annotations
+import asyncio
+import json
+import signal
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from uuid import uuid4
 
+import asyncpg
 import pytest
 
-from tests.support.installation import LOOPBACK, Installation, add_endpoint, post
-from tests.support.receiver import Receiver
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
+from tests.support.installation import Installation, add_endpoint, api, eventually, kill
+from tests.support.releases import RELEASES, ReleasedCode
+from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.requires_tool("git")
 
-CLOSED_SECONDS = 30.0
-
-
-async def _record_newer_migration(installation: Installation) -> None:
-    await installation.fetch("insert into schema_migrations (number, name, sha256) values (9999, '9999_later', '')")
+TIMEOUT_SECONDS = 90.0
+PRODUCERS, PAUSE_SECONDS = 2, 0.05
 
 
-async def test_running_processes_survive_a_newer_migration(installation: Installation, receiver: Receiver) -> None:
+@pytest.fixture(scope="module", params=RELEASES, ids=lambda release: release.version)
+def old(request, tmp_path_factory):
+    return ReleasedCode(request.param, tmp_path_factory.mktemp("release"))
+
+
+@pytest.fixture
+def installation(old, database_server, template_database, tmp_path, request):
+    """An installation that the old release created, with its gateway and dispatcher running."""
+    with fresh_database(database_server, template_database) as dsn:
+        for installation in managed(Installation(tmp_path, dsn, LONG_TIMEOUTS), request):
+            asyncio.run(installation.fetch("drop schema public cascade"))
+            asyncio.run(installation.fetch("create schema public"))
+            with old.running_in(installation):
+                assert len(json.loads(installation.run("migrate", "--json").stdout)["applied"]) == old.release.schema
+                services = installation.gateway(), installation.dispatcher()
+            assert all(service.started for service in services)
+            yield installation
+
+
+def publish(client, statuses):
+    """Post a unique event, and record the response's status under its body."""
+    key = uuid4().hex
+    response = client.post("/v1/events", json={"type": "order.paid", "key": key}, headers={"Idempotency-Key": key})
+    statuses[response.request.content] = response.status_code
+    return response
+
+
+def receipt_path(response):
+    return f"/v1/receipts/{response.json()['receipt_id']}"
+
+
+@contextmanager
+def traffic(gateway, statuses):
+    """Keep posting events and reading their receipts during the block."""
+    stopped = threading.Event()
+
+    def produce():
+        with api(gateway) as client:
+            while not stopped.wait(PAUSE_SECONDS):
+                if (response := publish(client, statuses)).status_code == 202:
+                    assert client.get(receipt_path(response)).status_code in (200, 503)
+
+    with ThreadPoolExecutor(PRODUCERS) as pool:
+        producers = [pool.submit(produce) for _ in range(PRODUCERS)]
+        try:
+            yield
+        finally:
+            stopped.set()
+    for producer in producers:
+        producer.result()
+
+
+async def migrate_step_by_step(installation, gateway, statuses):
+    """Migrate, and require the old processes to accept, deliver and record an event between all steps."""
+
+    def deliver_one():
+        with api(gateway) as client:
+            response = publish(client, statuses)
+            assert response.status_code == 202, response.text
+            deadline = time.monotonic() + TIMEOUT_SECONDS
+            while client.get(receipt_path(response)).raise_for_status().json()["outcome"] != "delivered":
+                assert time.monotonic() < deadline, steps
+
+    def report(message):
+        if message.startswith("applying"):
+            steps.append(message)
+            deliver_one()
+
+    steps = []
+    database = await Database.connect(installation.dsn, name="relay migrate", size=1, timeout=4 * TIMEOUT_SECONDS)
+    try:
+        await migrate(database, report)
+    finally:
+        await database.close()
+    assert steps
+    deliver_one()
+
+
+async def wait_for_open_receipts(installation):
+    query = "select bool_and(outcome is not distinct from 'delivered') from receipts"
+    await eventually(lambda: installation.value(query), TIMEOUT_SECONDS, "every receipt is delivered")
+
+
+async def test_rolling_upgrade_under_traffic_fails_no_request_and_loses_no_event(old, installation, receiver):
+    old_gateway, old_dispatcher = installation.services
+    add_endpoint(old_gateway, receiver.url())
+    statuses = {}
+    with traffic(old_gateway, statuses):
+        await migrate_step_by_step(installation, old_gateway, statuses)
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
-    add_endpoint(gateway, receiver.url())
+    assert gateway.started
     assert dispatcher.started
-    await _record_newer_migration(installation)
+    assert await installation.value("select oldest_running_schema()") == old.release.schema
+    with traffic(gateway, statuses):
+        with traffic(old_gateway, statuses):
+            assert old_dispatcher.stop() == 0
+        assert old_gateway.stop() == 0
+    await wait_for_open_receipts(installation)
 
-    assert post(gateway, b'{"type": "order.paid"}').status_code == 202
-    await installation.wait_until_delivered(1, CLOSED_SECONDS)
+    assert set(statuses.values()) <= {202, 503}
+    assert {body for body, status in statuses.items() if status == 202} <= set(receiver.bodies())
+    assert "loop_crashed" not in old_dispatcher.log.read_text()
+    old_dispatcher.start()
+    assert old_dispatcher.wait() == 1, "an old process cannot start on the new schema"
 
 
-@pytest.mark.parametrize("role", ["gateway", "dispatcher"])
-async def test_process_older_than_the_schema_does_not_start(installation: Installation, role: str) -> None:
-    await _record_newer_migration(installation)
-    installation.environment |= {"RELAY_BIND": f"{LOOPBACK}:0", "RELAY_METRICS_BIND": f"{LOOPBACK}:0"}
-    result = installation.run(role)
-    assert (result.returncode, "9999" in result.stderr) == (1, True), result.stderr
+async def test_every_released_statement_is_valid_on_the_new_schema(old, database):
+    statements, errors = old.statements(), {}
+    async with database.connection() as connection:
+        for name, text in statements.items():
+            try:
+                await connection.prepare(text)
+            except asyncpg.PostgresError as error:
+                errors[name] = str(error)
+    assert len(statements) > 100
+    assert errors == {}
+
+
+@pytest.mark.parametrize("old", RELEASES[:1], indirect=True, ids=lambda release: release.version)
+async def test_gate_keeps_a_new_feature_from_an_old_dispatcher_even_if_it_reconnects(installation, receiver):
+    old_gateway, old_dispatcher = installation.services
+    path = f"/v1/endpoints/{add_endpoint(old_gateway, receiver.url())['id']}"
+    assert installation.run("migrate").returncode == 0
+    gateway = installation.gateway()
+    assert old_gateway.stop() == 0
+    change = {"headers": {"X-Key": "sesame"}}  # Version 0.1.0 would send the masked value.
+
+    async def claim_was_rejected():
+        return "upgrade this process" in old_dispatcher.log.read_text()
+
+    with api(gateway) as client:
+        rejected = client.patch(path, json=change)
+        assert (rejected.status_code, rejected.json()["code"]) == (409, "upgrade_in_progress")
+
+        kill(old_dispatcher.worker(), signal.SIGSTOP)
+        await installation.fetch(
+            "select pg_terminate_backend(pid, 30000) from pg_stat_activity"
+            " where datname = current_database() and application_name like 'relay dispatcher%'"
+        )
+        assert client.patch(path, json=change).status_code == 200
+        assert publish(client, {}).status_code == 202
+        kill(old_dispatcher.worker(), signal.SIGCONT)
+    await eventually(claim_was_rejected, TIMEOUT_SECONDS, "the old dispatcher tries to claim")
+    assert await installation.value("select attempts from deliveries") == 0
+
+    installation.dispatcher()
+    await wait_for_open_receipts(installation)
+    (arrival,) = receiver.received()
+    assert dict(arrival.headers)["x-key"] == "sesame"

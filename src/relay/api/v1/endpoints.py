@@ -72,6 +72,7 @@ def _with_etag(response: Response, result: Versioned[T]) -> T:
     "POST /endpoints",
     service.create_endpoint.permission,
     ErrorCode.LIMIT_REACHED,
+    ErrorCode.UPGRADE_IN_PROGRESS,
     *BODY_ERRORS,
     ErrorCode.INVALID,
     ErrorCode.URL_REFUSED,
@@ -123,6 +124,7 @@ async def list_deliveries(
     service.change_endpoint.permission,
     *_CHANGE_ERRORS,
     ErrorCode.URL_REFUSED,
+    ErrorCode.UPGRADE_IN_PROGRESS,
     responses={200: _WITH_ETAG},
 )
 async def change_endpoint(

@@ -25,6 +25,7 @@ from relay.store.db import errors
 from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, connect_through_pooler
 from relay.store.db.pool import ConnectionPool, is_closed
 from relay.store.db.timelines import is_tracking_timelines, record_timeline
+from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, CONNECTING, SCHEMA_SETTING, announce_schema, schema_number
 
 DEFAULT_TIMEOUT_SECONDS = 30.0
 """Time limit for one use of a connection, from requesting the connection to the end of its transaction."""
@@ -138,10 +139,12 @@ class Database:
         settings = {
             **(_TRANSACTION_SETTINGS if pooled else _SESSION_SETTINGS),
             "statement_timeout": str(math.ceil(timeout * 1000)),
+            SCHEMA_SETTING: str(schema_number()),
         }
         if commits.value is not None:
             settings["synchronous_commit"] = commits.value
         connections: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
+        announces = name in ANNOUNCING_SESSIONS
 
         async def dial(*args: Any, **kwargs: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
             connection = await (connect_through_pooler if pooled else connect)(*args, **kwargs)
@@ -154,9 +157,10 @@ class Database:
                 min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
                 max_size=size,
                 connect=dial,
+                init=partial(announce_schema, name=name) if announces else None,
                 timeout=connect_seconds,
                 command_timeout=timeout,
-                server_settings={"application_name": name} | ({} if pooled else settings),
+                server_settings={"application_name": CONNECTING if announces else name} | ({} if pooled else settings),
                 statement_cache_size=0 if pooled else STATEMENT_CACHE_SIZE,
                 reset=_skip_reset,
             )

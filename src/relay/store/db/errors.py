@@ -102,6 +102,10 @@ class NotMigrated(Exception):
     """The database schema does not match this version of Relay. The message names the fix."""
 
 
+class OlderProcessRunning(Exception):
+    """A running process would mishandle the feature that a change turns on. The message is for the user."""
+
+
 class NoSuchTenant(Exception):
     """No tenant has that id. Nothing was changed."""
 
@@ -177,6 +181,9 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 )
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
+_OLDER_PROCESS_RUNNING = "RL409"
+"""The SQLSTATE that `require_upgraded_processes` raises."""
+
 _CLOSED_MESSAGE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
 
 
@@ -219,6 +226,8 @@ def translate_connect_errors() -> Iterator[None]:
 
 
 def _translate(error: Exception) -> Exception | None:
+    if isinstance(error, asyncpg.PostgresError) and error.sqlstate == _OLDER_PROCESS_RUNNING:
+        return OlderProcessRunning(_summary(error))
     if isinstance(error, asyncpg.CheckViolationError) and "partition constraint" in str(error):
         # A partition for the row's day was created while the row waited to be written to the default partition.
         return StoreBusy(f"the database is busy: {_summary(error)}")

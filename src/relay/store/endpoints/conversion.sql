@@ -8,15 +8,8 @@ select exists (select from endpoints e where not e.is_masked);
 -- name: has_sessions_without_masking
 -- parameters:
 -- index:
--- A process starts only on the schema of its own version, so one that connected before the migration is older.
--- PostgreSQL hides the start time of another role's session, so such a session counts as older too.
-select exists (
-    select from pg_stat_activity a
-    where a.datname = current_database()
-      and (a.application_name like 'relay gateway%' or a.application_name like 'relay dispatcher%')
-      and coalesce(a.backend_start, '-infinity')
-          < (select m.applied_at from schema_migrations m where m.name like '%endpoint_options')
-);
+-- Version 0.2.0, whose schema is 66, was the first to read encrypted credentials.
+select (oldest_running_schema() < 66) is true;
 
 -- name: lock_unmasked_endpoints
 -- parameters: limit

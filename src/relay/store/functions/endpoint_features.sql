@@ -1,0 +1,22 @@
+-- Return an endpoint's features that older processes would mishandle, each with the first schema that supports it.
+--
+-- The endpoint is passed as JSON, so that this also works during an upgrade, before a feature's column exists.
+create or replace function endpoint_features(e jsonb) returns table (feature text, schema integer)
+language sql immutable as $$
+    select f.feature, f.schema
+    from (values
+        ('channels', 66, e ->> 'channels' <> '[]'),
+        ('encrypted headers or credentials', 66, e ->> 'config_secret_id' is not null),
+        ('filter', 66, e ->> 'filter' is not null),
+        ('max_age_seconds', 66, e ->> 'max_age_seconds' is not null),
+        ('method', 66, e ->> 'method' <> 'POST'),
+        ('ordering', 66, e ->> 'ordering' <> 'none'),
+        ('portal endpoints', 66, e ->> 'public_only' = 'true'),
+        ('retry_on', 66, e ->> 'retry_on' <> 'transient'),
+        ('success_statuses', 66, e ->> 'success_statuses' <> '[]'),
+        ('the svix signature', 66, e ->> 'signature' = 'svix'),
+        ('this transport', 66, e ->> 'transport' in ('pull', 'slack')),
+        ('tls', 66, e ->> 'tls' is not null)
+    ) as f (feature, schema, is_used)
+    where f.is_used
+$$;

@@ -1,0 +1,10 @@
+-- Return the schema number of the Relay version that owns this session.
+create or replace function session_schema() returns integer language plpgsql stable as $$
+declare
+    announced integer := nullif(current_setting('relay.schema', true), '');
+begin
+    if announced is not null then
+        return announced;
+    end if;
+    return (select number from unannounced_schema);
+end $$;

@@ -1,0 +1,63 @@
+"""A feature cannot be turned on while an older process runs, and an older process cannot claim its deliveries."""
+
+import re
+from contextlib import asynccontextmanager
+
+import asyncpg
+import pytest
+
+from relay.store.db.database import Database
+from relay.store.db.errors import OlderProcessRunning
+from relay.store.db.migrate.functions import function_sources
+from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, SCHEMA_SETTING, schema_number
+
+REQUIRE = "select require_upgraded_processes($1, 'a feature')"
+FEATURES = function_sources()["endpoint_features"]
+
+
+@asynccontextmanager
+async def session(dsn, **settings):
+    connection = await asyncpg.connect(dsn, server_settings=settings)
+    try:
+        yield connection
+    finally:
+        await connection.close()
+
+
+@pytest.mark.parametrize("name", ANNOUNCING_SESSIONS)
+async def test_process_blocks_only_features_that_are_newer_than_itself(harness, database_dsn, name):
+    await harness.sql(REQUIRE, schema_number() + 1)
+    process = await Database.connect(database_dsn, name=name, size=1)
+    try:
+        await harness.sql(REQUIRE, schema_number())
+        with pytest.raises(OlderProcessRunning):
+            await harness.sql(REQUIRE, schema_number() + 1)
+        async with session(database_dsn, role="pg_read_all_data") as other_role:
+            assert await other_role.fetchval("select oldest_running_schema()") == schema_number()
+    finally:
+        await process.close()
+
+
+async def test_older_process_blocks_only_turning_a_feature_on(harness, database_dsn):
+    await harness.add_endpoints(1)
+    await harness.sql("update endpoints set method = 'PUT'")
+    await harness.sql("update unannounced_schema set number = 41")
+    async with session(database_dsn, application_name="relay dispatcher claims"):
+        await harness.sql("update endpoints set method = 'PATCH', status = 'paused'")
+        with pytest.raises(OlderProcessRunning, match="retry_on"):
+            await harness.sql("update endpoints set retry_on = 'any'")
+        await harness.sql("update endpoints set method = 'POST'")
+
+
+async def test_claims_are_checked_for_sessions_older_than_the_newest_feature(database_dsn):
+    newest = max(map(int, re.findall(r"', (\d+), ", FEATURES)))
+    for schema, is_outdated in ((newest - 1, True), (newest, False)):
+        async with session(database_dsn, **{SCHEMA_SETTING: str(schema)}) as connection:
+            assert await connection.fetchval("select is_outdated_session()") is is_outdated
+
+
+async def test_features_name_real_columns_and_are_off_by_default(harness):
+    await harness.add_endpoints(1)
+    (endpoint,) = await harness.sql("select * from endpoints")
+    assert set(re.findall(r"e ->> '(\w+)'", FEATURES)) <= set(endpoint.keys())
+    assert await harness.sql("select f.* from endpoints e, endpoint_features(to_jsonb(e)) f") == []

@@ -1,0 +1,60 @@
+"""Run the code of a released version, taken from the Git history. It uses the current environment's libraries."""
+
+import io
+import json
+import subprocess
+import sys
+import zipfile
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[2]
+TIMEOUT_SECONDS = 60.0
+
+
+@dataclass(frozen=True)
+class Release:
+    version: str
+    commit: str
+    schema: int
+    statements_module: str = "relay.store.db.statements"
+
+
+RELEASES = [
+    Release("0.1.0", "83c9d4bc3236f402352da65f1bf0030f49034f5f", 41, "relay.store.statements"),
+    Release("0.2.0", "aa509fb9ec4179e84a8f86dc6787db81eb896af3", 66),
+]
+
+
+class ReleasedCode:
+    """A release's source, unpacked into a directory."""
+
+    def __init__(self, release, directory):
+        self.release = release
+        self._source = str(directory / "src")
+        command = ["git", "archive", "--format=zip", "-0", release.commit, "src"]
+        archive = subprocess.run(command, cwd=ROOT, capture_output=True, timeout=TIMEOUT_SECONDS, check=False)
+        if archive.returncode:
+            pytest.skip(f"missing tool: the Git history of {release.version}; run `git fetch --unshallow`")
+        zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(directory)
+
+    @contextmanager
+    def running_in(self, installation):
+        """Make the commands and services that the block starts run this release."""
+        installation.environment["PYTHONPATH"] = self._source
+        try:
+            yield
+        finally:
+            del installation.environment["PYTHONPATH"]
+
+    def statements(self):
+        """Return the text of the release's SQL statements, by name."""
+        program = (
+            f"import json; from {self.release.statements_module} import load;"
+            "print(json.dumps({name: each.text for name, each in load().items()}))"
+        )
+        command, environment = [sys.executable, "-c", program], {"PYTHONPATH": self._source}
+        return json.loads(subprocess.check_output(command, env=environment, timeout=TIMEOUT_SECONDS))
