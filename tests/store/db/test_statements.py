@@ -161,6 +161,47 @@ def test_statement_without_header_is_rejected() -> None:
         statements.parse("-- name: forgetful\nselect 1;\n")
 
 
+def test_statements_with_more_than_eight_parameters_name_them() -> None:
+    assert [each.name for each in STATEMENTS if len(each.parameters) > 8 and not each.parameter_names] == []
+
+
+def test_no_function_call_takes_more_than_eight_parameters_by_position() -> None:
+    call = re.compile(r"\w\((?:\s*\$\d+[^,()]*,){8}")
+    assert [each.name for each in STATEMENTS if call.search(each.text)] == []
+
+
+def test_named_statements_are_not_called_by_position() -> None:
+    called = {name for path in modules() for name in re.findall(r'statements\.text\("(\w+)"', path.read_text())}
+    assert called
+    assert [name for name in called if statements.load()[name].parameter_names] == []
+
+
+def test_named_parameters_are_numbered_in_declared_order() -> None:
+    (statement,) = statements.parse(
+        "-- name: example\n-- parameters: key text or null,\n--     key_seconds\n-- index:\n-- Ignore $this.\n"
+        "select $key_seconds, $key::text, $key ~ 'a$';\n"
+    )
+    assert statement.text == "select $2, $1::text, $1 ~ 'a$'"
+    assert statement.parameter_names == ("key", "key_seconds")
+
+
+@pytest.mark.parametrize(("declared", "used"), [("a", "$a, $b"), ("a, b", "$a"), ("a, a", "$a"), ("a", "$a, $1")])
+def test_named_parameters_must_match_their_declaration(declared, used) -> None:
+    with pytest.raises(ValueError, match="example"):
+        statements.parse(f"-- name: example\n-- parameters: {declared}\n-- index:\nselect {used};\n")
+
+
+def test_bind_orders_arguments_and_rejects_wrong_names() -> None:
+    statement = statements.load()["insert_audit_entry"]
+    arguments = {name: name for name in reversed(statement.parameter_names)}
+    assert statements.bind(statement.name, **arguments) == (statement.text, *statement.parameter_names)
+    with pytest.raises(TypeError, match="typo"):
+        statements.bind(statement.name, **arguments, typo=1)
+    del arguments["subject"]
+    with pytest.raises(TypeError, match="subject"):
+        statements.bind(statement.name, **arguments)
+
+
 def test_sql_files_contain_only_named_statements() -> None:
     for path in statements.statement_files():
         text = path.read_text()

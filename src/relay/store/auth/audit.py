@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from typing import Any, NamedTuple
 from uuid import UUID
 
@@ -79,16 +80,18 @@ async def append(
     if author is None:
         return
     await connection.execute(
-        statements.text("insert_audit_entry"),
-        author.entry_id,
-        tenant,
-        author.actor,
-        author.tenant,
-        action,
-        subject,
-        name,
-        msgspec.json.encode(changes).decode(),
-        msgspec.json.encode(details or {}).decode(),
+        *statements.bind(
+            "insert_audit_entry",
+            id=author.entry_id,
+            tenant=tenant,
+            actor=author.actor,
+            actor_tenant=author.tenant,
+            action=action,
+            subject=subject,
+            name=name,
+            changes=msgspec.json.encode(changes).decode(),
+            details=msgspec.json.encode(details or {}).decode(),
+        )
     )
 
 
@@ -114,12 +117,24 @@ def _window_scan(
     connection: Connection, tenant: str | AllTenants, filters: AuditFilter, found: dict[AuditCursor, AuditEntry]
 ) -> WindowScan[AuditCursor]:
     """Return a function that scans one batch of audit entries and adds those that match the filters to `found`."""
-    name, scope = ("walk_audit", tenant) if isinstance(tenant, str) else ("walk_audit_of_all", tenant.organization)
-    filter_args = (filters.actor, filters.action, filters.subject)
-    since = filters.since or MIN_TIME
+    if isinstance(tenant, str):
+        bind = partial(statements.bind, "walk_audit", tenant=tenant)
+    else:
+        bind = partial(statements.bind, "walk_audit_of_all", organization=tenant.organization)
 
     async def read(before: AuditCursor, window: int, limit: int) -> tuple[AuditCursor | None, Sequence[AuditCursor]]:
-        rows = await connection.fetch(statements.text(name), scope, *before, since, window, limit, *filter_args)
+        rows = await connection.fetch(
+            *bind(
+                before_at=before.at,
+                before_id=before.id,
+                since=filters.since or MIN_TIME,
+                window=window,
+                limit=limit,
+                actor=filters.actor,
+                action=filters.action,
+                subject=filters.subject,
+            )
+        )
         entries = {AuditCursor(row["at"], row["id"]): _entry(row) for row in rows if row["id"] is not None}
         found.update(entries)
         floor = AuditCursor(rows[0]["floor_at"], rows[0]["floor_id"]) if rows[0]["floor_at"] else None

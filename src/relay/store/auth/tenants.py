@@ -73,13 +73,17 @@ class TenantStore:
                 await _bump_credentials(connection, credentials_version)
             with _unique():
                 created_at = await connection.fetchval(
-                    statements.text("insert_tenant"),
-                    tenant,
-                    *_columns(config),
-                    tenant_partition(tenant),
-                    *((author.entry_id, author.actor, author.tenant) if author else (None, None, None)),
-                    AuditAction.TENANT_CREATE,
-                    msgspec.json.encode(_audit_details(config)).decode(),
+                    *statements.bind(
+                        "insert_tenant",
+                        tenant=tenant,
+                        **_columns(config),
+                        partition=tenant_partition(tenant),
+                        audit_id=author and author.entry_id,
+                        actor=author and author.actor,
+                        actor_tenant=author and author.tenant,
+                        action=AuditAction.TENANT_CREATE,
+                        details=msgspec.json.encode(_audit_details(config)).decode(),
+                    )
                 )
             if created_at is None:
                 raise NoSuchTenant
@@ -111,7 +115,9 @@ class TenantStore:
             ):
                 raise HasCustomers
             with _unique():
-                updated_at = await connection.fetchval(statements.text("update_tenant"), tenant, *_columns(config))
+                updated_at = await connection.fetchval(
+                    *statements.bind("update_tenant", tenant=tenant, **_columns(config))
+                )
             if config.strict_schemas != before.config.strict_schemas:
                 await connection.execute(statements.text("bump_schemas"))
             await audit.append(
@@ -199,11 +205,10 @@ def _unique() -> Iterator[None]:
 _JSON_COLUMNS = ("metadata", "endpoint_defaults", "portal")
 
 
-def _columns(config: TenantConfig) -> Iterator[object]:
-    """Yield the settings in the order of their declaration, which is the order of the statements' parameters."""
-    for each in fields(config):
-        value = getattr(config, each.name)
-        yield msgspec.json.encode(value).decode() if each.name in _JSON_COLUMNS and value is not None else value
+def _columns(config: TenantConfig) -> dict[str, object]:
+    values = {each.name: getattr(config, each.name) for each in fields(config)}
+    encoded = {name: msgspec.json.encode(values[name]).decode() for name in _JSON_COLUMNS if values[name] is not None}
+    return values | encoded
 
 
 def _tenant(row: asyncpg.Record) -> TenantRow:

@@ -1,35 +1,40 @@
 -- Tenants: standard ones, organizations and their customers.
 
 -- name: insert_tenant
--- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, portal, svix id, throttle rate, partition,
---             audit entry id or null, actor, actor's tenant, action, details
+-- parameters: tenant, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second, max_endpoints,
+--             operational_events, strict_schemas, portal, svix_id, throttle_rate, partition, audit_id or null, actor,
+--             actor_tenant, action, details
 -- index: tenants_pkey or tenants_top_level, audit_pkey
 -- Insert a tenant and its audit entry. Return no row if the parent is not an organization. The lock blocks the parent's
 -- removal or conversion until the transaction ends.
 with inserted as (
     insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
                          max_endpoints, operational_events, strict_schemas, portal, svix_id, throttle_rate, partition)
-    select $1, $2, $3, $4::text, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14, $15, $16
-    where $4 is null
-       or exists (select from tenants t where t.id = $4 and t.kind = 'organization' and t.removed_at is null for share)
+    select $tenant, $name, $kind, $parent::text, $uid, $metadata::text::jsonb, $endpoint_defaults::text::jsonb,
+           $unrouted, $events_per_second, $max_endpoints, $operational_events, $strict_schemas, $portal::text::jsonb,
+           $svix_id, $throttle_rate, $partition
+    where $parent is null
+       or exists (select from tenants t
+                  where t.id = $parent and t.kind = 'organization' and t.removed_at is null for share)
     returning id, name, parent, created_at
 ), audited as (
     insert into audit (id, at, tenant, actor, actor_tenant, action, subject, name, changes, details)
-    select $17::uuid, clock_timestamp(), coalesce(i.parent, i.id), $18, $19, $20, i.id, i.name, '[]', $21::text::jsonb
-    from inserted i where $17 is not null
+    select $audit_id::uuid, clock_timestamp(), coalesce(i.parent, i.id), $actor, $actor_tenant, $action, i.id, i.name,
+           '[]', $details::text::jsonb
+    from inserted i where $audit_id is not null
 )
 select i.created_at from inserted i;
 
 -- name: update_tenant
--- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, portal, svix id, throttle rate
+-- parameters: tenant, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second, max_endpoints,
+--             operational_events, strict_schemas, portal, svix_id, throttle_rate
 -- index: tenants_pkey
 update tenants t
-set name = $2, kind = $3, parent = $4, uid = $5, metadata = $6::text::jsonb, endpoint_defaults = $7::text::jsonb,
-    unrouted = $8, events_per_second = $9, max_endpoints = $10, operational_events = $11, strict_schemas = $12,
-    portal = $13::text::jsonb, svix_id = $14, throttle_rate = $15, updated_at = now()
-where t.id = $1
+set name = $name, kind = $kind, parent = $parent, uid = $uid, metadata = $metadata::text::jsonb,
+    endpoint_defaults = $endpoint_defaults::text::jsonb, unrouted = $unrouted, events_per_second = $events_per_second,
+    max_endpoints = $max_endpoints, operational_events = $operational_events, strict_schemas = $strict_schemas,
+    portal = $portal::text::jsonb, svix_id = $svix_id, throttle_rate = $throttle_rate, updated_at = now()
+where t.id = $tenant
 returning t.updated_at;
 
 -- name: get_tenant

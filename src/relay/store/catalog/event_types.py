@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import astuple, dataclass, fields
+from dataclasses import asdict, dataclass, fields
 from datetime import datetime
 
 import asyncpg
@@ -77,7 +77,9 @@ class EventTypeStore:
             before = await connection.fetchrow(statements.text("get_catalog_entry"), tenant, event_type)
             entry = decide(None if before is None else _catalog_row(before).entry)
             row = await connection.fetchrow(
-                statements.text("put_event_type"), tenant, event_type, *astuple(entry), MAX_EVENT_TYPES
+                *statements.bind(
+                    "put_event_type", tenant=tenant, type=event_type, **asdict(entry), max_types=MAX_EVENT_TYPES
+                )
             )
             if row is None:
                 raise LimitReached(MAX_EVENT_TYPES)

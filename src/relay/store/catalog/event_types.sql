@@ -17,12 +17,12 @@ select pg_advisory_xact_lock(hashtextextended($2, hashtextextended('event_types 
 select c.* from event_types c where c.tenant = $1 and c.type = $2;
 
 -- name: put_event_type
--- parameters: tenant, type, description, example, archived, deprecated, schemas, feature flags, group name, max
+-- parameters: tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name, max_types
 -- index: event_types_pkey
 -- Return no row if a new type would exceed the limit.
 insert into event_types as c (tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name)
-select $1, $2, $3, $4, $5, $6, $7, $8, $9
-where (select count(*) from event_types o where o.tenant = $1 and o.type <> $2) < $10::integer
+select $tenant, $type, $description, $example, $archived, $deprecated, $schemas, $feature_flags, $group_name
+where (select count(*) from event_types o where o.tenant = $tenant and o.type <> $type) < $max_types::integer
 on conflict (tenant, type) do update
     set description = excluded.description, example = excluded.example, archived = excluded.archived,
         deprecated = excluded.deprecated, schemas = excluded.schemas, feature_flags = excluded.feature_flags,

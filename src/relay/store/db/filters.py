@@ -60,6 +60,10 @@ class TypeMatch:
     exact: str | None = None
     like: str | None = None
 
+    def arguments(self) -> dict[str, object]:
+        """Return the named arguments of a statement that filters by type."""
+        return {"exact_type": self.exact, "type_like": self.like}
+
 
 def type_match(pattern: str | None) -> TypeMatch:
     if pattern is None or pattern == ALL:

@@ -2,6 +2,10 @@
 
 Each statement starts with a `-- name:` line. The comments below that line declare its parameters, the indexes that it
 must use, and whether it must check a lease token. Tests verify those declarations. No SQL is assembled at run time.
+
+A statement refers to its parameters either by position (`$1`) or by name (`$tenant`). A name is the first word of the
+parameter's declaration, and is replaced with its position on loading. Call a positional statement with `text` and a
+named one with `bind`. A statement with more than eight parameters must name them.
 """
 
 from __future__ import annotations
@@ -11,31 +15,36 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 _NAME = re.compile(r"^-- name: ([a-z_]+)$", re.MULTILINE)
 _PARAMETERS = re.compile(r"^-- parameters:((?:.|\n-- )*?)\n-- index:", re.MULTILINE)
 _INDEX = re.compile(r"^-- index: (.+)$", re.MULTILINE)
 _FENCED = re.compile(r"^-- fenced", re.MULTILINE)
 _COMMENT = re.compile(r"^\s*--.*\n", re.MULTILINE)
+_NAMED_PARAMETER = re.compile(r"\$([a-z]\w*)")
+_POSITIONAL_PARAMETER = re.compile(r"\$\d")
 
 
 @dataclass(frozen=True, slots=True)
 class Statement:
     """A named SQL statement.
 
-    `parameters` describes $1, $2 and so on. The query plan must use one index from each set in `indexes`. `fenced`
-    means that the statement updates a leased delivery, so it must check the lease token.
+    `parameters` describes $1, $2 and so on, and `parameter_names` has their names if the statement uses names. The
+    query plan must use one index from each set in `indexes`. `fenced` means that the statement updates a leased
+    delivery, so it must check the lease token.
     """
 
     name: str
     text: str
     parameters: tuple[str, ...]
+    parameter_names: tuple[str, ...]
     indexes: tuple[frozenset[str], ...]
     fenced: bool
 
 
 def parse(source: str) -> list[Statement]:
-    """Split a `.sql` file into statements. Raise `ValueError` if one is missing its header lines."""
+    """Split a `.sql` file into statements. Raise `ValueError` if a header is missing or incorrect."""
     parts = _NAME.split(source)[1:]
     return [_statement(name, body) for name, body in zip(parts[::2], parts[1::2], strict=True)]
 
@@ -45,13 +54,29 @@ def _statement(name: str, body: str) -> Statement:
     if parameters is None:
         raise ValueError(f"statement {name} is missing its `-- parameters:` or `-- index:` line")
     index = _INDEX.search(body)
+    declared = _split_list(parameters[1].replace("\n--", " "))
+    sql, parameter_names = _number_parameters(name, _COMMENT.sub("", body).strip().rstrip(";"), declared)
     return Statement(
         name=name,
-        text=_COMMENT.sub("", body).strip().rstrip(";"),
-        parameters=_split_list(parameters[1].replace("\n--", " ")),
+        text=sql,
+        parameters=declared,
+        parameter_names=parameter_names,
         indexes=tuple(frozenset(each.split(" or ")) for each in _split_list(index[1])) if index else (),
         fenced=bool(_FENCED.search(body)),
     )
+
+
+def _number_parameters(name: str, sql: str, declared: tuple[str, ...]) -> tuple[str, tuple[str, ...]]:
+    """Replace each `$name` with its position. Return the SQL and the names in order, if it uses any."""
+    used = sorted(set(_NAMED_PARAMETER.findall(sql)))
+    if not used:
+        return sql, ()
+    if _POSITIONAL_PARAMETER.search(sql):
+        raise ValueError(f"statement {name} mixes named and positional parameters")
+    names = tuple(each.split()[0] for each in declared)
+    if sorted(names) != used:
+        raise ValueError(f"statement {name} declares the parameters {sorted(names)}, but uses {used}")
+    return _NAMED_PARAMETER.sub(lambda match: f"${names.index(match[1]) + 1}", sql), names
 
 
 def _split_list(text: str) -> tuple[str, ...]:
@@ -78,3 +103,18 @@ def load() -> Mapping[str, Statement]:
 
 def text(name: str) -> str:
     return load()[name].text
+
+
+def bind(name: str, /, **arguments: object) -> tuple[str, *tuple[Any, ...]]:
+    """Return a statement's SQL followed by its arguments in order, for `connection.fetch(*bind(...))`.
+
+    Raise `TypeError` if an argument is missing or unknown.
+    """
+    statement = load()[name]
+    try:
+        values = tuple(map(arguments.pop, statement.parameter_names))
+    except KeyError as error:
+        raise TypeError(f"statement {name} needs the argument {error}") from None
+    if arguments:
+        raise TypeError(f"statement {name} has no parameter named {', '.join(arguments)}")
+    return statement.text, *values

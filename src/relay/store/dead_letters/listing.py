@@ -162,15 +162,27 @@ class DeadLetters:
         """Like `list`, across tenants. An unknown endpoint name matches nothing."""
         before = before if filters.until is None else min(before, DeadLetterCursor(filters.until, _FIRST))
         match = type_match(filters.type)
-        wanted = (match.exact, match.like, filters.consumer, filters.reason, filters.receipt)
         unrouted, tenants = set[UUID](), set[str]()
         async with self._database.snapshot() as connection:
 
             async def scan(
                 start: DeadLetterCursor, window: int, most: int
             ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-                bounds = (scope.organization, *start, filters.since or MIN_TIME, window, most)
-                (row,) = await connection.fetch(statements.text("walk_dead_letters_of_all"), *bounds, *wanted)
+                (row,) = await connection.fetch(
+                    *statements.bind(
+                        "walk_dead_letters_of_all",
+                        organization=scope.organization,
+                        before_at=start.at,
+                        before_id=start.id,
+                        since=filters.since or MIN_TIME,
+                        window=window,
+                        limit=most,
+                        consumer=filters.consumer,
+                        reason=filters.reason,
+                        receipt=filters.receipt,
+                        **match.arguments(),
+                    )
+                )
                 tenants.update(row["tenants"])
                 return _parse_window(row, unrouted)
 
@@ -232,35 +244,35 @@ async def pick(
     )
 
 
-def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list[str]]:
-    """Return the event types that `rules` match, as (matches all types, exact types, `LIKE` patterns)."""
+def _routable(tenant: str, rules: RuleSet | None) -> dict[str, object]:
+    """Return the statement arguments that select the event types that `rules` match, or all types without rules."""
     if rules is None:
-        return True, [], []
+        return {"routes_all": True, "routed_types": [], "routed_like": []}
     patterns = [type_match(pattern) for pattern in rules.patterns(tenant)]
     exact = [each.exact for each in patterns if each.exact is not None]
     wildcards = [each.like for each in patterns if each.like is not None]
-    return len(exact) + len(wildcards) < len(patterns), exact, wildcards
+    return {"routes_all": len(exact) + len(wildcards) < len(patterns), "routed_types": exact, "routed_like": wildcards}
 
 
 def _pick_statement(
     tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
-) -> tuple[str, tuple[object, ...]]:
+) -> tuple[str, dict[str, object]]:
     # A re-drive skips deliveries to removed endpoints and events that still match no routing rule.
-    exclude_removed = redrivable is not None
+    common = {"skip_removed": redrivable is not None}
     if endpoints is not None:
-        return "pick_dead_letters_of_consumer", (exclude_removed, endpoints, filters.reason)
+        return "pick_dead_letters_of_consumer", {**common, "endpoints": endpoints, "reason": filters.reason}
     if filters.reason is DeadReason.NO_ROUTE:
         return "pick_unrouted", _routable(tenant, redrivable)
     if filters.reason is not None:
-        return "pick_dead_letters_of_reason", (exclude_removed, filters.reason)
-    return "pick_dead_letters", (exclude_removed, *_routable(tenant, redrivable))
+        return "pick_dead_letters_of_reason", {**common, "reason": filters.reason}
+    return "pick_dead_letters", {**common, **_routable(tenant, redrivable)}
 
 
 def _pick_scan(
     connection: Connection,
     tenant: str,
     filters: DeadLetterFilter,
-    statement: tuple[str, tuple[object, ...]],
+    statement: tuple[str, dict[str, object]],
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
     """Return a function that scans one batch of dead letters, oldest first.
@@ -274,7 +286,16 @@ def _pick_scan(
         after: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
         row = await connection.fetchrow(
-            statements.text(name), tenant, *after, window, limit, match.exact, match.like, *more
+            *statements.bind(
+                name,
+                tenant=tenant,
+                after_at=after.at,
+                after_id=after.id,
+                window=window,
+                limit=limit,
+                **match.arguments(),
+                **more,
+            )
         )
         floor, cursors = _parse_window(row, unrouted)
         if filters.until is None:
@@ -285,15 +306,15 @@ def _pick_scan(
     return read
 
 
-def _list_statement(filters: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, tuple[object, ...]]:
+def _list_statement(filters: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, dict[str, object]]:
     """Choose the statement with the most selective index, and return its name and extra arguments."""
     if endpoints is not None:
-        return "walk_dead_letters_of_consumer", (endpoints, filters.reason)
+        return "walk_dead_letters_of_consumer", {"endpoints": endpoints, "reason": filters.reason}
     if filters.reason is DeadReason.NO_ROUTE:
-        return "walk_unrouted", ()
+        return "walk_unrouted", {}
     if filters.reason is not None:
-        return "walk_dead_letters_of_reason", (filters.reason,)
-    return "walk_dead_letters", ()
+        return "walk_dead_letters_of_reason", {"reason": filters.reason}
+    return "walk_dead_letters", {}
 
 
 def _list_scan(
@@ -315,7 +336,17 @@ def _list_scan(
         before: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
         row = await connection.fetchrow(
-            statements.text(name), tenant, *before, since, window, limit, match.exact, match.like, *more
+            *statements.bind(
+                name,
+                tenant=tenant,
+                before_at=before.at,
+                before_id=before.id,
+                since=since,
+                window=window,
+                limit=limit,
+                **match.arguments(),
+                **more,
+            )
         )
         return _parse_window(row, unrouted)
 
@@ -332,17 +363,20 @@ async def _find_for_receipt(
 ) -> list[DeadLetterCursor]:
     """Return the cursors of all of a receipt's matching dead letters, oldest first."""
     match = type_match(filters.type)
+    first, last = ids.delivery_range(filters.receipt or _FIRST)
     rows = await connection.fetch(
-        statements.text("find_dead_letters_of_receipt"),
-        tenant,
-        filters.receipt,
-        *ids.delivery_range(filters.receipt or _FIRST),
-        match.exact,
-        match.like,
-        endpoints,
-        filters.reason,
-        redrivable is not None,
-        *_routable(tenant, redrivable),
+        *statements.bind(
+            "find_dead_letters_of_receipt",
+            tenant=tenant,
+            receipt=filters.receipt,
+            first_delivery=first,
+            last_delivery=last,
+            endpoints=endpoints,
+            reason=filters.reason,
+            skip_removed=redrivable is not None,
+            **match.arguments(),
+            **_routable(tenant, redrivable),
+        )
     )
     unrouted.update(row["id"] for row in rows if not row["delivery"])
     since, until = filters.since or MIN_TIME, filters.until or DEAD_NEWEST.at

@@ -41,7 +41,7 @@ class _ScanPlan:
     """A SQL statement and its filter arguments. `over_deliveries` means that it scans the deliveries table."""
 
     statement: str
-    arguments: tuple[object, ...]
+    arguments: dict[str, object]
     over_deliveries: bool = False
 
 
@@ -91,24 +91,24 @@ class History:
         return Page(views, views[-1].id if len(rows) > limit else None)
 
 
-_NO_FILTERS = (None, None, None)
+_NO_FILTERS = {"open": None, "exact_type": None, "type_like": None}
 
 
 def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanPlan:
     """Choose the scan with the most selective index for the filters."""
     match = type_match(filters.type)
+    common = {"open": filters.open, **match.arguments()}
     if filters.event_id is not None:
-        own = _receipt_of(filters.event_id)
-        rest = (filters.event_id, own, endpoints or [], endpoints is None)
-        return _ScanPlan("walk_receipts_of_event", (filters.open, match.exact, match.like, *rest))
+        event = {"event_id": filters.event_id, "event_receipt": _receipt_of(filters.event_id)}
+        arguments = {**common, **event, "endpoints": endpoints or [], "any_endpoint": endpoints is None}
+        return _ScanPlan("walk_receipts_of_event", arguments)
     if endpoints is not None:
-        arguments = (filters.open, match.exact, match.like, endpoints)
-        return _ScanPlan("walk_receipts_of_consumer", arguments, over_deliveries=True)
+        return _ScanPlan("walk_receipts_of_consumer", {**common, "endpoints": endpoints}, over_deliveries=True)
     if match.exact is not None:
-        return _ScanPlan("walk_receipts_of_type", (filters.open, match.exact))
+        return _ScanPlan("walk_receipts_of_type", {"open": filters.open, "exact_type": match.exact})
     if filters.open:
-        return _ScanPlan("walk_open_receipts", (match.like,), over_deliveries=True)
-    return _ScanPlan("walk_receipts", (filters.open, match.exact, match.like))
+        return _ScanPlan("walk_open_receipts", {"type_like": match.like}, over_deliveries=True)
+    return _ScanPlan("walk_receipts", common)
 
 
 def _receipt_of(event_id: str) -> UUID | None:
@@ -126,9 +126,11 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
         arguments = plan.arguments
         if plan.over_deliveries:
             # Add the highest delivery id that a receipt before the cursor can have.
-            arguments = (*arguments, ids.delivery_range(UUID(int=before.int - 1))[1])
+            arguments = {**arguments, "last_delivery": ids.delivery_range(UUID(int=before.int - 1))[1]}
         row = await connection.fetchrow(
-            statements.text(plan.statement), tenant, before, first, window, limit, *arguments
+            *statements.bind(
+                plan.statement, tenant=tenant, before_id=before, from_id=first, window=window, limit=limit, **arguments
+            )
         )
         assert row is not None, "expected one row, got none"
         return row["floor"], row["found"]

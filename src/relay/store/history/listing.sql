@@ -1,148 +1,155 @@
 -- Lists of receipts and deliveries, newest first.
 --
--- Each walk_* statement scans up to `window` index entries from `before` (exclusive) down to `from` (inclusive) and
--- returns one row. `found` holds the first `wanted` matching receipts. `floor` is the cursor for the next scan, or null
--- at the end. Row comparisons and ordering by the full key force the planner to use the intended index.
+-- Each walk_* statement scans up to `window` index entries from `before_id` (exclusive) down to `from_id` (inclusive)
+-- and returns one row. `found` holds the first `limit` matching receipts. `floor` is the cursor for the next scan, or
+-- null at the end. Row comparisons and ordering by the full key force the planner to use the intended index.
 
 -- name: walk_receipts
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard
+-- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like
 -- index: receipts_page
 with seen as materialized (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
-    where (r.tenant, r.id) < ($1, $2::uuid) and (r.tenant, r.id) >= ($1, $3::uuid)
-    order by r.tenant desc, r.id desc limit $4
+    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and (r.tenant, r.id) >= ($tenant, $from_id::uuid)
+    order by r.tenant desc, r.id desc limit $window
 )
-select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1) as floor,
+select (select s.id from seen s order by s.id desc offset $window::bigint - 1 limit 1) as floor,
        array(select s.id from seen s
-             where s.void_at is null and ($6::boolean is null or s.open = $6) and ($7::text is null or s.type = $7)
-               and ($8::text is null or s.type like $8)
-             order by s.id desc limit $5) as found;
+             where s.void_at is null and ($open::boolean is null or s.open = $open)
+               and ($exact_type::text is null or s.type = $exact_type)
+               and ($type_like::text is null or s.type like $type_like)
+             order by s.id desc limit $limit) as found;
 
 -- name: walk_receipts_of_type
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type
+-- parameters: tenant, before_id, from_id, window, limit, open, exact_type
 -- index: receipts_type
 -- The index orders receipts only by time slot, so each slot's receipts are sorted as they are read.
 with seen as materialized (
     select r.id, r.tenant, r.type, r.outcome is null as open, r.void_at from receipts r
-    where type_key(r.tenant, r.type) = type_key($1, $7)
-      and time_slot(r.id) between time_slot($3) and time_slot($2)
-      and uuid_cmp(r.id, $2) < 0 and uuid_cmp(r.id, $3) >= 0  -- Operators would let the planner use the primary key.
-    order by time_slot(r.id) desc, r.id desc limit $4
+    where type_key(r.tenant, r.type) = type_key($tenant, $exact_type)
+      and time_slot(r.id) between time_slot($from_id) and time_slot($before_id)
+      -- Operators would let the planner use the primary key.
+      and uuid_cmp(r.id, $before_id) < 0 and uuid_cmp(r.id, $from_id) >= 0
+    order by time_slot(r.id) desc, r.id desc limit $window
 )
-select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1) as floor,
+select (select s.id from seen s order by s.id desc offset $window::bigint - 1 limit 1) as floor,
        array(select s.id from seen s
-             where s.tenant = $1 and s.type = $7 and s.void_at is null and ($6::boolean is null or s.open = $6)
-             order by s.id desc limit $5) as found;
+             where s.tenant = $tenant and s.type = $exact_type and s.void_at is null
+               and ($open::boolean is null or s.open = $open)
+             order by s.id desc limit $limit) as found;
 
 -- name: walk_receipts_of_event
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, event_id,
---             receipt of that event id, endpoints uuid[], every endpoint boolean
+-- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like, event_id, event_receipt,
+--             endpoints, any_endpoint
 -- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey
--- Relay-generated event ids are not in the index, because they contain their receipt id.
+-- Relay-generated event ids are not in the index, because they contain their receipt id, `event_receipt`.
 with named as materialized (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
-    where r.tenant = $1 and r.event_id = $9::text and r.id < $2::uuid and r.id >= $3::uuid
+    where r.tenant = $tenant and r.event_id = $event_id::text and r.id < $before_id::uuid and r.id >= $from_id::uuid
       and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
-    order by r.id desc limit $4
+    order by r.id desc limit $window
 ), floor as materialized (
-    select n.id from named n order by n.id desc offset $4::bigint - 1 limit 1
+    select n.id from named n order by n.id desc offset $window::bigint - 1 limit 1
 ), seen as (
     select n.id, n.type, n.open, n.void_at from named n
     union all
     select r.id, r.type, r.outcome is null, r.void_at from receipts r
-    where r.id = $10::uuid and r.tenant = $1 and event_id_of(r.id, r.event_id) = $9
-      and r.id < $2::uuid and r.id >= coalesce((select f.id from floor f), $3::uuid)
-      and event_id_of(r.id, null) = $9
+    where r.id = $event_receipt::uuid and r.tenant = $tenant and event_id_of(r.id, r.event_id) = $event_id
+      and r.id < $before_id::uuid and r.id >= coalesce((select f.id from floor f), $from_id::uuid)
+      and event_id_of(r.id, null) = $event_id
 )
 select (select f.id from floor f) as floor,
        array(select s.id from seen s
-             where s.void_at is null and ($6::boolean is null or s.open = $6) and ($7::text is null or s.type = $7)
-               and ($8::text is null or s.type like $8)
-               and ($12::boolean or exists (
+             where s.void_at is null and ($open::boolean is null or s.open = $open)
+               and ($exact_type::text is null or s.type = $exact_type)
+               and ($type_like::text is null or s.type like $type_like)
+               and ($any_endpoint::boolean or exists (
                    select from deliveries d
                    where d.id between overlay(s.id::text placing '00000000' from 29)::uuid
                                   and overlay(s.id::text placing 'ffffffff' from 29)::uuid
-                     and d.receipt_id = s.id and d.endpoint_id = any ($11::uuid[])))
-             order by s.id desc limit $5) as found;
+                     and d.receipt_id = s.id and d.endpoint_id = any ($endpoints::uuid[])))
+             order by s.id desc limit $limit) as found;
 
 -- name: walk_receipts_of_consumer
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, endpoints uuid[],
---             last delivery id
+-- parameters: tenant, before_id, from_id, window, limit, open, exact_type, type_like, endpoints, last_delivery
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, receipts_pkey
 -- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
 -- aligned to a receipt's first possible delivery id includes all of its deliveries.
 with endpoint_queue as (
-    select e.id as endpoint, s.status from unnest($9::uuid[]) as e (id)
+    select e.id as endpoint, s.status from unnest($endpoints::uuid[]) as e (id)
     cross join unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
 ), floor as materialized (
     select overlay(d.id::text placing '00000000' from 29)::uuid as id from endpoint_queue l
     cross join lateral (
-        select d.id from deliveries_to(l.endpoint, l.status) d where d.id between $3::uuid and $10::uuid
-        order by d.endpoint_id desc, d.id desc limit $4
+        select d.id from deliveries_to(l.endpoint, l.status) d
+        where d.id between $from_id::uuid and $last_delivery::uuid
+        order by d.endpoint_id desc, d.id desc limit $window
     ) d
-    order by d.id desc offset $4::bigint - 1 limit 1
+    order by d.id desc offset $window::bigint - 1 limit 1
 ), seen as (
     select distinct d.receipt_id from endpoint_queue l
     cross join lateral (
         select d.receipt_id from deliveries_to(l.endpoint, l.status) d
-        where d.id between coalesce((select f.id from floor f), $3::uuid) and $10::uuid
+        where d.id between coalesce((select f.id from floor f), $from_id::uuid) and $last_delivery::uuid
         order by d.endpoint_id, d.id offset 0
     ) d
 )
 select (select f.id from floor f) as floor,
        array(select r.id from seen s
              cross join lateral (select * from receipts r0 where r0.id = s.receipt_id offset 0) r
-             where r.tenant = $1 and r.id < $2::uuid and r.id >= $3::uuid
-               and ($6::boolean is null or (r.outcome is null) = $6) and ($7::text is null or r.type = $7)
-               and ($8::text is null or r.type like $8)
-             order by r.id desc limit $5) as found;
+             where r.tenant = $tenant and r.id < $before_id::uuid and r.id >= $from_id::uuid
+               and ($open::boolean is null or (r.outcome is null) = $open)
+               and ($exact_type::text is null or r.type = $exact_type)
+               and ($type_like::text is null or r.type like $type_like)
+             order by r.id desc limit $limit) as found;
 
 -- name: walk_open_receipts
--- parameters: tenant, before id, from id, window, wanted, type wildcard, last delivery id
+-- parameters: tenant, before_id, from_id, window, limit, type_like, last_delivery
 -- index: deliveries_owed, deliveries_leased, receipts_unrouted_page or receipts_unrouted, receipts_pkey
 -- Scan unfinished deliveries, skipping from one receipt to the next, and merge in leased deliveries, which
 -- that index omits, and unrouted events.
 with recursive step as (
     (select overlay(d.id::text placing '00000000' from 29)::uuid as id, 1 as steps from deliveries d
-     where (d.tenant, d.id) <= ($1, $7::uuid) and (d.tenant, d.id) >= ($1, $3::uuid)
+     where (d.tenant, d.id) <= ($tenant, $last_delivery::uuid) and (d.tenant, d.id) >= ($tenant, $from_id::uuid)
        and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
      order by d.tenant desc, d.id desc limit 1)
     union all
     select n.id, s.steps + 1 from step s
     cross join lateral (
         select overlay(d.id::text placing '00000000' from 29)::uuid as id from deliveries d
-        where (d.tenant, d.id) < ($1, s.id) and (d.tenant, d.id) >= ($1, $3::uuid)
+        where (d.tenant, d.id) < ($tenant, s.id) and (d.tenant, d.id) >= ($tenant, $from_id::uuid)
           and d.status in ('pending', 'in_flight', 'dead') and d.discarded_at is null and d.lease_token is null
         order by d.tenant desc, d.id desc limit 1
     ) n
-    where s.steps < $4
+    where s.steps < $window
 ), open as materialized (
     select s.id from step s
     union
-    select overlay(d.id::text placing '00000000' from 29)::uuid from leased_between($3, $7) d where d.tenant = $1
-    order by id desc limit $4
+    select overlay(d.id::text placing '00000000' from 29)::uuid from leased_between($from_id, $last_delivery) d
+    where d.tenant = $tenant
+    order by id desc limit $window
 ), unrouted as materialized (
     select r.id, r.type from receipts r
-    where (r.tenant, r.id) < ($1, $2::uuid) and (r.tenant, r.id) >= ($1, $3::uuid) and r.unrouted_at is not null
-    order by r.tenant desc, r.id desc limit $4
+    where (r.tenant, r.id) < ($tenant, $before_id::uuid) and (r.tenant, r.id) >= ($tenant, $from_id::uuid)
+      and r.unrouted_at is not null
+    order by r.tenant desc, r.id desc limit $window
 ), floor as materialized (
-    select greatest((select o.id from open o order by o.id desc offset $4::bigint - 1 limit 1),
-                    (select u.id from unrouted u order by u.id desc offset $4::bigint - 1 limit 1)) as id
+    select greatest((select o.id from open o order by o.id desc offset $window::bigint - 1 limit 1),
+                    (select u.id from unrouted u order by u.id desc offset $window::bigint - 1 limit 1)) as id
 ), seen as (
     select r.id, r.type from open s
     cross join lateral (
         select * from receipts r0
         where r0.id between s.id and overlay(s.id::text placing 'ffffffff' from 29)::uuid offset 0
     ) r
-    where r.tenant = $1 and r.expected > 0 and r.outcome is null
+    where r.tenant = $tenant and r.expected > 0 and r.outcome is null
     union all
     select u.id, u.type from unrouted u
 )
 select f.id as floor,
        array(select s.id from seen s
-             where s.id < $2::uuid and s.id >= coalesce(f.id, $3::uuid)
-               and ($6::text is null or s.type like $6)
-             order by s.id desc limit $5) as found
+             where s.id < $before_id::uuid and s.id >= coalesce(f.id, $from_id::uuid)
+               and ($type_like::text is null or s.type like $type_like)
+             order by s.id desc limit $limit) as found
 from floor f;
 
 -- name: show_receipts

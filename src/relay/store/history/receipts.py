@@ -207,7 +207,7 @@ class ReceiptReader:
         not_before = created_at - timedelta(days=1)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
-        return [AttemptView(*row) for row in rows]
+        return [AttemptView(**row) for row in rows]
 
     async def event_of(self, tenant: str, delivery: DeliveryView) -> DeliveryEvent | None:
         """Return a delivery's event without its payload, or None if the event is no longer stored."""

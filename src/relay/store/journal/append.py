@@ -13,6 +13,7 @@ from enum import StrEnum
 from typing import NamedTuple
 from uuid import UUID
 
+import asyncpg
 import msgspec
 
 from relay.domain import ids
@@ -149,30 +150,21 @@ class Journal:
         async with self._database.connection() as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(event := group[0]):
                 arguments = _one_event_arguments(versions, event, customers, seconds)
-                if rows := await connection.fetch(statements.text("append_one_event"), *arguments, quorum):
+                if rows := await connection.fetch(*statements.bind("append_one_event", **arguments, quorum=quorum)):
                     number, lsn_before, timeline = rows[0]
                     position = JournalPosition(event.partition, number)
                     return [Appended(AppendResult.APPENDED, position, None, None, lsn_before or 0, timeline or 0)]
             arguments = _batch_arguments(versions, group, customers, seconds)
-            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum)
+            rows = await connection.fetch(*statements.bind("append_events", **arguments, quorum=quorum))
         if rows and rows[0]["ordinal"] == 0:
             if rows[0]["result"] == "stale":
                 raise StaleSnapshot
             raise CustomersChanged({customers[row["number"] - 1] for row in rows})
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
         results = [_CONFLICT] * len(group)
-        for ordinal, result, number, head, tail, earlier, is_closed, lsn_before, timeline in rows:
-            if result == AppendResult.CONFLICT:
-                continue
-            if result == AppendResult.RATE_LIMITED:
-                results[ordinal - 1] = Appended(AppendResult.RATE_LIMITED, None, None, wait_seconds=number / 1000)
-                continue
-            assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
-            position = JournalPosition(group[ordinal - 1].partition, number)
-            response = None if head is None or tail is None else head + str(position).encode() + tail
-            results[ordinal - 1] = Appended(
-                _RESULTS[result], position, response, earlier, lsn_before or 0, timeline or 0, bool(is_closed)
-            )
+        for row in rows:
+            index = row["ordinal"] - 1
+            results[index] = _appended(row, group[index].partition)
         return results
 
     async def void(
@@ -220,80 +212,113 @@ _RESULTS = {result.value: result for result in AppendResult}
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 
+def _appended(row: asyncpg.Record, partition: int) -> Appended:
+    result, number = _RESULTS[row["result"]], row["number"]
+    if result is AppendResult.CONFLICT:
+        return _CONFLICT
+    if result is AppendResult.RATE_LIMITED:
+        return Appended(result, None, None, wait_seconds=number / 1000)
+    assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
+    position = JournalPosition(partition, number)
+    head, tail = row["response_head"], row["response_tail"]
+    response = None if head is None or tail is None else head + str(position).encode() + tail
+    return Appended(
+        result, position, response, row["receipt"], row["lsn_before"] or 0, row["timeline"] or 0, bool(row["is_closed"])
+    )
+
+
 def _is_ordinary(event: NewEvent) -> bool:
     """Return whether `append_one_event` can store the event."""
     return bool(event.fan_out) and event.envelope.subject_digest is None and not event.envelope.has_unique_id
 
 
-def _event_fields(event: NewEvent, day: date) -> tuple[object, ...]:
+def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
     """Return the fields of the SQL type `new_event`, except for the ordinal."""
     e = event.envelope
-    return (
-        e.receipt_id,
-        day,
-        event.partition,
-        e.tenant,
-        e.source,
-        None if e.event_id == ids.write(ids.EVENT, e.receipt_id) else e.event_id,
-        e.type,
-        e.schema,
-        e.received_at,
-        e.content_type,
-        e.payload_sha256,
-        msgspec.json.encode(e.forwarded).decode() if e.forwarded else None,
-        e.hops,
-        e.checked_us,
-        e.assigned_us,
-        e.channels or None,
-        None if event.is_filtered_out else len(event.fan_out),
-    )
+    return {
+        "receipt": e.receipt_id,
+        "day": day,
+        "partition": event.partition,
+        "tenant": e.tenant,
+        "source": e.source,
+        "event_id": None if e.event_id == ids.write(ids.EVENT, e.receipt_id) else e.event_id,
+        "type": e.type,
+        "schema": e.schema,
+        "received_at": e.received_at,
+        "content_type": e.content_type,
+        "payload_sha256": e.payload_sha256,
+        "forwarded": msgspec.json.encode(e.forwarded).decode() if e.forwarded else None,
+        "hops": e.hops,
+        "checked_us": e.checked_us,
+        "assigned_us": e.assigned_us,
+        "channels": e.channels or None,
+        "fan_out": None if event.is_filtered_out else len(event.fan_out),
+    }
 
 
 def _one_event_arguments(
     versions: Versions, event: NewEvent, customers: Sequence[Customer], key_seconds: float
-) -> tuple[object, ...]:
-    key = event.key
-    return (
-        *_event_fields(event, ids.day_of(event.envelope.receipt_id)),
-        event.envelope.payload,
-        *zip(*event.fan_out, strict=True),
-        versions.rules,
-        versions.credentials,
-        versions.schemas,
-        *((customers[0].id, customers[0].uid) if customers else (None, None)),
-        *((key.key, key.fingerprint, key.response_head, key.response_tail) if key else (None, None, None, None)),
-        key_seconds,
-    )
+) -> dict[str, object]:
+    key, customer = event.key, customers[0] if customers else None
+    deliveries, endpoints = zip(*event.fan_out, strict=True)
+    return {
+        **_event_fields(event, ids.day_of(event.envelope.receipt_id)),
+        "payload": event.envelope.payload,
+        "deliveries": deliveries,
+        "endpoints": endpoints,
+        "rules_version": versions.rules,
+        "credentials_version": versions.credentials,
+        "schemas_version": versions.schemas,
+        "customer": customer and customer.id,
+        "customer_uid": customer and customer.uid,
+        "key": key and key.key,
+        "fingerprint": key and key.fingerprint,
+        "response_head": key and key.response_head,
+        "response_tail": key and key.response_tail,
+        "key_seconds": key_seconds,
+    }
 
 
 def _batch_arguments(
     versions: Versions, group: Sequence[NewEvent], customers: Sequence[Customer], key_seconds: float
-) -> tuple[object, ...]:
+) -> dict[str, object]:
     events, deliveries, keys, endpoints = [], [], [], set()
     for ordinal, event in enumerate(group, 1):
         receipt, tenant, source = event.envelope.receipt_id, event.envelope.tenant, event.envelope.source
         day = ids.day_of(receipt)
-        events.append((ordinal, *_event_fields(event, day)))
+        events.append({"ordinal": ordinal, **_event_fields(event, day)})
         for delivery, endpoint in event.fan_out:
             deliveries.append((ordinal, delivery, receipt, endpoint, tenant, day))
             endpoints.add(endpoint)
         if (k := event.key) is not None:
-            keys.append((ordinal, tenant, source, k.key, k.fingerprint, receipt, day, k.response_head, k.response_tail))
+            keys.append(
+                {
+                    "ordinal": ordinal,
+                    "tenant": tenant,
+                    "source": source,
+                    "key": k.key,
+                    "fingerprint": k.fingerprint,
+                    "receipt": receipt,
+                    "day": day,
+                    "answer_head": k.response_head,
+                    "answer_tail": k.response_tail,
+                }
+            )
     envelopes = [event.envelope for event in group]
     subjects, unique = [e.subject_digest for e in envelopes], [e.has_unique_id for e in envelopes]
-    return (
-        versions.rules,
-        versions.credentials,
-        versions.schemas,
-        events,
-        [e.payload for e in envelopes],
-        deliveries,
-        list({e.tenant for e in envelopes}),
-        list(endpoints),
-        keys or None,
-        key_seconds,
-        [each.id for each in customers] or None,
-        [each.uid for each in customers] or None,
-        subjects if any(subjects) else None,
-        unique if any(unique) else None,
-    )
+    return {
+        "rules_version": versions.rules,
+        "credentials_version": versions.credentials,
+        "schemas_version": versions.schemas,
+        "events": events,
+        "payloads": [e.payload for e in envelopes],
+        "deliveries": deliveries,
+        "tenants": list({e.tenant for e in envelopes}),
+        "endpoints": list(endpoints),
+        "keys": keys or None,
+        "key_seconds": key_seconds,
+        "customers": [each.id for each in customers] or None,
+        "customer_uids": [each.uid for each in customers] or None,
+        "subject_digests": subjects if any(subjects) else None,
+        "has_unique_id": unique if any(unique) else None,
+    }

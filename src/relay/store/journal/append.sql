@@ -1,21 +1,27 @@
 -- Append events to the journal and read their payloads.
 
 -- name: append_events
--- parameters: rules, credentials, schemas, new_event[], payload[], new_delivery[], tenant[], endpoint[],
---             new_key[] or null, key seconds, customer[] or null, customer's uid[] or null, subject digest[] or null,
---             has unique id[] or null, quorum boolean
+-- parameters: rules_version, credentials_version, schemas_version, events new_event[], payloads,
+--             deliveries new_delivery[], tenants, endpoints, keys new_key[] or null, key_seconds, customers or null,
+--             customer_uids or null, subject_digests or null, has_unique_id boolean[] or null, quorum
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
--- See functions/append_events_v2.sql. The subqueries run once, after the function has finished. `log_from` is a WAL
+-- See functions/append_events_v2.sql. The subqueries run once, after the function has finished. `lsn_before` is a WAL
 -- position before the commit. A quorum confirmation covers this append only if it has the same `timeline`.
-select a.*, (select wal_position() where $15) as log_from,
-       (select case when $15 then wal_timeline() else synchronous_epoch() end) as timeline
-from append_events_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14) a;
+select a.ordinal, a.result, a.number, a.answer_head as response_head, a.answer_tail as response_tail, a.receipt,
+       a.is_closed, (select wal_position() where $quorum) as lsn_before,
+       (select case when $quorum then wal_timeline() else synchronous_epoch() end) as timeline
+from append_events_v2(
+    p_rules => $rules_version, p_credentials => $credentials_version, p_schemas => $schemas_version,
+    p_events => $events, p_payloads => $payloads, p_deliveries => $deliveries, p_tenants => $tenants,
+    p_endpoints => $endpoints, p_keys => $keys, p_key_seconds => $key_seconds, p_customers => $customers,
+    p_customer_uids => $customer_uids, p_subjects => $subject_digests, p_unique => $has_unique_id
+) a;
 
 -- name: append_one_event
 -- parameters: receipt, day, partition, tenant, source, event_id or null, type, schema, received_at, content_type,
---             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, delivery[],
---             endpoint[], rules, credentials, schemas, customer or null, customer's uid, key or null, fingerprint,
---             response_head, response_tail, key seconds, quorum boolean
+--             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
+--             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
+--             key or null, fingerprint, response_head, response_tail, key_seconds, quorum
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- A cheaper form of append_events for the usual batch at light load: one new event that has deliveries. If anything
 -- else needs handling (outdated caches, a rate limit, an ordered endpoint, a used key), write nothing and return no
@@ -23,33 +29,36 @@ from append_events_v2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $1
 /* append_events, one event */
 with eligible as materialized (
     select from versions v
-    where v.rules = $21 and v.credentials = $22 and v.schemas = $23
-      and not exists (select from tenants t where t.id = $4 and t.events_per_second is not null)
+    where v.rules = $rules_version and v.credentials = $credentials_version and v.schemas = $schemas_version
+      and not exists (select from tenants t where t.id = $tenant and t.events_per_second is not null)
       and not exists (select from endpoints e
-                      where e.id = any ($20::uuid[]) and e.ordering <> 'none' and e.removed_at is null)
-      and ($24::text is null or changed_customers(array[$24], array[$25::text]) = '{}')
+                      where e.id = any ($endpoints::uuid[]) and e.ordering <> 'none' and e.removed_at is null)
+      and ($customer::text is null or changed_customers(array[$customer], array[$customer_uid::text]) = '{}')
 ), claimed as (
     insert into idempotency_keys
         (tenant, source, key, fingerprint, receipt_id, journal_day, answer_head, answer_tail, expires_at)
-    select $4, $5::text, $26::text, $27, $1::uuid, $2::date, $28, $29, now() + make_interval(secs => $30)
-    from eligible where $26 is not null
+    select $tenant, $source::text, $key::text, $fingerprint, $receipt::uuid, $day::date, $response_head,
+           $response_tail, now() + make_interval(secs => $key_seconds)
+    from eligible where $key is not null
     on conflict do nothing returning true
 ), head as (
     update journal_heads h set next_number = h.next_number + 1 from eligible
-    where h.partition = $3 and ($26 is null or exists (select from claimed))
+    where h.partition = $partition and ($key is null or exists (select from claimed))
     returning h.next_number - 1 as number
 ), delivery as (
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
-    select unnest($19::uuid[]), $1, unnest($20), $4, $2, now() from head
+    select unnest($deliveries::uuid[]), $receipt, unnest($endpoints), $tenant, $day, now() from head
 ), receipt as (
     insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
-    select $1, $4, $2, $6::text, $7::text, $21, $17 from head
+    select $receipt, $tenant, $day, $event_id::text, $type::text, $rules_version, $fan_out from head
 )
 insert into journal (receipt_id, day, partition, tenant, source, event_id, type, schema, received_at, content_type,
                      payload_sha256, forwarded, hops, checked_us, assigned_us, channels, payload, number)
-select $1, $2, $3, $4, $5, event_id_of($1, $6), $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $18, h.number from head h
-returning number, case when $31 then wal_position() end as log_from,
-          case when $31 then wal_timeline() else synchronous_epoch() end as timeline;
+select $receipt, $day, $partition, $tenant, $source, event_id_of($receipt, $event_id), $type, $schema, $received_at,
+       $content_type, $payload_sha256, $forwarded, $hops, $checked_us, $assigned_us, $channels, $payload, h.number
+from head h
+returning number, case when $quorum then wal_position() end as lsn_before,
+          case when $quorum then wal_timeline() else synchronous_epoch() end as timeline;
 
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date

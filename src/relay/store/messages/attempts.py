@@ -70,24 +70,26 @@ class AttemptStore:
     async def list(self, tenant: str, selection: Selection, wanted: AttemptFilter) -> Page[Attempt, UUID]:
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("list_attempts"),
-                tenant,
-                selection.low,
-                selection.high,
-                selection.is_ascending,
-                selection.limit + 1,
-                selection.types,
-                selection.channel,
-                wanted.receipt,
-                wanted.endpoint,
-                wanted.is_success,
-                wanted.status_class,
-                self._max_deliveries,
-                # A delivery's ID has the gateway's time, which may be ahead of the database's.
-                UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
+                *statements.bind(
+                    "list_attempts",
+                    tenant=tenant,
+                    low_id=selection.low,
+                    high_id=selection.high,
+                    is_ascending=selection.is_ascending,
+                    limit=selection.limit + 1,
+                    types=selection.types,
+                    channel=selection.channel,
+                    receipt=wanted.receipt,
+                    endpoint=wanted.endpoint,
+                    is_success=wanted.is_success,
+                    status_class=wanted.status_class,
+                    max_deliveries=self._max_deliveries,
+                    # A delivery's ID has the gateway's time, which may be ahead of the database's.
+                    last_delivery=UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
+                )
             )
         limit = selection.limit
-        return Page(tuple(Attempt(*row) for row in rows[:limit]), rows[limit - 1]["id"] if len(rows) > limit else None)
+        return Page(tuple(Attempt(**row) for row in rows[:limit]), rows[limit - 1]["id"] if len(rows) > limit else None)
 
     async def endpoints(self, tenant: str, receipt: UUID, selection: Selection) -> Sequence[AttemptedEndpoint]:
         """List the endpoints that a message was sent to, except removed ones."""

@@ -1,8 +1,8 @@
 -- Lists of attempts, in the order of their times. See functions/attempts_of.sql.
 
 -- name: list_attempts
--- parameters: tenant, low id, high id, is ascending, limit, types text[], channel, receipt, endpoint, is success,
---             status class, max deliveries, newest delivery id
+-- parameters: tenant, low_id, high_id, is_ascending, limit, types, channel, receipt, endpoint, is_success,
+--             status_class, max_deliveries, last_delivery
 -- index: deliveries_pkey, deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, delivery_attempts_pkey, journal_pkey
 -- List the attempts of one event, optionally to one endpoint, or else those of one endpoint.
 --
@@ -11,33 +11,34 @@
 with candidates as (
     select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null as is_late
     from deliveries d
-    where d.id between overlay($8::uuid::text placing '00000000' from 29)::uuid
-                   and overlay($8::text placing 'ffffffff' from 29)::uuid
-      and d.receipt_id = $8 and ($9::uuid is null or d.endpoint_id is not distinct from $9)
+    where d.id between overlay($receipt::uuid::text placing '00000000' from 29)::uuid
+                   and overlay($receipt::text placing 'ffffffff' from 29)::uuid
+      and d.receipt_id = $receipt and ($endpoint::uuid is null or d.endpoint_id is not distinct from $endpoint)
     union
     select d.* from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
     cross join lateral (
         select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null
-        from deliveries_to($9, s.status) d where $8 is null and d.id <= $13::uuid
-        order by d.endpoint_id desc, d.id desc limit $12
+        from deliveries_to($endpoint, s.status) d where $receipt is null and d.id <= $last_delivery::uuid
+        order by d.endpoint_id desc, d.id desc limit $max_deliveries
     ) d
     union
     (select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d
-     where $8 is null and d.endpoint_id = $9 and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
-     order by d.claimed_at desc limit $12)
+     where $receipt is null and d.endpoint_id = $endpoint
+       and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
+     order by d.claimed_at desc limit $max_deliveries)
 )
 select a.*, c.id as delivery_id, c.receipt_id, c.endpoint_id
 from candidates c
 cross join lateral attempts_of(c.id, c.journal_day, c.is_late) a
-where c.tenant = $1 and a.id > $2::uuid and a.id < $3::uuid
-  and ($10::boolean is null or a.is_success = $10)
-  and ($11::integer is null or coalesce(a.status_code, 0) / 100 * 100 = $11)
-  and ($6::text[] is null and $7::text is null or exists (
+where c.tenant = $tenant and a.id > $low_id::uuid and a.id < $high_id::uuid
+  and ($is_success::boolean is null or a.is_success = $is_success)
+  and ($status_class::integer is null or coalesce(a.status_code, 0) / 100 * 100 = $status_class)
+  and ($types::text[] is null and $channel::text is null or exists (
       select from journal j
-      where j.day = c.journal_day and j.receipt_id = c.receipt_id and ($6 is null or j.type = any ($6))
-        and ($7 is null or $7 = any (j.channels))
+      where j.day = c.journal_day and j.receipt_id = c.receipt_id and ($types is null or j.type = any ($types))
+        and ($channel is null or $channel = any (j.channels))
       offset 0))
-order by case when $4::boolean then a.id end, a.id desc limit $5;
+order by case when $is_ascending::boolean then a.id end, a.id desc limit $limit;
 
 -- name: attempted_endpoints
 -- parameters: tenant, receipt, low endpoint id, high endpoint id, is ascending, limit

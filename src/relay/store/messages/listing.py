@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 from uuid import UUID
 
@@ -85,14 +86,25 @@ class MessageStore:
         statuses: Sequence[str] = ALL_STATUSES,
     ) -> Page[Message, UUID]:
         """List a tenant's messages, or those with an attempted delivery to `endpoint` that has one of `statuses`."""
-        name, extra = ("walk_messages", ()) if endpoint is None else ("walk_endpoint_messages", (endpoint, statuses))
-        is_ascending, filters = selection.is_ascending, (selection.types, selection.channel, *extra)
+        if endpoint is None:
+            bind = partial(statements.bind, "walk_messages")
+        else:
+            bind = partial(statements.bind, "walk_endpoint_messages", endpoint=endpoint, statuses=statuses)
+        is_ascending = selection.is_ascending
 
-        async def scan(cursor: UUID, window: int, wanted: int) -> tuple[UUID | None, Sequence[UUID]]:
-            bounds = (cursor, selection.high) if is_ascending else (selection.low, cursor)
+        async def scan(cursor: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
             async with self._database.connection() as connection:
                 (row,) = await connection.fetch(
-                    statements.text(name), tenant, *bounds, is_ascending, window, wanted, *filters
+                    *bind(
+                        tenant=tenant,
+                        low_id=cursor if is_ascending else selection.low,
+                        high_id=selection.high if is_ascending else cursor,
+                        is_ascending=is_ascending,
+                        window=window,
+                        limit=limit,
+                        types=selection.types,
+                        channel=selection.channel,
+                    )
                 )
             return row["reached"], row["found"]
 

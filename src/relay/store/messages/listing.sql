@@ -1,53 +1,55 @@
 -- Lists of messages.
 --
 -- Each walk_* statement scans up to `window` index entries between two receipt ids, which are both excluded, and
--- returns one row. `found` holds the first `wanted` matching receipts. `reached` is the last receipt that it scanned, or
+-- returns one row. `found` holds the first `limit` matching receipts. `reached` is the last receipt that it scanned, or
 -- null at the end. Only the branch for the requested direction runs.
 
 -- name: walk_messages
--- parameters: tenant, low id, high id, is ascending, window, wanted, types text[], channel
+-- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel
 -- index: receipts_page, journal_pkey
 with seen as materialized (
     select r.*, row_number() over () as place from (
         (select r.id, r.type, r.journal_day, r.void_at from receipts r
-         where $4::boolean and (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) < ($1, $3::uuid)
-         order by r.tenant, r.id limit $5)
+         where $is_ascending::boolean and (r.tenant, r.id) > ($tenant, $low_id::uuid)
+           and (r.tenant, r.id) < ($tenant, $high_id::uuid)
+         order by r.tenant, r.id limit $window)
         union all
         (select r.id, r.type, r.journal_day, r.void_at from receipts r
-         where not $4 and (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) < ($1, $3::uuid)
-         order by r.tenant desc, r.id desc limit $5)
+         where not $is_ascending and (r.tenant, r.id) > ($tenant, $low_id::uuid)
+           and (r.tenant, r.id) < ($tenant, $high_id::uuid)
+         order by r.tenant desc, r.id desc limit $window)
     ) r
 )
-select (select s.id from seen s where s.place = $5::bigint) as reached,
+select (select s.id from seen s where s.place = $window::bigint) as reached,
        array(select s.id from (select * from seen order by place offset 0) s
              cross join lateral (
                  select j0.channels from journal j0 where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
              ) j
-             where s.void_at is null and ($7::text[] is null or s.type = any ($7))
-               and ($8::text is null or $8 = any (j.channels))
-             order by s.place limit $6) as found;
+             where s.void_at is null and ($types::text[] is null or s.type = any ($types))
+               and ($channel::text is null or $channel = any (j.channels))
+             order by s.place limit $limit) as found;
 
 -- name: walk_endpoint_messages
--- parameters: tenant, low id, high id, is ascending, window, wanted, types text[], channel, endpoint, statuses text[]
+-- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, endpoint, statuses
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
 -- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are omitted.
 with seen as materialized (
-    select d.*, row_number() over (order by case when $4::boolean then d.id end, d.id desc) as place
-    from unnest($10::text[]::delivery_status[]) as s (status)
+    select d.*, row_number() over (order by case when $is_ascending::boolean then d.id end, d.id desc) as place
+    from unnest($statuses::text[]::delivery_status[]) as s (status)
     cross join lateral (
-        (select d.id, d.receipt_id, d.journal_day from deliveries_to($9::uuid, s.status) d
-         where $4 and d.id > overlay($2::uuid::text placing 'ffffffff' from 29)::uuid
-           and d.id < overlay($3::uuid::text placing '00000000' from 29)::uuid
-         order by d.endpoint_id, d.id limit $5)
+        (select d.id, d.receipt_id, d.journal_day from deliveries_to($endpoint::uuid, s.status) d
+         where $is_ascending and d.id > overlay($low_id::uuid::text placing 'ffffffff' from 29)::uuid
+           and d.id < overlay($high_id::uuid::text placing '00000000' from 29)::uuid
+         order by d.endpoint_id, d.id limit $window)
         union all
-        (select d.id, d.receipt_id, d.journal_day from deliveries_to($9, s.status) d
-         where not $4 and d.id > overlay($2::text placing 'ffffffff' from 29)::uuid
-           and d.id < overlay($3::text placing '00000000' from 29)::uuid
-         order by d.endpoint_id desc, d.id desc limit $5)
+        (select d.id, d.receipt_id, d.journal_day from deliveries_to($endpoint, s.status) d
+         where not $is_ascending and d.id > overlay($low_id::text placing 'ffffffff' from 29)::uuid
+           and d.id < overlay($high_id::text placing '00000000' from 29)::uuid
+         order by d.endpoint_id desc, d.id desc limit $window)
     ) d
 )
-select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
-       array(select s.receipt_id from (select * from seen where place <= $5::bigint order by place offset 0) s
+select (select s.receipt_id from seen s where s.place = $window::bigint) as reached,
+       array(select s.receipt_id from (select * from seen where place <= $window::bigint order by place offset 0) s
              cross join lateral (
                  select j0.tenant, j0.type, j0.channels from journal j0
                  where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
@@ -56,9 +58,9 @@ select (select s.receipt_id from seen s where s.place = $5::bigint) as reached,
                  select from all_attempts a
                  where a.delivery_id = s.id and a.at >= s.journal_day - 2 and a.outcome_class <> 'deferred' limit 1
              ) a
-             where j.tenant = $1 and ($7::text[] is null or j.type = any ($7))
-               and ($8::text is null or $8 = any (j.channels))
-             order by s.place limit $6) as found;
+             where j.tenant = $tenant and ($types::text[] is null or j.type = any ($types))
+               and ($channel::text is null or $channel = any (j.channels))
+             order by s.place limit $limit) as found;
 
 -- name: read_messages
 -- parameters: tenant, receipts uuid[], max payload bytes (null: no payloads), endpoint or null

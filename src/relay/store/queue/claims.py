@@ -186,32 +186,40 @@ async def _lease_unblocked(connection: Connection, request: _LeaseRequest) -> li
     if request.allowance.stuck or request.allowance.suspect < count:
         return []
     shares = [(request.batch + index) // count for index in reversed(range(count))]
+    busy, windows = request.concurrency()
     return await connection.fetch(
-        statements.text("claim_unblocked"),
-        request.endpoints,
-        *request.concurrency(),
-        shares,
-        request.token,
-        request.lease_seconds,
-        request.quorum,
+        *statements.bind(
+            "claim_unblocked",
+            endpoints=request.endpoints,
+            busy=busy,
+            windows=windows,
+            shares=shares,
+            token=request.token,
+            lease_seconds=request.lease_seconds,
+            quorum=request.quorum,
+        )
     )
 
 
 async def _lease_any(connection: Connection, request: _LeaseRequest, limits: QueueLimits) -> list[asyncpg.Record]:
     """Run the statement that handles endpoints in any state."""
+    busy, windows = request.concurrency()
     return await connection.fetch(
-        statements.text("claim_deliveries"),
-        request.endpoints,
-        *request.concurrency(),
-        request.allowance.stuck,
-        request.allowance.suspect,
-        request.batch,
-        request.token,
-        request.lease_seconds,
-        limits.breaker is not None,
-        limits.timeout_seconds,
-        PROBE_GRACE_SECONDS,
-        request.quorum,
+        *statements.bind(
+            "claim_deliveries",
+            endpoints=request.endpoints,
+            busy=busy,
+            windows=windows,
+            stuck_endpoints=request.allowance.stuck,
+            suspect_limit=request.allowance.suspect,
+            batch=request.batch,
+            token=request.token,
+            lease_seconds=request.lease_seconds,
+            use_breaker=limits.breaker is not None,
+            timeout_seconds=limits.timeout_seconds,
+            probe_grace_seconds=PROBE_GRACE_SECONDS,
+            quorum=request.quorum,
+        )
     )
 
 

@@ -11,15 +11,15 @@
 -- and `found_closed_reason` record that a limit blocks the endpoint, whereas a `closed` circuit breaker blocks nothing.
 
 -- name: claim_unblocked
--- parameters: endpoints uuid[], busy integer[], windows integer[], shares integer[], token uuid,
---             lease_seconds double precision, quorum boolean
+-- parameters: endpoints, busy, windows, shares, token, lease_seconds, quorum
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease up to each endpoint's share of due deliveries, and spend its rate limit tokens. Return no rows if any endpoint
 -- is or recently was blocked, has a bulk re-drive, or is in use by another claim: those need `claim_deliveries`.
 with locked as materialized (
     select r.endpoint_id, r.share, v.*,
            least(v.max_in_flight - r.busy, r.window_size - r.busy, case when v.is_suspect then 1 end) as slots
-    from unnest($1::uuid[], $2::integer[], $3::integer[], $4::integer[]) as r (endpoint_id, busy, window_size, share)
+    from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
+        as r (endpoint_id, busy, window_size, share)
     cross join lateral (
         select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as looked_from,
                available_tokens(e, s, now()) as tokens, is_doubtful(s, false, now()) as is_suspect, e.max_in_flight,
@@ -52,12 +52,12 @@ with locked as materialized (
             for no key update skip locked
         ) q
     ) p
-    where (select count(*) from locked) = cardinality($1)
+    where (select count(*) from locked) = cardinality($endpoints)
 ), leased as (
     -- Comparing the status as text forces a lookup by id, even in a plan that was made for a short queue.
     update deliveries d
-    set status = 'in_flight', lease_token = $5, lease_until = now() + $6 * interval '1 second', claimed_at = now(),
-        attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
+    set status = 'in_flight', lease_token = $token, lease_until = now() + $lease_seconds * interval '1 second',
+        claimed_at = now(), attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
         generation_started_at = coalesce(d.generation_started_at, now())
     where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
@@ -77,27 +77,28 @@ with locked as materialized (
 select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_full, p.revision, p.sign_with_previous,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid, j.*, (select case when $7::boolean then wal_timeline() else 0 end) as timeline,
+       d.owed_by::xid, j.*, (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from picked p
 left join leased d on d.endpoint_id = p.endpoint_id
 left join lateral event_to_send(current_date, d.receipt_id) j on true;
 
 -- name: claim_deliveries
--- parameters: endpoints uuid[], busy integer[], windows integer[], stuck endpoints uuid[], suspect_limit integer,
---             batch integer, token uuid, lease_seconds double precision, breaker boolean,
---             timeout_seconds double precision, probe_grace_seconds double precision, quorum boolean
+-- parameters: endpoints, busy, windows, stuck_endpoints, suspect_limit, batch, token, lease_seconds, use_breaker,
+--             timeout_seconds, probe_grace_seconds, quorum
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
 with visited as (
     -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_doubtful.
     select r.endpoint_id, v.*
-    from unnest($1::uuid[], $2::integer[], $3::integer[]) as r (endpoint_id, busy, window_size)
+    from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[]) as r (endpoint_id, busy, window_size)
     cross join lateral (
         select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason,
-               is_doubtful(s, $9, now()) as is_suspect,
-               least(e.max_in_flight, r.window_size) - r.busy as slots, closed_by(e, s, $9, now()) as blocked_by,
-               claimable_at(e, s, d.due_at, $9) as claimable_at, e.removed_at is null and e.transport <> 'pull' as is_pushed
+               is_doubtful(s, $use_breaker, now()) as is_suspect,
+               least(e.max_in_flight, r.window_size) - r.busy as slots,
+               closed_by(e, s, $use_breaker, now()) as blocked_by,
+               claimable_at(e, s, d.due_at, $use_breaker) as claimable_at,
+               e.removed_at is null and e.transport <> 'pull' as is_pushed
         from state_of(r.endpoint_id) s
         cross join lateral (
             select p.due_at from deliveries p
@@ -114,7 +115,7 @@ with visited as (
     select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.found_closed_reason, v.is_suspect, v.claimable_at,
            case when v.is_suspect then 1 else v.slots end as slots,
            case when v.blocked_by is not null then v.blocked_by
-                when v.slots <= 0 or v.is_suspect and $5 < count(*) filter (
+                when v.slots <= 0 or v.is_suspect and $suspect_limit < count(*) filter (
                     where v.is_suspect and v.slots > 0 and v.blocked_by is null and v.due_at <= now()
                 ) over (rows unbounded preceding) then 'endpoint_concurrency'
            end as blocked_by
@@ -130,10 +131,10 @@ with visited as (
     from checked c
     left join lateral (
         select e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
-               available_tokens(e, s, now()) as tokens, closed_by(e, s, $9, now()) is not null as is_blocked,
+               available_tokens(e, s, now()) as tokens, closed_by(e, s, $use_breaker, now()) is not null as is_blocked,
                case when c.blocked_by <> coalesce(s.found_closed_reason, '') then e.name end as newly_blocked,
-               case when $9 and s.breaker <> 'closed' then
-                   now() + (coalesce(e.timeout_seconds, $10) + $11) * interval '1 second'
+               case when $use_breaker and s.breaker <> 'closed' then
+                   now() + (coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds) * interval '1 second'
                end as probe_until,
                case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null then
                    blocks_until(e, s, c.due_at, now())
@@ -144,14 +145,15 @@ with visited as (
         where s.endpoint_id = c.endpoint_id and s.claimed_second >= c.claimed_second and c.due_at <= now()
           and (c.blocked_by is null
                or c.blocked_by <> coalesce(c.found_closed_reason, '')
-                  and (c.blocked_by <> 'endpoint_concurrency' or c.endpoint_id = any ($4::uuid[])))
+                  and (c.blocked_by <> 'endpoint_concurrency' or c.endpoint_id = any ($stuck_endpoints::uuid[])))
         for no key update of s skip locked
     ) l on true
 ), shares as (
     -- Divide the batch equally. The first endpoints get the remainder.
     select l.*, case when l.capacity = 0 then 0 else least(
                l.capacity,
-               ($6 + count(*) filter (where l.capacity > 0) over () - count(*) filter (where l.capacity > 0) over earlier)
+               ($batch + count(*) filter (where l.capacity > 0) over ()
+                       - count(*) filter (where l.capacity > 0) over earlier)
                    / count(*) filter (where l.capacity > 0) over ())
            end::integer as share
     from locked l
@@ -180,8 +182,8 @@ with visited as (
 ), leased as (
     -- Comparing the status as text forces a lookup by id, even in a plan that was made for a short queue.
     update deliveries d
-    set status = 'in_flight', lease_token = $7, lease_until = now() + $8 * interval '1 second', claimed_at = now(),
-        attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
+    set status = 'in_flight', lease_token = $token, lease_until = now() + $lease_seconds * interval '1 second',
+        claimed_at = now(), attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
         generation_started_at = coalesce(d.generation_started_at, now())
     where d.id = any (array(select unnest(p.ids) from picked p)) and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
@@ -192,7 +194,7 @@ with visited as (
     set tokens = case when p.rows > 0 then p.tokens - p.rows else s.tokens end,
         tokens_at = case when p.rows > 0 then looked_at(s.tokens_at, now()) else s.tokens_at end,
         breaker = case when p.rows > 0 and p.probe_until is not null then 'half_open' else s.breaker end,
-        probe_token = case when p.rows > 0 and p.probe_until is not null then $7 else s.probe_token end,
+        probe_token = case when p.rows > 0 and p.probe_until is not null then $token else s.probe_token end,
         probe_until = case when p.rows > 0 and p.probe_until is not null then p.probe_until else s.probe_until end,
         full_at = case when p.rows = 0 then s.full_at when p.rows >= p.slots then now() end,
         -- Keep `looked_from` if it was rewound during this claim. A re-drive's deliveries are not taken in due order.
@@ -222,7 +224,7 @@ select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= 
        r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid, j.*, (select case when $12::boolean then wal_timeline() else 0 end) as timeline,
+       d.owed_by::xid, j.*, (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from revisits r
 left join leased d on d.endpoint_id = r.endpoint_id

@@ -100,16 +100,23 @@ async def _record_successes(
     connection: Connection, attempts: Sequence[AttemptRecord]
 ) -> tuple[list[AttemptRecord], dict[UUID, ReceiptOutcome]]:
     """Return the attempts that were recorded, and the outcomes of the receipts that closed."""
+    wait_ms, connect_ms, send_ms, first_byte_ms, total_ms = zip(*[a.phases for a in attempts], strict=True)
     ((places, receipts, outcomes),) = await connection.fetch(
-        statements.text("record_successes"),
-        [a.delivery_id for a in attempts],
-        [a.lease_token for a in attempts],
-        [a.status_code for a in attempts],
-        [a.snippet for a in attempts],
-        [a.display_url for a in attempts],
-        [a.response_headers for a in attempts],
-        *zip(*[a.phases for a in attempts], strict=True),
-        list({a.endpoint_id for a in attempts}),
+        *statements.bind(
+            "record_successes",
+            deliveries=[a.delivery_id for a in attempts],
+            tokens=[a.lease_token for a in attempts],
+            status_codes=[a.status_code for a in attempts],
+            snippets=[a.snippet for a in attempts],
+            display_urls=[a.display_url for a in attempts],
+            response_headers=[a.response_headers for a in attempts],
+            wait_ms=wait_ms,
+            connect_ms=connect_ms,
+            send_ms=send_ms,
+            first_byte_ms=first_byte_ms,
+            total_ms=total_ms,
+            endpoints=list({a.endpoint_id for a in attempts}),
+        )
     )
     closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts or (), outcomes or (), strict=True)}
     return [attempts[place - 1] for place in places or ()], closed
@@ -119,17 +126,46 @@ async def _record_any(
     connection: Connection, attempts: Sequence[AttemptRecord], policy: BreakerPolicy | None
 ) -> RecordResult:
     rows = await connection.fetch(
-        statements.text("record_outcomes"),
-        *_columns(attempts),
-        None if policy is None else policy.threshold,
-        None if policy is None else policy.cooldown_seconds,
-        None if policy is None else policy.max_cooldown_seconds,
-        [a.response_headers for a in attempts],
+        *statements.bind(
+            "record_outcomes",
+            deliveries=[a.delivery_id for a in attempts],
+            tokens=[a.lease_token for a in attempts],
+            receipts=[a.receipt_id for a in attempts],
+            claimed_at=[a.claimed_at for a in attempts],
+            attempts=[a.attempt for a in attempts],
+            generations=[a.generation for a in attempts],
+            outcome_classes=[a.outcome_class for a in attempts],
+            transitions=[a.move for a in attempts],
+            delay_seconds=[a.delay_seconds for a in attempts],
+            dead_reasons=[a.dead_reason for a in attempts],
+            reasons=[a.reason for a in attempts],
+            status_codes=[a.status_code for a in attempts],
+            error_classes=[a.error_class for a in attempts],
+            snippets=[a.snippet for a in attempts],
+            wait_ms=[a.phases.wait_ms for a in attempts],
+            connect_ms=[a.phases.connect_ms for a in attempts],
+            send_ms=[a.phases.send_ms for a in attempts],
+            first_byte_ms=[a.phases.first_byte_ms for a in attempts],
+            total_ms=[a.phases.total_ms for a in attempts],
+            display_urls=[a.display_url for a in attempts],
+            endpoints=[a.endpoint_id for a in attempts],
+            responded=[None if a.endpoint_feedback is None else a.endpoint_feedback.responded for a in attempts],
+            hold_seconds=[_hold(a) for a in attempts],
+            hold_reasons=[_hold_reason(a) for a in attempts],
+            threshold=None if policy is None else policy.threshold,
+            cooldown_seconds=None if policy is None else policy.cooldown_seconds,
+            max_cooldown_seconds=None if policy is None else policy.max_cooldown_seconds,
+            response_headers=[a.response_headers for a in attempts],
+        )
     )
-    moves = [row for row in rows if row[0] is None]
-    moved = {(row[0], row[1]) for row in rows if row[2]}
-    settled = frozenset((row[0], row[1]) for row in rows if row[2] is None)
-    outcomes = {row[0]: ReceiptOutcome(row[3]) for row in rows if row[2] and row[3] is not None}
+    moves = [row for row in rows if row["delivery_id"] is None]
+    moved = {(row["delivery_id"], row["lease_token"]) for row in rows if row["moved"]}
+    settled = frozenset((row["delivery_id"], row["lease_token"]) for row in rows if row["moved"] is None)
+    outcomes = {
+        row["delivery_id"]: ReceiptOutcome(row["outcome"])
+        for row in rows
+        if row["moved"] and row["outcome"] is not None
+    }
     return RecordResult(
         lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - settled,
         closed={a.receipt_id: outcomes[a.delivery_id] for a in attempts if a.delivery_id in outcomes},
@@ -143,35 +179,6 @@ def _transition(row: asyncpg.Record, policy: BreakerPolicy | None) -> BreakerTra
     state = BreakerState(row["breaker"])
     seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
     return BreakerTransition(row["lane"], state, row["trips"], seconds)
-
-
-def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
-    return (
-        [a.delivery_id for a in attempts],
-        [a.lease_token for a in attempts],
-        [a.receipt_id for a in attempts],
-        [a.claimed_at for a in attempts],
-        [a.attempt for a in attempts],
-        [a.generation for a in attempts],
-        [a.outcome_class for a in attempts],
-        [a.move for a in attempts],
-        [a.delay_seconds for a in attempts],
-        [a.dead_reason for a in attempts],
-        [a.reason for a in attempts],
-        [a.status_code for a in attempts],
-        [a.error_class for a in attempts],
-        [a.snippet for a in attempts],
-        [a.phases.wait_ms for a in attempts],
-        [a.phases.connect_ms for a in attempts],
-        [a.phases.send_ms for a in attempts],
-        [a.phases.first_byte_ms for a in attempts],
-        [a.phases.total_ms for a in attempts],
-        [a.display_url for a in attempts],
-        [a.endpoint_id for a in attempts],
-        [None if a.endpoint_feedback is None else a.endpoint_feedback.responded for a in attempts],
-        [_hold(a) for a in attempts],
-        [_hold_reason(a) for a in attempts],
-    )
 
 
 def _hold(attempt: AttemptRecord) -> float | None:

@@ -55,10 +55,10 @@ class PullQueue:
         return {row[0] for row in await self._fetch("ready_endpoints", endpoints)}
 
     async def find(self, endpoint: UUID, leases: Collection[Lease]) -> list[LeasedDelivery]:
-        return [LeasedDelivery(*row) for row in await self._fetch("find_leases", endpoint, *_columns(leases))]
+        return [LeasedDelivery(**row) for row in await self._fetch("find_leases", endpoint, *_columns(leases))]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
-        return [LeasedDelivery(*row) for row in await self._fetch("find_expired_leases", batch)]
+        return [LeasedDelivery(**row) for row in await self._fetch("find_expired_leases", batch)]
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
         """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""

@@ -51,9 +51,10 @@ where e.status is null
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey, endpoints_pkey
 -- Return the endpoint's deliveries that still have these leases.
-select d.id, d.lease_token, d.receipt_id, d.endpoint_id, e.name, e.is_customer, d.claimed_at, d.attempts, d.generation,
-       d.generation_attempts, extract(epoch from now() - d.generation_started_at)::double precision,
-       extract(epoch from now() - d.claimed_at)::double precision, d.lease_until <= now()
+select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer,
+       d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
+       extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
+       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
@@ -63,9 +64,10 @@ where d.lease_token = o.token and d.endpoint_id = $1;
 -- parameters: batch integer
 -- index: deliveries_leased, endpoints_pkey
 -- Like find_leases, for the expired leases of all pull endpoints.
-select d.id, d.lease_token, d.receipt_id, d.endpoint_id, e.name, is_customer(e.tenant), d.claimed_at, d.attempts,
-       d.generation, d.generation_attempts, extract(epoch from now() - d.generation_started_at)::double precision,
-       extract(epoch from now() - d.claimed_at)::double precision, true
+select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, is_customer(e.tenant),
+       d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
+       extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
+       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 where d.status = 'in_flight' and d.lease_until < now() and e.transport = 'pull'

@@ -53,17 +53,19 @@ class ReplayStore:
             if await connection.fetchval(statements.text("count_running_replays"), tenant, endpoint_id) >= MAX_RUNNING:
                 raise TooManyReplays
             row = await connection.fetchrow(
-                statements.text("insert_replay"),
-                tenant,
-                endpoint_id,
-                replay_id,
-                spec.mode,
-                spec.types,
-                spec.since,
-                spec.until,
-                spec.dry_run,
-                ids.first_at(spec.since),
-                ids.first_at(spec.until),
+                *statements.bind(
+                    "insert_replay",
+                    tenant=tenant,
+                    endpoint=endpoint_id,
+                    id=replay_id,
+                    mode=spec.mode,
+                    types=spec.types,
+                    since=spec.since,
+                    until=spec.until,
+                    dry_run=spec.dry_run,
+                    from_id=ids.first_at(spec.since),
+                    before_id=ids.first_at(spec.until),
+                )
             )
             assert row is not None, "an insert returns its row"
             await connection.execute(statements.text("forget_replays"), tenant, endpoint_id, KEPT)

@@ -12,13 +12,15 @@ select e.name from endpoints e where e.tenant = $1 and e.id = $2 and e.removed_a
 select count(*) from replays p where p.tenant = $1 and p.endpoint_id = $2 and p.status = 'running';
 
 -- name: insert_replay
--- parameters: tenant, endpoint, id, mode, types text[], since, until, dry run, lowest receipt, receipt to stop before
+-- parameters: tenant, endpoint, id, mode, types, since, until, dry_run, from_id, before_id
 -- index: receipts_page
 insert into replays (tenant, endpoint_id, id, mode, types, since, until, dry_run, first_receipt, last_receipt)
-values ($1, $2, $3, $4, $5, $6, $7, $8,
-        (select r.id from receipts r where (r.tenant, r.id) >= ($1, $9::uuid) and (r.tenant, r.id) < ($1, $10::uuid)
+values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run,
+        (select r.id from receipts r
+        where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and (r.tenant, r.id) < ($tenant, $before_id::uuid)
          order by r.tenant, r.id limit 1),
-        (select r.id from receipts r where (r.tenant, r.id) >= ($1, $9::uuid) and (r.tenant, r.id) < ($1, $10::uuid)
+        (select r.id from receipts r
+        where (r.tenant, r.id) >= ($tenant, $from_id::uuid) and (r.tenant, r.id) < ($tenant, $before_id::uuid)
          order by r.tenant desc, r.id desc limit 1))
 returning *;
 
