@@ -193,94 +193,25 @@ schema: setup  ## Regenerate src/relay/store/schema.sql from the migrations
 soak: setup  ## Append, claim and record from many processes for a minute
 	@RELAY_TEST_SOAK_SECONDS=60 $(BIN)/python -m pytest -q -s tests/store/test_soak.py
 
-COMMA := ,
+bench_option = $(if $($(1)),--$(2) '$($(1))')
 
 .PHONY: bench
-bench: setup  ## Measure light load, full load and a backlog; AGAINST=COMMIT compares with that commit
-	@$(BIN)/python -m benchmarks.compare $(if $(AGAINST),--against $(AGAINST),--only light$(COMMA)full)
-	$(BIN)/relay loadtest bench
+bench: setup  ## Run benchmarks; ONLY=name selects scenarios, and AGAINST=COMMIT compares with that commit
+	@$(BIN)/python -m benchmarks $(call bench_option,ONLY,only) $(call bench_option,AGAINST,against) \
+		$(call bench_option,ROUNDS,rounds) $(call bench_option,SCALE,scale) \
+		$(call bench_option,OUTPUT,output) $(call bench_option,PAGE,page)
 
-.PHONY: bench-chart
-bench-chart: setup  ## Draw latency against load in docs/performance/latency.svg; AGAINST=COMMIT adds that commit
-	@$(BIN)/python -m benchmarks.compare.chart $(if $(AGAINST),--against $(AGAINST))
+.PHONY: bench-list
+bench-list: $(DEV)  ## List the benchmark scenarios
+	@$(BIN)/python -m benchmarks --list
 
-.PHONY: bench-customers
-bench-customers: setup  ## Measure 10,000 customers with slow, failing and dead TLS receivers; BENCH_SECONDS=60 is shorter
-	@$(BIN)/python -m benchmarks.production $(if $(BENCH_SECONDS),--seconds $(BENCH_SECONDS))
-
-.PHONY: bench-check
-bench-check: setup  ## Fail if performance is worse than the recorded baseline
-	@$(BIN)/python -m benchmarks.guard
-
-.PHONY: bench-baseline
-bench-baseline: setup  ## Record the baseline for bench-check (needs an idle machine)
-	@$(BIN)/python -m benchmarks.guard --write
-
-.PHONY: bench-quorum
-bench-quorum: setup  ## Measure the latency that a quorum adds to a 202
-	$(BIN)/relay loadtest quorum
-
-.PHONY: bench-fairness
-bench-fairness: setup  ## Measure how hanging and dead endpoints affect healthy ones
-	$(BIN)/relay loadtest fairness
-
-.PHONY: bench-fan-out
-bench-fan-out: setup  ## Measure the cost of 1,000 endpoints that share a receipt
-	$(BIN)/relay loadtest fan-out
-
-.PHONY: bench-horizon
-bench-horizon: setup  ## Measure throughput while another transaction holds an old snapshot
-	@$(BIN)/python -m benchmarks.horizon
-
-.PHONY: bench-ordering
-bench-ordering: setup  ## Measure ordered delivery, and unordered delivery beside 1,000,000 parked rows
-	@$(BIN)/python -m benchmarks.ordering
-
-.PHONY: bench-flat
-bench-flat: setup  ## Check that the cost per delivery stays flat at scale; ONLY=tls runs one case
-	@$(BIN)/python -m benchmarks.flat $(foreach name,$(ONLY),--only $(name))
-
-.PHONY: bench-console
-bench-console: setup test-tools  ## Time console and portal pages with 1,000,000 deliveries and 100,000 customers
-	@$(BIN)/python -m benchmarks.console
-
-.PHONY: bench-organization
-bench-organization: setup  ## Measure what 100,000 customers, customer creation and payload filters cost
-	@$(BIN)/python -m benchmarks.organization
-
-.PHONY: bench-console-live
-bench-console-live: setup test-tools  ## Measure the CPU cost of ten live console pages
-	@$(BIN)/python -m benchmarks.console --live
-
-.PHONY: bench-retention
-bench-retention: setup  ## Measure ingest while retention deletes old data
-	@$(BIN)/python -m benchmarks.retention
-
-.PHONY: bench-svix
-bench-svix: setup  ## Compare the CPU time of posting a Svix message and posting an event
-	@$(BIN)/python -m benchmarks.svix
-
-.PHONY: bench-pull
-bench-pull: setup  ## Compare the rates of pulling and pushing the same backlog
-	@$(BIN)/python -m benchmarks.pull
-
-.PHONY: bench-claims
-bench-claims: setup  ## Measure the cost of a claim in a queue of 1,000,000 rows
-	@$(BIN)/python -m benchmarks.claim_costs
-
-.PHONY: bench-scale
-bench-scale: setup  ## Measure the cost per event, and each process with 1,000,000 endpoints
-	@$(BIN)/python -m benchmarks.flow
-	@$(BIN)/python -m benchmarks.heads
-	@$(BIN)/python -m benchmarks.scale
-
-.PHONY: bench-idle
-bench-idle: setup  ## Measure the CPU time and queries of an idle installation
-	@$(BIN)/python -m benchmarks.idle
-
-.PHONY: bench-blocked
-bench-blocked: setup  ## Measure ingest latency while a long transaction blocks maintenance
-	@$(BIN)/python -m benchmarks.blocked_maintenance
+# Unlisted aliases.
+bench-%:
+	@$(MAKE) --no-print-directory bench ONLY='$(if $(ONLY),$(addprefix $*:,$(ONLY)),$*)'
+bench-quorum bench-fairness bench-fan-out: setup
+	$(BIN)/relay loadtest $(@:bench-%=%)
+load-test: setup
+	$(BIN)/relay loadtest sweep
 
 $(DOCS_VENV)/.installed: requirements-docs.lock
 	$(call make_venv,$(DOCS_VENV))
@@ -300,14 +231,6 @@ reference: $(DEV) .tools/typescript  ## Regenerate the docs and the TypeScript t
 screenshots: setup test-tools  ## Regenerate the screenshots in docs/images
 	@$(BIN)/python -m scripts.screenshots
 	@$(BIN)/python -m scripts.portal_screenshots
-
-.PHONY: load-test
-load-test: setup  ## Measure a range of configurations and update the results in the docs
-	$(BIN)/relay loadtest sweep --output docs/performance/sweep.json --force --page docs/performance.md
-
-.PHONY: simulate-claims
-simulate-claims: setup  ## Simulate how many dispatchers one database can feed
-	@$(BIN)/python -m benchmarks.claim_simulation
 
 # pip-compile has its own environment. The locks name no registry, so they work with any pip configuration. The
 # development lock is constrained by the runtime lock, so their versions agree.

@@ -11,7 +11,6 @@ from pathlib import Path
 
 from relay import __version__
 from relay.api.app import openapi_document
-from relay.tools.loadtest.reports import sweep as sweep_report
 from relay.ui import snippets
 from scripts.docs import (
     api_examples,
@@ -22,7 +21,6 @@ from scripts.docs import (
     responses_table,
     retry_table,
     settings_table,
-    sweep_file,
     violations_table,
 )
 from scripts.docs import cli_reference as commands
@@ -71,14 +69,7 @@ RESPONSES = GeneratedSection(DOCS / "guides/retries.md", "answers", responses_ta
 SCHEDULES = GeneratedSection(DOCS / "guides/retries.md", "schedules", retry_table.reference)
 REJECTIONS = GeneratedSection(DOCS / "operations/security.md", "refusals", rejections_table.reference)
 VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", violations_table.reference)
-SWEEP_PAGE = DOCS / "performance.md"
-SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
-SWEEP = GeneratedSection(
-    SWEEP_PAGE,
-    "sweep",
-    lambda: sweep_report.render_section(sweep_file.decode(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem),
-)
-SECTIONS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, RESPONSES, SCHEDULES, REJECTIONS, VIOLATIONS, SWEEP)
+SECTIONS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, RESPONSES, SCHEDULES, REJECTIONS, VIOLATIONS)
 
 RECEIVERS = ROOT / "src" / "relay" / "ui" / "receivers"
 
@@ -91,7 +82,5 @@ def receivers() -> dict[Path, str]:
 if __name__ == "__main__":
     for section in SECTIONS:
         section.write()
-    for name, svg in sweep_report.plots(sweep_file.decode(SWEEP_RESULT.read_bytes())).items():
-        (SWEEP_RESULT.parent / name).write_text(svg)
     for path, text in receivers().items():
         path.write_text(text, encoding="utf-8")

@@ -18,6 +18,7 @@ from itertools import cycle, islice
 import asyncpg
 import pytest
 
+from benchmarks.seed import history
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
 from relay.store.db.database import _SESSION_SETTINGS, Database
@@ -27,7 +28,6 @@ from relay.store.history.listing import NEWEST, History
 from relay.store.queue.claims import MAX_ENDPOINTS_PER_CLAIM
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, event, idempotency_key, new_id, single_connection
-from tests.support import history
 from tests.support.database import TEMPLATE, Server
 
 pytestmark = pytest.mark.slow
@@ -82,8 +82,9 @@ async def fill(dsn: str, size: Size) -> None:
     today = datetime.now(UTC).date()
     for days in range(DAYS if size.per_day else 0):
         day = today - timedelta(days=days + 2)
-        await history.events(database, day, size.per_day, payload=b"{}")
-        await history.attempts(database, day, size.per_day)
+        async with database.connection() as connection:
+            await history.events(connection, day, size.per_day, payload=b"{}")
+            await history.attempts(connection, day, size.per_day)
     async with database.connection() as connection:
         await bulk.enqueue(connection, size.due, endpoints)
         # This byte counts the events. Earlier bytes hold the time and would select different rows in each run.

@@ -1,6 +1,6 @@
 """An idle dispatcher is woken by a new event, and finds the event by polling if the wake-up is lost.
 
-`benchmarks/idle.py` measures what an idle installation costs.
+`make bench ONLY=idle` measures what an idle installation costs.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A `make bench` report that meets every target, and helpers that vary it."""
+"""A `relay loadtest bench` report that meets every target, and helpers that vary it."""
 
 from __future__ import annotations
 

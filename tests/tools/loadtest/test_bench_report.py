@@ -1,4 +1,4 @@
-"""Tests for the verdicts and JSON field names of the `make bench` report."""
+"""Tests for the verdicts and JSON field names of the `relay loadtest bench` report."""
 
 from __future__ import annotations
 

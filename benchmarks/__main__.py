@@ -1,0 +1,145 @@
+"""Measure Relay in named scenarios, optionally beside an earlier commit.
+
+The exit code is 1 if a request fails or an event is lost. There are no thresholds.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import contextlib
+import json
+import math
+import signal
+import sys
+from collections.abc import Callable, Coroutine, Sequence
+from pathlib import Path
+from typing import Any
+
+import asyncpg
+import httpx
+import uvloop
+
+from benchmarks import report
+from benchmarks.progress import progress
+from benchmarks.runner import Scenario, find_scenarios, run_scenario
+from benchmarks.versions import WORKING_TREE, find_version
+from relay.tools.embedded import EmbeddedError
+from relay.tools.embedded.programs import find_programs
+from relay.tools.loadtest.measurement.machine import this_machine
+
+DEFAULT_SCENARIOS = "light,full,drain,idle"
+
+
+def select_scenarios(text: str) -> list[Scenario]:
+    """Parse a list such as `light,flat:tls`. A case is measured beside its scenario's first case."""
+    known = find_scenarios()
+    if text == "all":
+        return list(known.values())
+    wanted: dict[str, set[str]] = {}
+    for item in text.replace(",", " ").split() or [""]:
+        name, _, case = item.partition(":")
+        if name not in known:
+            raise argparse.ArgumentTypeError(f"unknown scenario {name!r}. Allowed: all, {', '.join(known)}.")
+        cases = known[name].cases
+        if case and case not in cases:
+            raise argparse.ArgumentTypeError(f"unknown case {case!r}. Cases of {name}: {', '.join(cases) or 'none'}.")
+        wanted.setdefault(name, set()).update((next(iter(cases)), case) if case else cases)
+    return [known[name].with_cases(cases) for name, cases in wanted.items()]
+
+
+def positive(kind: type[int | float]) -> Callable[[str], float]:
+    """Return an argparse type for finite numbers above zero."""
+
+    def parse(text: str) -> float:
+        with contextlib.suppress(ValueError):
+            if 0 < kind(text) < math.inf:
+                return kind(text)
+        raise argparse.ArgumentTypeError(f"{text!r} is not a positive {'integer' if kind is int else 'number'}")
+
+    return parse
+
+
+def output_file(text: str) -> Path:
+    """Check an output path before the benchmark runs, so that a typo does not cost its results."""
+    path = Path(text)
+    if path.is_dir() or not path.parent.is_dir():
+        raise argparse.ArgumentTypeError(f"{text!r} is not a file name in an existing directory")
+    return path
+
+
+def page_file(text: str) -> Path:
+    path = Path(text)
+    if not path.is_file() or not report.SECTION.search(path.read_text(encoding="utf-8")):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a page with the lines {report.BEGIN} and {report.END}")
+    return path
+
+
+def parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m benchmarks", description=__doc__)
+    add = parser.add_argument
+    add("--list", action="store_true", help="list the scenarios and their cases")
+    add(
+        "--only",
+        type=select_scenarios,
+        default=DEFAULT_SCENARIOS,
+        metavar="NAME[:CASE],...",
+        help="the scenarios to run, or `all`; default: %(default)s",
+    )
+    add("--against", metavar="COMMIT", help="a commit, or the path of a checkout with a .venv")
+    add("--rounds", type=positive(int), default=3, metavar="N", help="timed rounds; default: %(default)s")
+    add("--scale", type=positive(float), default=1.0, metavar="X", help="multiply sizes and durations by this")
+    add("--no-calls", action="store_true", help="skip the extra round that counts Python calls")
+    add("--output", type=output_file, metavar="FILE", help="also write every round's figures as JSON")
+    add("--page", type=page_file, metavar="FILE", help="also replace the table of figures in this Markdown page")
+    return parser.parse_args(arguments)
+
+
+async def benchmark(options: argparse.Namespace) -> None:
+    machine = this_machine(str(find_programs(None).major))
+    if not machine.is_idle:
+        progress(f"warning: the load average is {machine.busy}. Use an idle machine for reliable results.")
+    versions = [find_version(options.against, progress), WORKING_TREE] if options.against else [WORKING_TREE]
+    results = {}
+    for scenario in options.only:
+        results[scenario.name] = await run_scenario(
+            scenario, versions, rounds=options.rounds, scale=options.scale, count_calls=not options.no_calls
+        )
+        print(f"\n{scenario.summary}\n\n{report.tables(scenario.name, results[scenario.name])}\n", flush=True)
+        if options.output:
+            options.output.write_text(json.dumps(results, indent=2) + "\n")
+    if options.page:
+        report.write_page(options.page, results, machine, rounds=options.rounds, scale=options.scale)
+
+
+async def _cancel_on_signals(work: Coroutine[Any, Any, None]) -> None:
+    """Treat SIGTERM and SIGHUP like Ctrl-C. Otherwise, PostgreSQL and Relay would outlive this process."""
+    task = asyncio.create_task(work)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
+            asyncio.get_running_loop().add_signal_handler(number, task.cancel)
+    await task
+
+
+def run(work: Coroutine[Any, Any, None]) -> None:
+    try:
+        uvloop.run(_cancel_on_signals(work))
+    except (RuntimeError, EmbeddedError, OSError, asyncpg.PostgresError, httpx.HTTPError) as error:
+        sys.exit(f"error: {str(error) or type(error).__name__}")
+    except (KeyboardInterrupt, asyncio.CancelledError):
+        sys.exit(130)
+
+
+def main(arguments: Sequence[str]) -> None:
+    options = parse_options(arguments)
+    if not options.list:
+        run(benchmark(options))
+        return
+    for name, scenario in find_scenarios().items():
+        print(f"{name:14}{scenario.summary}")
+        if cases := ", ".join(scenario.cases):
+            print(f"{'':14}Cases: {cases}")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

@@ -1,0 +1,164 @@
+"""Run one version of Relay on a new database."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import math
+import tempfile
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import asyncpg
+import httpx
+
+from benchmarks.progress import progress
+from benchmarks.versions import Version
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.replication.replicas import EmbeddedReplicas
+from relay.tools.loadtest.generator.client import encode_request
+from relay.tools.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment
+from relay.tools.loadtest.processes import ChildProcess
+from relay.tools.loadtest.scenarios.steady import free_port, wait_until_ready
+
+GATEWAY_WORKERS, DISPATCHER_WORKERS = 1, 2
+TIMEOUT_SECONDS = 600.0
+MIN_SECONDS = 0.5
+COUNTING = Path(__file__).with_name("counting")
+UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": MAX_IN_FLIGHT}
+
+_CATALOGS = """
+select string_agg(oid::regclass::text, ', ') from pg_class
+where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and not relisshared
+"""
+
+
+@dataclass(slots=True)
+class Deployment:
+    """A migrated database and the services that have been started on it. Create one with `deploy`.
+
+    `sql` is a connection as Relay's role. `monitor` is one as the superuser, whose statements are not counted. Anything
+    on `stack` is closed with the deployment. Set environment variables in `env.settings` before starting a service.
+    """
+
+    version: Version
+    env: BenchEnvironment
+    sql: asyncpg.Connection
+    monitor: asyncpg.Connection
+    http: httpx.AsyncClient
+    stack: contextlib.AsyncExitStack
+    scale: float
+    calls_dir: Path | None = None
+    url: str = ""
+    key: str = ""
+    services: dict[str, ChildProcess] = field(default_factory=dict)
+
+    def count(self, full_size: int) -> int:
+        return math.ceil(full_size * self.scale)
+
+    def seconds(self, full_duration: float) -> float:
+        return max(MIN_SECONDS, full_duration * self.scale)
+
+    async def migrate(self, version: Version) -> None:
+        """Run that version's `relay migrate`. Services that start afterward are of that version too."""
+        self.env.python = version.python
+        with self.env.command("migrate") as migration:
+            if await asyncio.to_thread(migration.process.wait, TIMEOUT_SECONDS):
+                raise RuntimeError("relay migrate failed")
+
+    async def start(self, *, gateways: int = GATEWAY_WORKERS, dispatchers: int = DISPATCHER_WORKERS) -> None:
+        """Start the services with these numbers of workers, and wait until they are ready. `dispatchers` may be 0."""
+        if dispatchers:
+            self.start_dispatcher(dispatchers)
+        bind = f"127.0.0.1:{free_port()}"
+        self.url = f"http://{bind}"
+        self.services["gateway"] = self.stack.enter_context(self.env.gateway(bind, gateways))
+        await self.wait_until_ready("/readyz" if dispatchers else "/healthz")
+
+    def start_dispatcher(self, workers: int = DISPATCHER_WORKERS) -> None:
+        self.services["dispatcher"] = self.stack.enter_context(self.env.dispatcher(workers))
+
+    async def wait_until_ready(self, path: str = "/readyz") -> None:
+        await wait_until_ready(self.url.removeprefix("http://"), self.services["gateway"], path=path)
+
+    async def stop(self, name: str) -> None:
+        process = self.services.pop(name).process
+        process.terminate()
+        await asyncio.to_thread(process.wait, TIMEOUT_SECONDS)
+
+    async def hold_transaction(self, query: str) -> None:
+        """Run a query in a transaction that keeps its snapshot and locks until the deployment stops."""
+        connection = await _connect(self.stack, self.env.dsn)
+        await connection.execute("set idle_in_transaction_session_timeout = 0")
+        await connection.execute(f"begin isolation level repeatable read; {query}")
+
+    async def call(self, method: str, path: str, document: object = None, *, tenant: str | None = None) -> Any:
+        """Call the API and return its response. The first call creates the key that all later requests use."""
+        if not self.key:
+            first = await self.http.post(f"{self.url}/v1/keys", json={"name": "bench", "scopes": ["operator", "admin"]})
+            self.key = first.raise_for_status().json()["secret"]
+        headers = {"Authorization": f"Bearer {self.key}"} | ({"Relay-Tenant": tenant} if tenant else {})
+        response = await self.http.request(method, self.url + path, json=document, headers=headers)
+        if response.is_error:
+            raise RuntimeError(f"{method} {path} failed with {response.status_code}: {response.text}")
+        return response.json()
+
+    async def add_endpoint(self, url: str, *, tenant: str | None = None, **options: object) -> str:
+        """Create an endpoint whose limits do not slow it down, and return its ID."""
+        return (await self.call("POST", "/v1/endpoints", {"url": url, **UNLIMITED, **options}, tenant=tenant))["id"]
+
+    def request(self, path: str, body: bytes, headers: Mapping[str, str]) -> bytes:
+        """Serialize a POST request for a `Load`."""
+        common = {"Content-Type": "application/json", "Authorization": f"Bearer {self.key}"}
+        return encode_request(self.url + path, [*common.items(), *headers.items()], body)
+
+
+async def _start_postgres(stack: contextlib.AsyncExitStack) -> BenchEnvironment:
+    """Start a server that counts statements. Loading the extension takes a restart."""
+    directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
+    servers = EmbeddedReplicas(directory / "data")
+    stack.callback(servers.stop)
+    servers.start()
+    async with contextlib.AsyncExitStack() as setup:
+        superuser = await _connect(setup, servers.superuser_dsn("r1"))
+        await superuser.execute("alter system set shared_preload_libraries = pg_stat_statements")
+    servers.stop()
+    servers.start()
+    return BenchEnvironment(servers, running_dsn(directory / "data"), directory, progress)
+
+
+async def _connect(stack: contextlib.AsyncExitStack, dsn: str, database: str | None = None) -> asyncpg.Connection:
+    connection = await asyncpg.connect(
+        dsn, database=database, command_timeout=TIMEOUT_SECONDS, server_settings={"timezone": "UTC"}
+    )
+    stack.push_async_callback(connection.close)
+    return connection
+
+
+@contextlib.asynccontextmanager
+async def deploy(version: Version, *, scale: float = 1.0, count_calls: bool = False) -> AsyncIterator[Deployment]:
+    """Create and migrate a database. Afterward, stop everything, and print Relay's logs if the block failed."""
+    async with contextlib.AsyncExitStack() as stack:
+        env = await _start_postgres(stack)
+        # An inherited PYTHONPATH could make both versions import the same code.
+        env.settings |= {"PYTHONPATH": "", "PYTHONDONTWRITEBYTECODE": ""}
+        sql = await _connect(stack, env.dsn)
+        monitor = await _connect(stack, env.superuser_dsn, await sql.fetchval("select current_database()"))
+        http = await stack.enter_async_context(httpx.AsyncClient(trust_env=False, timeout=TIMEOUT_SECONDS))
+        relay = Deployment(version, env, sql, monitor, http, stack, scale)
+        try:
+            await relay.migrate(version)
+            await monitor.execute("create schema bench; create extension pg_stat_statements schema bench")
+            # Otherwise, autovacuum would clean up after the migrations during a measurement.
+            await sql.execute(f"vacuum (analyze) {await sql.fetchval(_CATALOGS)}")
+            if count_calls:
+                relay.calls_dir = env.directory / "calls"
+                relay.calls_dir.mkdir()
+                env.settings |= {"PYTHONPATH": str(COUNTING), "BENCH_CALLS_DIR": str(relay.calls_dir)}
+            yield relay
+        except Exception:
+            for log in sorted(env.directory.glob("*.log")):
+                progress(f"{log.name} of {version.name}:\n{log.read_text()[-3000:]}")
+            raise

@@ -1,0 +1,92 @@
+"""Measure what a deployment uses: CPU time, statements, commits, WAL, disk, Python calls and memory."""
+
+from __future__ import annotations
+
+import math
+import sys
+import time
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+import psutil
+
+from benchmarks.deployment import Deployment
+from relay.tools.loadtest.measurement.cpu import tree, tree_seconds
+
+Figures = dict[str, float]
+
+STATEMENTS, CALLS = "statements", "Python calls"
+PART = ": "
+"""In a figure's name, this separates a total from the service that used a part of it."""
+
+# Commits are counted by transaction ID, because pg_stat_database lags by up to ten seconds. The disk size leaves out
+# free space and visibility maps. They start at 32 KB per table, which would distort a short run.
+_COUNTS = """
+select (select sum(calls) from bench.pg_stat_statements(false) where userid <> current_user::regrole)::bigint,
+       pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
+       (pg_current_wal_insert_lsn() - '0/0')::bigint,
+       (select sum(pg_relation_size(oid)) from pg_class)::bigint
+"""
+_COUNT_NAMES = (STATEMENTS, "write commits", "WAL bytes", "disk bytes")
+
+
+@dataclass(frozen=True, slots=True)
+class Meter:
+    """A deployment's counters at the start of a measurement. Its own queries fall outside the measured CPU time."""
+
+    relay: Deployment
+    counts: dict[str, int]
+    cpu: dict[str, float]
+    started_at: float
+
+    @classmethod
+    async def start(cls, relay: Deployment) -> Meter:
+        return cls(relay, await _counts(relay), _cpu_seconds(relay), time.monotonic())
+
+    async def per(self, number: float, unit: str) -> Figures:
+        """Return the use since the start, divided by `number` events, deliveries or other units."""
+        cpu = {name: (now - self.cpu.get(name, 0)) * 1e6 / number for name, now in _cpu_seconds(self.relay).items()}
+        counts = await _counts(self.relay)
+        return {
+            f"CPU per {unit}, µs": sum(cpu.values()),
+            **{f"CPU per {unit}{PART}{name}, µs": value for name, value in cpu.items()},
+            **{f"{name} per {unit}": (now - self.counts[name]) / number for name, now in counts.items()},
+        }
+
+    async def per_second(self) -> Figures:
+        return await self.per(time.monotonic() - self.started_at, "second")
+
+
+def _cpu_seconds(relay: Deployment) -> dict[str, float]:
+    services = {name: tree_seconds(service.pid) for name, service in sorted(relay.services.items(), reverse=True)}
+    return {**services, "PostgreSQL": relay.env.postgres_seconds()}
+
+
+async def _counts(relay: Deployment) -> dict[str, int]:
+    counts = dict(zip(_COUNT_NAMES, await relay.monitor.fetchrow(_COUNTS), strict=True))
+    return counts | ({CALLS: python_calls(relay.calls_dir)} if relay.calls_dir else {})
+
+
+def python_calls(directory: Path) -> int:
+    """Add up the files that `counting/sitecustomize.py` writes."""
+    return sum(int.from_bytes(file.read_bytes(), sys.byteorder) for file in directory.iterdir())
+
+
+def memory_mib(relay: Deployment) -> float:
+    """Return the proportional set size that the services would have if no other process shared their files.
+
+    The benchmark's own processes map the working tree's libraries, so plain PSS favors the working tree.
+    """
+    anonymous, files = 0, Counter[str]()
+    for pid in (process.pid for service in relay.services.values() for process in tree(service.pid)):
+        rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
+        anonymous += 1024 * int(rollup.partition("Pss_Anon:")[2].split()[0])
+        files |= {each.path: each.rss - each.anonymous for each in psutil.Process(pid).memory_maps()}
+    return (anonymous + files.total()) / 2**20
+
+
+def percentiles(name: str, seconds: Iterable[float], ranks: Iterable[int] = (50, 99)) -> Figures:
+    ordered = sorted(seconds)
+    return {f"{name} p{rank}, ms": 1000 * ordered[math.ceil(len(ordered) * rank / 100) - 1] for rank in ranks}

@@ -1,1 +1,0 @@
-"""A benchmark shaped like production: many customers, skewed traffic, slow TLS receivers, and some that fail."""

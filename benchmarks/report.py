@@ -1,0 +1,79 @@
+"""Summarize rounds as Markdown tables."""
+
+from __future__ import annotations
+
+import math
+import re
+import statistics
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from benchmarks.meter import PART
+from benchmarks.runner import Results, Samples
+from benchmarks.versions import WORKING_TREE
+from relay.tools.loadtest.measurement.machine import MachineInfo
+
+BEGIN, END = "<!-- figures: begin -->", "<!-- figures: end -->"
+SECTION = re.compile(f"{BEGIN}.*?{END}", re.DOTALL)
+
+
+def tables(name: str, results: Results) -> str:
+    """Compare the versions in one table per case. With a single version, compare the cases."""
+    if all(len(versions) == 1 for versions in results.values()):
+        return table(name, {case or WORKING_TREE.name: each[WORKING_TREE.name] for case, each in results.items()})
+    return "\n\n".join(table(_title(name, case), versions) for case, versions in results.items())
+
+
+def table(title: str, columns: Mapping[str, Samples]) -> str:
+    """Show each figure's median and range, and the ratio of each later column's median to the first one's."""
+    first, *others = columns
+    rows = [[title, first, *(cell for name in others for cell in (name, "ratio"))]]
+    for figure in dict.fromkeys(figure for samples in columns.values() for figure in samples):
+        base, *later = (samples.get(figure, []) for samples in columns.values())
+        cells = (cell for each in later for cell in (_summary(each), _ratio(base, each)))
+        rows.append([figure, _summary(base), *cells])
+    return _markdown(rows)
+
+
+def write_page(page: Path, results: Mapping[str, Results], machine: MachineInfo, *, rounds: int, scale: float) -> None:
+    """Replace the page's section with the working tree's figures, without their breakdown by service."""
+    rows = [["Scenario", "Figure", "Median (range)"]]
+    for name, cases in results.items():
+        for case, versions in cases.items():
+            totals = [each for each in versions[WORKING_TREE.name].items() if PART not in each[0]]
+            for index, (figure, samples) in enumerate(totals):
+                rows.append(["" if index else f"`{_title(name, case)}`", figure, _summary(samples)])
+    section = (
+        f"{BEGIN}\n\nRelay {machine.relay}, Python {machine.python} and PostgreSQL {machine.postgresql} on "
+        f"{machine.cores} cores of {machine.processor} with {machine.memory_gib} GiB, {machine.system}.\n"
+        f"Rounds: {rounds}. Scale: {scale:g}. Load average before the run: {machine.busy}"
+        f"{'' if machine.is_idle else ', **too high for reliable times**'}.\n\n{_markdown(rows)}\n\n{END}"
+    )
+    page.write_text(SECTION.sub(lambda _: section, page.read_text(encoding="utf-8")), encoding="utf-8")
+
+
+def _title(name: str, case: str) -> str:
+    return f"{name}:{case}" if case else name
+
+
+def _markdown(rows: Sequence[Sequence[str]]) -> str:
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    lines = [rows[0], ["-" * width for width in widths], *rows[1:]]
+    return "\n".join(f"| {' | '.join(map(str.ljust, line, widths))} |" for line in lines)
+
+
+def _summary(samples: Sequence[float]) -> str:
+    if len(samples) < 2:
+        return "".join(map(_number, samples))
+    return f"{_number(statistics.median(samples))} ({_number(min(samples))} to {_number(max(samples))})"
+
+
+def _ratio(earlier: Sequence[float], later: Sequence[float]) -> str:
+    base = statistics.median(earlier) if earlier else 0
+    return f"{statistics.median(later) / base:.2f}" if base and later else ""
+
+
+def _number(value: float) -> str:
+    """Format a number with at least three significant digits, and at most three decimals."""
+    decimals = 2 - math.floor(math.log10(abs(value))) if value else 0
+    return f"{value:,.{min(3, max(0, decimals))}f}"

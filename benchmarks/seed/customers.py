@@ -1,0 +1,64 @@
+"""Give an organization many customers, each with one endpoint, in a few set-based statements.
+
+Customer `n` has the id `customer_id(n)`, the uid `customer-n` and the name `Customer n`, counting from 1.
+"""
+
+from __future__ import annotations
+
+from benchmarks.deployment import Deployment
+from relay.domain import ids
+
+ORGANIZATION = "acct_default"
+
+_TENANTS = """
+insert into tenants (id, name, kind, parent, uid, unrouted, partition)
+select 'acct_c' || lpad(n::text, 7, '0'), 'Customer ' || n, 'customer', $1, 'customer-' || n, 'close', n % 16
+from generate_series(1, $2::integer) n
+"""
+# An endpoint and its secret share an id, which is a UUIDv7 that grows with the customer's number.
+_ENDPOINTS = """
+with copies as (
+    select 'acct_c' || lpad(n::text, 7, '0') as tenant,
+           (lpad(to_hex((extract(epoch from now()) * 1000)::bigint), 12, '0') || '70008'
+            || lpad(to_hex(n), 15, '0'))::uuid as id
+    from generate_series(1, $2::integer) n
+), secret as (
+    insert into secrets (id, ciphertext, key_id)
+    select c.id, s.ciphertext, s.key_id
+    from copies c, endpoints e join secrets s on s.id = e.secret_id where e.id = $1
+), endpoint as (
+    insert into endpoints
+    select copy.*
+    from copies c, endpoints e, jsonb_populate_record(
+        e, jsonb_build_object('id', c.id, 'tenant', c.tenant, 'secret_id', c.id, 'credential', null)) copy
+    where e.id = $1
+    returning id
+)
+insert into endpoint_state (endpoint_id) select id from endpoint
+"""
+# A gap in the log of routing changes makes running gateways reload their rules.
+_RELOAD_RULES = "update versions set rules = rules + 1"
+
+
+def customer_id(number: int) -> str:
+    return f"acct_c{number:07d}"
+
+
+def as_customer(number: int) -> dict[str, str]:
+    """Return the header that makes a request act for a customer."""
+    return {"Relay-Tenant": f"customer-{number}"}
+
+
+async def add_customers(relay: Deployment, count: int, url: str, **options: object) -> None:
+    """Turn the default tenant into an organization with `count` customers. Call it once, while the gateway runs.
+
+    The organization gets an endpoint with this URL and these options, and each customer gets a copy. The endpoint must
+    have no secret other than its signing secret.
+    """
+    await relay.call("PATCH", f"/v1/tenants/{ORGANIZATION}", {"kind": "organization"})
+    template = ids.parse(ids.ENDPOINT, await relay.add_endpoint(url, **options))
+    async with relay.sql.transaction():
+        await relay.sql.execute(_TENANTS, ORGANIZATION, count)
+        await relay.sql.execute(_ENDPOINTS, template, count)
+        await relay.sql.execute(_RELOAD_RULES)
+    await relay.sql.execute("vacuum (analyze) tenants, endpoints, endpoint_state, secrets")
