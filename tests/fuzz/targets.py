@@ -62,7 +62,7 @@ def batch(data):
 
 def cloudevents_batch(data):
     with suppress(ProblemError):
-        parse_cloudevents_batch(data, MAX_PAYLOAD_BYTES)
+        list(parse_cloudevents_batch(data, MAX_PAYLOAD_BYTES))
 
 
 def source_type(data):

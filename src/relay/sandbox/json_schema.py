@@ -35,6 +35,8 @@ _HUGE = Decimal("1E+999999999999999999")
 _MAX_INTEGER_DIGITS = 1_000
 """Integers with more digits are parsed as `Decimal`, because parsing an `int` takes quadratic time."""
 
+MAX_EXPLAINED_SCHEMA_BYTES = 16 * 1024
+
 _UNSUPPORTED_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
 
 
@@ -95,8 +97,14 @@ def compile_schema(schema: object) -> CompiledSchema:
 
 def check_draft_7(schema: dict[str, object]) -> None:
     """Check a schema against the Draft 7 metaschema, without compiling it. Raises `SchemaCompileError`."""
+    schema = {**schema, "$schema": "http://json-schema.org/draft-07/schema#"}
+    if jsonschema_rs.meta.is_valid(schema):
+        return
+    # To describe one error, the library builds an object for every invalid value below it.
+    if len(msgspec.json.encode(schema)) > MAX_EXPLAINED_SCHEMA_BYTES:
+        raise SchemaCompileError(FieldError("", "It does not match the Draft 7 metaschema"))
     try:
-        jsonschema_rs.meta.validate({**schema, "$schema": "http://json-schema.org/draft-07/schema#"})
+        jsonschema_rs.meta.validate(schema)
     except jsonschema_rs.ValidationError as error:
         raise SchemaCompileError(FieldError(pointer(*error.instance_path), _truncate(error.message))) from None
 

@@ -14,13 +14,14 @@ from relay.domain.telemetry.events import ReceiptsClosed
 from relay.services.context import Context, command, query
 from relay.services.fields import Timestamp, id_schema, request_config
 from relay.services.parsing import not_found
+from relay.services.request_model import RequestModel
 from relay.store.erasure.payloads import Erasure
 from relay.web import timestamps
 
 EXAMPLE_ERASURE = "era_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
 
 
-class ErasureNew(BaseModel):
+class ErasureNew(RequestModel):
     """The subject whose events to erase."""
 
     model_config = request_config({"subject": "user_4711"})

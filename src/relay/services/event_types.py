@@ -14,6 +14,7 @@ from relay.domain.schemas.name import format_version
 from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Text, request_config, without_nul
 from relay.services.parsing import invalid_field
+from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.schemas import VersionText
 from relay.store.catalog.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
 from relay.store.db.errors import LimitReached
@@ -47,13 +48,13 @@ def _check_example(example: object) -> object:
     return example
 
 
-class EventTypeGiven(BaseModel):
+class EventTypeGiven(RequestModel):
     """A catalog entry. It replaces the whole entry, so omitted fields return to their defaults."""
 
     model_config = request_config({"description": "An invoice was refunded.", "example": {"invoice": "in_1042"}})
 
     description: Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH), AfterValidator(without_nul)] = ""
-    example: Annotated[Any, AfterValidator(_check_example)] = Field(
+    example: Annotated[Any, AfterValidator(_check_example), could_fit_in(MAX_EXAMPLE_BYTES)] = Field(
         None, description="A payload of this type, as any JSON value. Test events can send it."
     )
     archived: bool = Field(

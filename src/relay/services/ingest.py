@@ -5,7 +5,7 @@ from __future__ import annotations
 from uuid import UUID
 
 import msgspec
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -17,9 +17,10 @@ from relay.services.event_types import find_event_type
 from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
+from relay.services.request_model import RequestModel
 
 
-class EndpointTest(BaseModel):
+class EndpointTest(RequestModel):
     """The test event to send."""
 
     model_config = request_config({}, nullable=("type",))

@@ -17,8 +17,9 @@ from pydantic.alias_generators import to_camel
 from pydantic_core import ErrorDetails, PydanticCustomError
 
 from relay.domain.svix import ids
-from relay.services.credentials.tenant_models import check_storable
+from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, check_storable
 from relay.services.fields import parse_timestamp, without_duplicates
+from relay.services.request_model import RequestModel, could_fit_in
 from relay.svix.errors import DECODE_ERROR, VALUE_ERROR, error, invalid, invalid_values
 from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
@@ -27,7 +28,7 @@ _CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
 _OLDER_NAMES = {"eventTypes": "filterTypes", "throttleRate": "rateLimit"}
 
 
-class Body(BaseModel):
+class Body(RequestModel):
     """A JSON request body with camelCase fields. Validators are built on first use, which keeps startup fast."""
 
     model_config = ConfigDict(alias_generator=to_camel, strict=True, defer_build=True)
@@ -128,7 +129,7 @@ Text = Annotated[str, AfterValidator(_without_control_characters)]
 Identifier = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[a-zA-Z0-9\-_.]+$")]
 """The syntax of uids, event type names and feature flags."""
 FeatureFlags = Annotated[list[Identifier], Field(max_length=100), AfterValidator(without_duplicates)]
-Metadata = Annotated[dict[str, str], AfterValidator(check_storable)]
+Metadata = Annotated[dict[str, str], AfterValidator(check_storable), could_fit_in(MAX_METADATA_BYTES)]
 Timestamp = Annotated[datetime, BeforeValidator(_parse_timestamp)]
 ThrottleRate = Annotated[int, Field(ge=1, le=65_535)] | None
 

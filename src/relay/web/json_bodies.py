@@ -33,6 +33,10 @@ _LONE_SURROGATE = re.compile(
     rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2})"
     % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE, _HIGH_SURROGATE, _LOW_SURROGATE)
 )
+# A surrogate that is not followed by a low one, or is low itself, so that no pair is split.
+_PART_END = re.compile(
+    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b[0-9a-fA-F]{2})" % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE)
+)
 
 
 @lru_cache(maxsize=256)
@@ -80,14 +84,21 @@ def check_utf8(body: bytes) -> None:
         raise reject(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {error.start}.") from None
 
 
-def replace_lone_surrogates(text: bytes) -> bytes:
+def replace_lone_surrogates(text: bytes, part_bytes: int = 65_536) -> bytes:
     """Replace each unpaired UTF-16 surrogate escape in JSON text with the equally long escape for U+FFFF."""
     if b"\0" in text:
         return text
     # Temporarily replace escaped backslashes with NUL bytes, which valid JSON never contains, so that every remaining
     # backslash starts an escape.
     escapes = text.replace(rb"\\", b"\0\0")
-    return _LONE_SURROGATE.sub(rb"\\uffff", escapes).replace(b"\0\0", rb"\\")
+    # A substitution needs about 100 bytes for each match, so work on one part at a time.
+    parts, start = [], 0
+    while start < len(escapes):
+        boundary = _PART_END.search(escapes, start + part_bytes)
+        end = boundary.end() if boundary else len(escapes)
+        parts.append(_LONE_SURROGATE.sub(rb"\\uffff", escapes[start:end]))
+        start = end
+    return b"".join(parts).replace(b"\0\0", rb"\\")
 
 
 def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from json import JSONDecoder
 from typing import Any, NamedTuple
 
 import msgspec
@@ -27,7 +26,6 @@ _ABSENT = msgspec.Raw(b"")
 
 # Separators are skipped with a regex for speed, because a body can contain millions of spaces.
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
-_BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
 _FORMAT_HINT = (
     'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "subject" and '
@@ -43,7 +41,6 @@ _BAD_ID = Problem(
     ),
 )
 _BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant's id or a customer's uid.")
-_TOO_DEEP = Problem(ErrorCode.MALFORMED, "The payload is nested too deeply.")
 
 
 class BatchEvent(NamedTuple):
@@ -97,8 +94,11 @@ _SURROGATE_SUBSTITUTE = rb"\uffff"
 U+FFFF is invalid in an event type or event id, so the replacement cannot make an invalid value valid.
 """
 
-# Keep numbers as text, because some exceed Python's limit for integer conversion.
-_scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
+_DISGUISES = ((rb"\ud", b"\\n\xfe"), (rb"\uD", b"\\n\xff"))
+"""Reversible replacements that hide surrogate escapes from the decoder.
+
+UTF-8 never contains these last bytes, and the decoder does not check the encoding of the values that it skips.
+"""
 
 
 def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Problem]:
@@ -114,10 +114,11 @@ def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Proble
     return elements
 
 
-def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> list[BatchCloudEvent | Problem]:
-    """Return a CloudEvent or a problem for each element, in order. Raises the same errors as `parse_batch`."""
+def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> Iterator[tuple[BatchCloudEvent | Problem, int]]:
+    """Yield a CloudEvent or a problem for each element, with its size. Raises the same errors as `parse_batch`."""
     _, raw = _read_array(body, "Each element must be a CloudEvent.")
-    return [_parse_cloudevent(each, max_payload_bytes) for each in _slices(raw, body)]
+    for each in _slices(raw, body):
+        yield _parse_cloudevent(each, max_payload_bytes), len(each)
 
 
 def _parse_cloudevent(payload: bytes, max_payload_bytes: int) -> BatchCloudEvent | Problem:
@@ -232,17 +233,8 @@ def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspe
     """
     for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
         element = elements[index]
-        if (
-            isinstance(element, BatchEvent)
-            and _SURROGATE_SUBSTITUTE in element.payload
-            and (decoded := bytes(each)) != original
-        ):
-            try:
-                offset = _payload_offset(element.payload, decoded)
-            except RecursionError:
-                elements[index] = _TOO_DEEP
-            else:
-                elements[index] = element._replace(payload=original[offset : offset + len(element.payload)])
+        if isinstance(element, BatchEvent) and _SURROGATE_SUBSTITUTE in element.payload and bytes(each) != original:
+            elements[index] = element._replace(payload=_original_payload(original))
 
 
 def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
@@ -254,27 +246,14 @@ def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
         offset += len(each)
 
 
-def _payload_offset(payload: bytes, element: bytes) -> int:
-    """Return the byte offset of `payload` in the JSON object `element`. If the key is repeated, the last match wins."""
-    # Latin-1 maps each byte to one character, so text offsets equal byte offsets.
-    text = element.decode("latin-1")
-    found = 0
-    offset = _skip_separators(text, 1)
-    while text[offset] != "}":
-        name, offset = _scanner.raw_decode(text, offset)
-        offset = _skip_separators(text, offset)
-        # Comparing a prefix avoids parsing the payload. It is safe because the payload is never a number.
-        if name == "payload" and element.startswith(payload, offset):
-            found, end = offset, offset + len(payload)
-        else:
-            _, end = _scanner.raw_decode(text, offset)
-        offset = _skip_separators(text, end)
-    return found
-
-
-def _skip_separators(text: str, offset: int) -> int:
-    # A body can contain millions of spaces, which a Python loop would be too slow to skip.
-    return _match_end(_BETWEEN_MEMBERS.match(text, offset), offset)
+def _original_payload(element: bytes) -> bytes:
+    """Return the payload of a valid element that contains lone surrogates."""
+    for escape, disguise in _DISGUISES:
+        element = element.replace(escape, disguise)
+    payload = bytes(_untyped.decode(element).payload)
+    for escape, disguise in _DISGUISES:
+        payload = payload.replace(disguise, escape)
+    return payload
 
 
 def _match_end(match: re.Match[Any] | None, offset: int) -> int:

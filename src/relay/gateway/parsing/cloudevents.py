@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from base64 import b64decode
 from enum import Enum, auto
-from typing import NamedTuple, assert_never
+from typing import Annotated, NamedTuple, assert_never
 
 import msgspec
 
@@ -42,9 +42,8 @@ _UNSUPPORTED_FORMAT = (
     "application/cloudevents-batch+json. To deliver this body unchanged, set the Relay-Event-Type header."
 )
 
-_NESTED = (b"{", b"[")
 _URIS = frozenset({"source", "dataschema"})
-_MIN_INTEGER, _MAX_INTEGER = -(2**31), 2**31 - 1
+_Int32 = Annotated[int, msgspec.Meta(ge=-(2**31), lt=2**31)]
 
 
 class ContentMode(Enum):
@@ -153,33 +152,20 @@ def read_structured_event(body: bytes) -> CloudEvent:
 
 
 _decode = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw]).decode)
+_decode_string = msgspec.json.Decoder(str | None).decode
+_decode_extension = msgspec.json.Decoder(str | bool | _Int32 | None).decode
 
 
 def _read_member(name: str, member: msgspec.Raw) -> str | None:
     """Return an attribute's value as a string, or None for null, which counts as absent."""
-    text = bytes(member)
-    value = None if text[:1] in _NESTED else _decode_scalar(text)
-    match value:
-        case str():
-            return value
-        case _ if text != b"null" and name in cloudevents.STRING_ATTRIBUTES:
-            raise _malformed(f"{name} must be a string")
-        case bool():
-            return "true" if value else "false"
-        case int() if _MIN_INTEGER <= value <= _MAX_INTEGER:
-            return str(value)
-        case _ if text == b"null":
-            return None
-        case _:
-            raise _malformed(f"the attribute {name[:64]!a} must be a string, a boolean or a 32-bit integer")
-
-
-def _decode_scalar(text: bytes) -> object:
-    """Decode valid JSON. Return None for a number that is out of range."""
+    must_be_string = name in cloudevents.STRING_ATTRIBUTES
     try:
-        return msgspec.json.decode(text)
+        value = _decode_string(member) if must_be_string else _decode_extension(member)
     except msgspec.DecodeError:
-        return None
+        if must_be_string:
+            raise _malformed(f"{name} must be a string") from None
+        raise _malformed(f"the attribute {name[:64]!a} must be a string, a boolean or a 32-bit integer") from None
+    return value if value is None or isinstance(value, str) else str(value).lower()
 
 
 def _check_base64(member: bytes) -> None:

@@ -6,7 +6,7 @@ been sent alone.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import assert_never
 
 import msgspec
@@ -43,6 +43,8 @@ from relay.web.bodies import RequestBody
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.responses import JSON, HttpResponse
 
+BYTES_PER_TURN = 128 * 1024
+
 PATH = "/v1/events/batch"
 
 VALIDATION_TIMEOUT_SECONDS = 10.0
@@ -73,8 +75,8 @@ class BatchHandler(IngestHandler):
         _check_headers(headers, is_cloudevents=is_cloudevents)
         options = read_options(headers)
         body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
-        parse = parse_cloudevents_batch if is_cloudevents else parse_batch
-        elements = parse(body, self._max_payload_bytes)
+        limit, sleep = self._max_payload_bytes, self._runtime.sleep
+        elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit)
         del body
         context = options.trace_context if trace is None else trace.forwarded_context(options.trace_context)
         posted = [
@@ -237,6 +239,20 @@ def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
     if problems and len(problems) == len(outcomes):
         # As in any batch, a revoked credential takes precedence over the events' own errors.
         raise ProblemError(next((each for each in problems if each.kind.status == 401), problems[0]))
+
+
+async def read_cloudevents(
+    body: bytes, max_payload_bytes: int, sleep: Callable[[float], Awaitable[None]]
+) -> list[BatchCloudEvent | Problem]:
+    """Parse a batch in turns with other requests, because a valid CloudEvent can have any number of attributes."""
+    elements, parsed_bytes = [], 0
+    for element, size in parse_cloudevents_batch(body, max_payload_bytes):
+        elements.append(element)
+        parsed_bytes += size
+        if parsed_bytes >= BYTES_PER_TURN:
+            parsed_bytes = 0
+            await sleep(0)
+    return elements
 
 
 def _check_headers(headers: Headers, *, is_cloudevents: bool) -> None:

@@ -31,6 +31,7 @@ from relay.services.fields import (
     request_config,
     without_duplicates,
 )
+from relay.services.request_model import RequestModel
 from relay.store.auth.credentials import KeyRow, SourceRow
 from relay.web import timestamps
 
@@ -74,7 +75,7 @@ _TENANT_HELP = (
 )
 
 
-class KeyNew(BaseModel):
+class KeyNew(RequestModel):
     """The parameters for creating an API key."""
 
     model_config = request_config({"name": "on-call", "scopes": ["admin"]}, nullable=("expires_at",))
@@ -153,7 +154,7 @@ class KeyPage(BaseModel):
     next_cursor: str | None
 
 
-class SourceNew(BaseModel):
+class SourceNew(RequestModel):
     """The parameters for creating a source."""
 
     model_config = request_config({"name": "billing", "auth": ["hmac"]}, nullable=("type_from",))
@@ -173,7 +174,7 @@ class SourceNew(BaseModel):
         return self
 
 
-class SourceChange(BaseModel):
+class SourceChange(RequestModel):
     """Changes to a source. Omitted fields keep their values."""
 
     model_config = request_config(

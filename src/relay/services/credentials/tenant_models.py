@@ -12,6 +12,7 @@ from relay.domain.auth.tenants import MAX_UID_LENGTH, TenantKind, Unrouted, chec
 from relay.services.credentials.models import Name, TenantId
 from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown
+from relay.services.request_model import RequestModel, could_fit_in
 from relay.store.auth.tenants import TenantRow
 from relay.web import timestamps
 
@@ -41,12 +42,12 @@ def check_storable(value: dict[str, Any]) -> dict[str, Any]:
     return value
 
 
-JsonObject = Annotated[dict[str, Any], AfterValidator(check_storable)]
+JsonObject = Annotated[dict[str, Any], AfterValidator(check_storable), could_fit_in(MAX_METADATA_BYTES)]
 Uid = Annotated[Text, Field(min_length=1, max_length=MAX_UID_LENGTH, examples=["cus_42"]), AfterValidator(check_uid)]
 Flag = Annotated[bool, Field(strict=True)]
 
 
-class TenantLimits(BaseModel):
+class TenantLimits(RequestModel):
     """A tenant's limits. Null means unlimited. In a change, an omitted limit keeps its value."""
 
     model_config = request_config(
@@ -61,7 +62,7 @@ class TenantLimits(BaseModel):
     )
 
 
-class _TenantFields(BaseModel):
+class _TenantFields(RequestModel):
     kind: TenantKind | None = Field(
         None,
         description=(

@@ -27,6 +27,7 @@ from relay.services.fields import (
     reject_null,
     request_config,
 )
+from relay.services.request_model import RequestModel
 
 _SINCE_HELP = "Only dead letters created at or after this RFC 3339 time or UTC date."
 _UNTIL_HELP = "Only dead letters created before this RFC 3339 time or UTC date."
@@ -36,7 +37,7 @@ DEFAULT_LIMIT = 1_000
 MAX_LIMIT = 10_000
 
 
-class DeadLettersWanted(BaseModel):
+class DeadLettersWanted(RequestModel):
     """Selects the dead letters for a bulk operation. An empty object selects all of them."""
 
     model_config = request_config(

@@ -13,6 +13,7 @@ from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
 from relay.services.fields import Text, without_duplicates
+from relay.services.request_model import RequestModel
 
 MAX_PEM_LENGTH = 32_768
 
@@ -45,7 +46,7 @@ PrivateKey = Annotated[SecretStr, Field(max_length=MAX_PEM_LENGTH), AfterValidat
 OAuth2Scope = Annotated[Text, Field(min_length=1, max_length=500), AfterValidator(_check_scope)]
 
 
-class TlsGiven(BaseModel):
+class TlsGiven(RequestModel):
     """Private certificate authorities, a client certificate for mutual TLS, or both. All values are in PEM format."""
 
     model_config = ConfigDict(extra="forbid")
@@ -67,7 +68,7 @@ class TlsGiven(BaseModel):
         return self
 
 
-class OAuth2Given(BaseModel):
+class OAuth2Given(RequestModel):
     """The settings for obtaining a bearer token with the OAuth2 client credentials grant."""
 
     model_config = ConfigDict(extra="forbid")

@@ -7,8 +7,9 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, BaseModel, Field, ValidationError
 from pydantic_core import InitErrorDetails
 
-from relay.domain.filters.pattern import InvalidFilter, check_filter
+from relay.domain.filters.pattern import MAX_BYTES, InvalidFilter, check_filter
 from relay.services.fields import ReceiptText, Timestamp, request_config
+from relay.services.request_model import RequestModel, could_fit_in
 
 FILTER_HELP = (
     'A JSON pattern that events must match, such as `{"data": {"amount": {"$gte": 100}}}`, where `data` is the '
@@ -26,10 +27,10 @@ def _check(pattern: dict[str, Any]) -> dict[str, Any]:
     return pattern
 
 
-FilterPattern = Annotated[dict[str, Any], AfterValidator(_check)]
+FilterPattern = Annotated[dict[str, Any], AfterValidator(_check), could_fit_in(MAX_BYTES)]
 
 
-class FilterToTest(BaseModel):
+class FilterToTest(RequestModel):
     """A filter to try on recent events."""
 
     model_config = request_config({"filter": {"data": {"amount": {"$gte": 100}}}}, nullable=("filter",))

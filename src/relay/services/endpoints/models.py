@@ -23,7 +23,7 @@ from pydantic import (
 )
 from pydantic_core import PydanticKnownError
 
-from relay.domain.delivery.headers import check_custom_headers, mask_headers
+from relay.domain.delivery.headers import MAX_BYTES, check_custom_headers, mask_headers
 from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
@@ -41,6 +41,7 @@ from relay.services.fields import (
     without_duplicates,
     without_nul,
 )
+from relay.services.request_model import RequestModel, could_fit_in
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
@@ -84,7 +85,7 @@ Channels = Annotated[
     AfterValidator(without_duplicates),
 ]
 Uid = Annotated[Text, Field(pattern=r"^[A-Za-z0-9_.-]{1,256}$")]
-CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
+CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers), could_fit_in(MAX_BYTES)]
 Statuses = Annotated[
     list[Annotated[int, Field(strict=True, ge=200, le=599)]], Field(max_length=400), AfterValidator(without_duplicates)
 ]
@@ -142,7 +143,7 @@ def _with_options(make_field: Callable[[Option], tuple[object, object]]) -> Call
     return decorate
 
 
-class RetryRule(BaseModel):
+class RetryRule(RequestModel):
     """An endpoint's retry policy: either a preset, or values that override the defaults."""
 
     model_config = request_config({"preset": "patient"})
@@ -167,7 +168,7 @@ class RetryRule(BaseModel):
 
 
 @_with_options(_create_field)
-class EndpointNew(BaseModel):
+class EndpointNew(RequestModel):
     """The parameters for creating an endpoint. Only `url` is required, and a pull endpoint has none."""
 
     model_config = ConfigDict(
@@ -234,7 +235,7 @@ class EndpointNew(BaseModel):
 
 
 @_with_options(_change_field)
-class EndpointChange(BaseModel):
+class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls` or
     `oauth2`.
@@ -310,7 +311,7 @@ class EndpointCreated(EndpointShown):
     secret: str = Field(examples=["whsec_C2FVsBQI..."])
 
 
-class SecretGiven(BaseModel):
+class SecretGiven(RequestModel):
     """The new secret. If you omit it, Relay generates one. A chat endpoint requires its new token."""
 
     model_config = request_config({})

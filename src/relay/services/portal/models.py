@@ -16,6 +16,7 @@ from relay.domain.auth.portal import (
     check_origin,
 )
 from relay.services.fields import Text, Timestamp, request_config, without_duplicates, without_nul
+from relay.services.request_model import RequestModel
 
 MAX_FRAME_ANCESTORS = 20
 MAX_NAME_LENGTH = 100
@@ -27,7 +28,7 @@ Origins = Annotated[
 ]
 
 
-class PortalSessionNew(BaseModel):
+class PortalSessionNew(RequestModel):
     """The parameters for creating a portal session."""
 
     model_config = request_config({"expires_in_seconds": 900})
@@ -51,7 +52,7 @@ class PortalSessionCreated(BaseModel):
     expires_at: Timestamp
 
 
-class PortalChange(BaseModel):
+class PortalChange(RequestModel):
     """Changes to an organization's portal settings. An omitted setting keeps its value, and null removes it."""
 
     model_config = request_config(

@@ -20,12 +20,13 @@ from relay.services.endpoints.models import Patterns
 from relay.services.fields import ReceiptText, Timestamp, request_config
 from relay.services.pull.long_poll import NOT_REPLICATED, LongPoll, is_replicated
 from relay.services.pull.models import MAX_BATCH, MAX_RESPONSE_BYTES, PayloadText, WaitSeconds
+from relay.services.request_model import RequestModel
 from relay.store.journal.feed import FeedEvent
 from relay.web import timestamps
 from relay.web.problems import ProblemError
 
 
-class ListenOptions(BaseModel):
+class ListenOptions(RequestModel):
     """The events to return."""
 
     model_config = request_config({"event_types": ["invoice.*"], "wait_seconds": 0}, nullable=("after",))

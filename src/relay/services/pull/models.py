@@ -11,6 +11,7 @@ from pydantic import AfterValidator, BaseModel, Field
 from relay.domain import ids
 from relay.domain.delivery.pull import LEASE_SYNTAX, Lease
 from relay.services.fields import EXAMPLE_DELIVERY, DeliveryText, ReceiptText, Text, request_config
+from relay.services.request_model import RequestModel
 from relay.store.queue.pull import PulledDelivery
 
 MAX_BATCH = 1000
@@ -39,7 +40,7 @@ PayloadText = Annotated[
 ]
 
 
-class ReceiveOptions(BaseModel):
+class ReceiveOptions(RequestModel):
     """How many deliveries to lease, and for how long."""
 
     model_config = request_config({"max": 10, "wait_seconds": 0, "visibility_seconds": 30})
@@ -83,7 +84,7 @@ class ReceivedDeliveries(BaseModel):
     data: list[ReceivedDelivery]
 
 
-class LeasesGiven(BaseModel):
+class LeasesGiven(RequestModel):
     """Leases that `receive` returned."""
 
     model_config = request_config({"leases": [_EXAMPLE_LEASE]})

@@ -20,6 +20,7 @@ from relay.services.fields import (
     reject_null,
     request_config,
 )
+from relay.services.request_model import RequestModel
 
 Status = Literal["pending", "in_flight", "delivered", "dead"]
 
@@ -150,7 +151,7 @@ class ReceiptPage(BaseModel):
     )
 
 
-class ReceiptToRedrive(BaseModel):
+class ReceiptToRedrive(RequestModel):
     """Selects the deliveries to re-drive: all unacknowledged ones, or the one to a single endpoint."""
 
     model_config = request_config({"consumer": "ledger"})
@@ -182,7 +183,7 @@ class ReceiptRedriven(BaseModel):
     redriven: list[RedrivenShown]
 
 
-class AckGiven(BaseModel):
+class AckGiven(RequestModel):
     """The delivery to acknowledge. Set either `delivery_id` or `consumer`."""
 
     model_config = request_config({"delivery_id": EXAMPLE_DELIVERY})

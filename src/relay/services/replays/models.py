@@ -10,10 +10,11 @@ from relay.domain import ids
 from relay.domain.delivery.replay import Replay, ReplayMode, ReplayStatus
 from relay.services.endpoints.models import Patterns
 from relay.services.fields import EXAMPLE_REPLAY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
+from relay.services.request_model import RequestModel
 from relay.web import timestamps
 
 
-class ReplayNew(BaseModel):
+class ReplayNew(RequestModel):
     """The events to replay. Only events that match the endpoint's current event types and filter are sent."""
 
     model_config = request_config({"since": "2026-11-23T00:00:00Z", "mode": "missing"}, nullable=("until", "types"))

@@ -13,7 +13,7 @@ from relay.services.endpoints.models import EndpointChange, SecretGiven
 from relay.services.parsing import parse_body
 from relay.svix.errors import error, invalid
 from relay.svix.models import Body
-from relay.svix.resources.endpoints import ENDPOINT, OPERATIONAL_ENDPOINT, HeaderName, path_endpoint
+from relay.svix.resources.endpoints import ENDPOINT, OPERATIONAL_ENDPOINT, CustomHeaders, HeaderName, path_endpoint
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
@@ -31,7 +31,7 @@ class _RotationIn(Body):
 
 
 class _HeadersIn(Body):
-    headers: dict[HeaderName, str]
+    headers: CustomHeaders
 
 
 class _HeadersPatch(Body):

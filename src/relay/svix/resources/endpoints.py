@@ -12,6 +12,7 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, Field
 
 from relay.domain import ids as relay_ids
+from relay.domain.delivery.headers import MAX_BYTES
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, Transport
 from relay.domain.events.operational import SVIX_PREFIX
 from relay.domain.events.routing import ALL
@@ -21,6 +22,7 @@ from relay.services.context import Client
 from relay.services.endpoints import service
 from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, EndpointNew
 from relay.services.parsing import not_found, parse_body, parse_id
+from relay.services.request_model import could_fit_in
 from relay.services.svix import endpoints
 from relay.svix.errors import error, invalid
 from relay.svix.models import BodyWithOlderNames, Identifier, Metadata, Text, ThrottleRate, an_id, not_an_id
@@ -48,6 +50,7 @@ def _check_header_name(name: str) -> str:
 
 
 HeaderName = Annotated[str, AfterValidator(_check_header_name)]
+CustomHeaders = Annotated[dict[HeaderName, str], could_fit_in(MAX_BYTES)]
 _Names = Annotated[list[Identifier], Field(min_length=1, max_length=MAX_PATTERNS)]
 
 
@@ -78,7 +81,7 @@ class EndpointIn(EndpointUpdate):
     """
 
     secret: str | None = None
-    headers: dict[HeaderName, str] | None = None
+    headers: CustomHeaders | None = None
     imported_id: Annotated[str, an_id(ids.ENDPOINT)] | None = None
     paused: bool = False
 

@@ -11,6 +11,7 @@ from pydantic import AfterValidator, Field
 from relay.domain.events.routing import check_event_type
 from relay.sandbox.json_schema import SchemaCompileError, check_draft_7
 from relay.services.event_types import is_deeper_than, remove_event_type
+from relay.services.request_model import could_fit_in
 from relay.services.svix import event_types
 from relay.services.svix.event_types import EventTypeExists
 from relay.store.catalog.event_types import CatalogRow
@@ -47,7 +48,7 @@ class EventTypePatch(Body):
     description: _Description = ""
     archived: bool = False
     deprecated: bool = False
-    schemas: Annotated[_Schemas, AfterValidator(_check_schemas)] | None = None
+    schemas: Annotated[_Schemas, AfterValidator(_check_schemas), could_fit_in(MAX_SCHEMAS_BYTES)] | None = None
     feature_flag: Identifier | None = None
     feature_flags: FeatureFlags | None = None
     group_name: Identifier | None = None
