@@ -70,7 +70,7 @@ run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its
 	$(BIN)/relay up --dev --demo
 
 .PHONY: test-tools
-test-tools: .tools/debian .tools/npm .tools/svix  ## Download the programs that the tests need (Chromium, Prometheus and others)
+test-tools: .tools/debian .tools/npm .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
 .tools/npm .tools/svix .tools/wheels .tools/kubernetes .tools/typescript: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
@@ -134,8 +134,8 @@ fuzz: $(VENV)/.fuzz  ## Fuzz Relay's parsers for ten minutes; FUZZ_SECONDS=60 is
 	@$(BIN)/python -m scripts.fuzz -max_total_time=$(FUZZ_SECONDS)
 
 .PHONY: record-release
-record-release: $(DEV)  ## Record this version's interface and a sample database in tests/released
-	@$(BIN)/python -m scripts.record_release
+record-release: $(DEV) .tools/typescript  ## Record this version's interface and a sample database in tests/released
+	@PYTHONPATH=clients/python/src $(BIN)/python -m scripts.record_release
 
 .PHONY: failover
 failover: setup  ## Lose twenty primaries under load and check that no accepted event is lost

@@ -1,7 +1,7 @@
 """Generate the TypeScript client's types from the OpenAPI document: `python -m scripts.generate_typescript`.
 
 The file's first line has a checksum of the document and the types. With it, `--check` detects a changed API or an
-edited file without needing the generator, which `make test` does not download.
+edited file without running the generator.
 """
 
 import argparse

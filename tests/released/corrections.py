@@ -1,34 +1,98 @@
-"""Released behavior that has been changed on purpose. Each change is in the changelog."""
+"""Every exception to the release guards, keyed by the version that made the change. Each is in the changelog.
 
-import re
+A correction applies only to the recordings of earlier versions.
+"""
 
+from dataclasses import dataclass, field
 
-def corrected_chat_path(path):
-    """Add the API version to a Discord path. Without one, Discord returns `Retry-After` in milliseconds."""
-    return re.sub(r"(?<!/v10)/webhooks/", "/v10/webhooks/", path)
+from tests.released.versions import parse_version
 
-
-NEWEST_SCHEMA = "/v1/event-types GET response 200 application/json $.data[].newest"
-"""Null for a type that is in the catalog but has no schema. Only a tenant that uses the catalog has such types."""
-
-NEW_ENDPOINT = "/v1/endpoints POST request application/json $"
-NEW_ENDPOINT_ARGUMENTS = "relay endpoints add required arguments"
-"""A pull endpoint has no URL, so the URL is no longer declared as required. Other transports still require it."""
-
-NEW_KEY = "/v1/keys POST request application/json $"
-"""A consume key needs no name. Any other key without one still returns 422."""
+REMOVED = object()
 
 
-def corrected_snapshot(snapshot):
-    deliveries, openapi = snapshot["deliveries"], snapshot["openapi"]
-    new_endpoint = {name: value for name, value in openapi[NEW_ENDPOINT].items() if name != "required"}
-    return snapshot | {
-        "command_options": snapshot["command_options"] | {NEW_ENDPOINT_ARGUMENTS: 0},
-        "deliveries": deliveries | {"discord path": corrected_chat_path(deliveries["discord path"])},
-        "openapi": openapi
-        | {
-            NEWEST_SCHEMA: openapi[NEWEST_SCHEMA] | {"nullable": True},
-            NEW_ENDPOINT: new_endpoint,
-            NEW_KEY: openapi[NEW_KEY] | {"required": ["scopes"]},
+@dataclass(frozen=True)
+class Corrections:
+    """The released behavior that one version changed on purpose.
+
+    `facts` has the new value of interface facts by surface, or `REMOVED`. `widened_patterns` maps request patterns to
+    ones that accept more, which a test checks. `chat_paths` maps a part of a chat service's path to its replacement.
+    """
+
+    facts: dict = field(default_factory=dict)
+    widened_patterns: dict = field(default_factory=dict)
+    chat_paths: dict = field(default_factory=dict)
+
+
+_TYPE = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
+_TENANT_ID = r"^acct_[A-Za-z0-9_-]{1,64}$"
+_OBJECT = {"type": "object", "additionalProperties": False}
+
+CORRECTIONS = {
+    "0.2.0": Corrections(
+        facts={
+            # A pull endpoint has no URL. Other transports still require one.
+            "command_options": {"relay endpoints add required arguments": 0},
+            "openapi": {
+                "/v1/endpoints POST request application/json $": _OBJECT,
+                # A consume key needs no name. Any other key without one still returns 422.
+                "/v1/keys POST request application/json $": _OBJECT | {"required": ["scopes"]},
+                # Null for a type that is in the catalog but has no schema.
+                "/v1/event-types GET response 200 application/json $.data[].newest": {
+                    "type": "string",
+                    "pattern": "^v[1-9][0-9]{0,8}$",
+                    "nullable": True,
+                },
+                # `patient` is no longer the only preset.
+                "/v1/endpoints POST request application/json $.retry.preset": {"type": "string", "enum": True},
+                "/v1/endpoints/{id} PATCH request application/json $.retry.preset": {"type": "string", "enum": True},
+                # A reference to a tenant may now be a uid, but the ID of a new tenant keeps its pattern.
+                "/v1/tenants POST request application/json $.id": {"type": "string", "pattern": _TENANT_ID},
+                # These routes now ask for the admin scope, which the operator scope includes.
+                "/v1/tenants POST security bearer(operator)": REMOVED,
+                "/v1/tenants/{id} PATCH security bearer(operator)": REMOVED,
+                "/v1/tenants/{id} DELETE security bearer(operator)": REMOVED,
+            },
+            # Without an API version in the path, Discord returns `Retry-After` in milliseconds.
+            "deliveries": {"discord path": "/discord/v10/webhooks/1234567890123456789/an-example-token?wait=true"},
         },
-    }
+        chat_paths={"/api/webhooks/": "/api/v10/webhooks/"},
+        widened_patterns={
+            r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$": f"^{_TYPE}$",
+            r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$": rf"^(\*|{_TYPE}([./:]\*)?|\*[./:]{_TYPE})$",
+            _TENANT_ID: r"^[!-.0-~]{1,256}$",
+        },
+    ),
+}
+
+
+def corrected_facts(release, surface, facts):
+    """Return the facts of a release's surface as the current code must produce them."""
+    for corrections in _made_after(release):
+        changed = corrections.facts.get(surface, {})
+        facts = {
+            key: changed.get(key, _widen(value, corrections.widened_patterns))
+            for key, value in facts.items()
+            if changed.get(key) is not REMOVED
+        }
+    return facts
+
+
+def corrected_chat_path(release, path):
+    for corrections in _made_after(release):
+        for old, new in corrections.chat_paths.items():
+            path = path.replace(old, new)
+    return path
+
+
+def _made_after(release):
+    return [
+        CORRECTIONS[each]
+        for each in sorted(CORRECTIONS, key=parse_version)
+        if parse_version(each) > parse_version(release)
+    ]
+
+
+def _widen(value, patterns):
+    if isinstance(value, dict) and value.get("pattern") in patterns:
+        return value | {"pattern": patterns[value["pattern"]]}
+    return value

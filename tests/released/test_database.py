@@ -1,4 +1,4 @@
-"""The current code upgrades the database and accepts the data directory of every recorded release.
+"""The current code upgrades the database of every recorded release, and opens its other data.
 
 The tests of a release share one restored installation. Each step that changes it is a fixture that depends on the step
 before it, so the tests can run alone and in any order. The dispatcher starts last because it applies the retention
@@ -8,21 +8,50 @@ periods, which changes an old recording.
 import asyncio
 import json
 import os
-from contextlib import closing
+import subprocess
+import sys
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime
 from pathlib import Path
 
+import psycopg
 import pytest
 
+import relay_client
 from tests.released.corrections import corrected_chat_path
 from tests.released.database import data_directory
-from tests.released.database.calls import connect, differences, repeat
-from tests.released.database.receiver import running_receiver
+from tests.released.database.backup import Backup
+from tests.released.database.calls import bearer, connect, differences, repeat
+from tests.released.database.receiver import running_receiver, tls_context
 from tests.released.database.restore import SETTINGS, Recording
 from tests.released.database.signatures import signature_headers
-from tests.support.installation import Installation
+from tests.released.versions import RELEASES, parse_version
+from tests.support.installation import Installation, eventually
 
-RELEASES = sorted(Path(__file__).parent.glob("[0-9]*"))
-assert RELEASES, "No release is recorded. See tests/released/README.md."
+WAIT_SECONDS = 120
+
+
+def since(version):
+    """Run a test only on the recordings of this version and later ones.
+
+    pytest groups tests by the index of their parameter. With the newest release first, they still share fixtures.
+    """
+    releases = [release for release in RELEASES if parse_version(release.name) >= parse_version(version)]
+    return pytest.mark.parametrize("release", releases, ids=lambda release: release.name, indirect=True)
+
+
+@contextmanager
+def empty_database(server, purpose):
+    name = f"relay_released_{purpose}_{os.getpid()}"
+    asyncio.run(server.run(f"create database {name}"))
+    try:
+        yield server.dsn(name)
+    finally:
+        asyncio.run(server.drop(name))
+
+
+def wait_until(description, check):
+    asyncio.run(eventually(lambda: asyncio.to_thread(check), WAIT_SECONDS, description))
 
 
 def run(relay, *arguments):
@@ -37,13 +66,18 @@ def assert_no_differences(found):
 
 
 @pytest.fixture(scope="module", params=RELEASES, ids=lambda release: release.name)
-def recorded_files(request):
-    return request.param / "database"
+def release(request):
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def recorded_files(release):
+    return release / "database"
 
 
 @pytest.fixture(scope="module")
 def receiver(recorded_files):
-    with running_receiver() as receiver:
+    with running_receiver(tls_context(recorded_files)) as receiver:
         yield receiver
 
 
@@ -55,21 +89,18 @@ def recording(recorded_files, receiver):
 @pytest.fixture(scope="module")
 def relay(recording, receiver, database_server, tmp_path_factory):
     """An installation on the restored and migrated database."""
-    name = f"relay_released_{os.getpid()}"
     settings = {
         **SETTINGS,
         "RELAY_SECRET_KEYS": recording.secret_keys,
         "RELAY_TELEGRAM_URL": receiver.url,
         "RELAY_DISCORD_URL": f"{receiver.url}/api",
+        "RELAY_SLACK_URL": receiver.url,
     }
-    asyncio.run(database_server.run(f"create database {name}"))
-    try:
-        asyncio.run(recording.restore(database_server.dsn(name)))
-        with closing(Installation(tmp_path_factory.mktemp("released"), database_server.dsn(name), settings)) as relay:
+    with empty_database(database_server, "upgraded") as dsn:
+        asyncio.run(recording.restore(dsn))
+        with closing(Installation(tmp_path_factory.mktemp("released"), dsn, settings)) as relay:
             run(relay, "migrate")
             yield relay
-    finally:
-        asyncio.run(database_server.drop(name))
 
 
 @pytest.fixture(scope="module")
@@ -99,12 +130,30 @@ def failed_actions(failed_replays, client, recording):
 
 
 @pytest.fixture(scope="module")
+def application(recorded_files, database_server):
+    """The URL of an application's database with the recorded outbox and inbox."""
+    with empty_database(database_server, "application") as dsn:
+        with psycopg.connect(dsn) as connection:
+            connection.execute((recorded_files / "application.sql").read_bytes())
+        yield dsn
+
+
+@pytest.fixture(scope="module")
 def delivered(failed_actions, relay, client, recording, receiver):
     """The requests that a dispatcher sent for the recorded backlog."""
+    # The first delivery of each ordering key fails once, so that the others would overtake it if they could.
+    receiver.fail_once.update(sequence[0] for sequence in recording.checks.get("sequences", []))
     assert relay.dispatcher().started
     for call in recording.checks["closing"]:
         assert_no_differences(repeat(client, [call]))
-    return [request for request in receiver.requests if request.path != recording.checks["probe_path"]]
+    other_paths = {recording.checks["probe_path"], *recording.checks.get("replayed", {})}
+    return [request for request in receiver.requests if request.path not in other_paths]
+
+
+@pytest.fixture(scope="module")
+def finished_jobs(delivered, client, recording):
+    for call in recording.checks.get("jobs", []):
+        wait_until(f"the {call['name']} has {call['response']}", lambda call=call: not repeat(client, [call]))
 
 
 def test_verify_reports_the_same_totals_after_the_migration(first_verification, recording):
@@ -129,11 +178,13 @@ def test_old_endpoints_and_events_can_be_resumed_redriven_and_acknowledged(faile
     assert_no_differences(failed_actions)
 
 
-def test_the_backlog_is_delivered_and_nothing_else(delivered, recording):
+def test_the_backlog_is_delivered_and_nothing_else(delivered, release, recording):
     expected = {(delivery["path"], delivery["id"]) for delivery in recording.checks["deliveries"]}
-    expected |= {(corrected_chat_path(message["path"]), None) for message in recording.checks["chat_messages"]}
+    expected |= {
+        (corrected_chat_path(release.name, message["path"]), None) for message in recording.checks["chat_messages"]
+    }
 
-    assert {(request.path.partition("?")[0], request.headers["Relay-Delivery-Id"]) for request in delivered} == expected
+    assert {(request.path, request.headers["Relay-Delivery-Id"]) for request in delivered} == expected
 
 
 def test_deliveries_keep_their_payload_and_headers_and_are_signed_with_the_old_secrets(delivered, recording):
@@ -142,18 +193,105 @@ def test_deliveries_keep_their_payload_and_headers_and_are_signed_with_the_old_s
         request = requests[delivery["id"]]
         headers = delivery["headers"] | signature_headers(delivery["profile"], delivery["secrets"], request)
 
+        assert (request.method, request.query) == (delivery.get("method", "POST"), delivery.get("query", ""))
         assert request.body == delivery["body"].encode("latin-1"), request.path
         assert {name: request.headers[name] for name in headers} == headers, request.path
 
 
-def test_chat_messages_are_sent_with_the_old_tokens(delivered, recording):
-    bodies = {request.path.partition("?")[0]: request.body for request in delivered}
+def test_chat_messages_are_sent_with_the_old_tokens(delivered, release, recording):
+    bodies = {request.path: request.body for request in delivered}
     for message in recording.checks["chat_messages"]:
         for text in message["contains"]:
-            assert text.encode() in bodies[corrected_chat_path(message["path"])]
+            assert text.encode() in bodies[corrected_chat_path(release.name, message["path"])]
 
 
+@since("0.2.0")
+def test_parked_deliveries_arrive_in_order(delivered, recording):
+    arrived = [request.headers["Relay-Delivery-Id"] for request in delivered]
+    for sequence in recording.checks["sequences"]:
+        assert [each for each in arrived if each in sequence] == [sequence[0], *sequence]
+
+
+@since("0.2.0")
+@pytest.mark.usefixtures("finished_jobs")
+def test_running_jobs_finish_and_the_replay_sends_what_its_filter_matches(recording, receiver):
+    ((path, expected),) = recording.checks["replayed"].items()
+
+    def bodies():
+        return sorted(request.body.decode() for request in receiver.requests if request.path == path)
+
+    wait_until("the replayed events arrive", lambda: len(bodies()) >= len(expected))
+    assert bodies() == sorted(expected)
+
+
+@since("0.2.0")
 @pytest.mark.usefixtures("delivered")
+def test_the_data_of_a_deleted_customer_is_removed(relay, recording):
+    async def is_removed():
+        rows = "select from journal where tenant = $1 union all select from endpoints where tenant = $1"
+        return not await relay.fetch(rows, recording.checks["deleted_customer"])
+
+    asyncio.run(eventually(is_removed, WAIT_SECONDS, "the customer's events and endpoints are gone"))
+
+
+@since("0.2.0")
+@pytest.mark.usefixtures("changed_responses")
+def test_an_old_outbox_takes_new_rows_and_forwards_each_event_once(application, client, recording):
+    checks, url = recording.checks["application"], str(client.base_url)
+    with psycopg.connect(application) as connection:
+        added = relay_client.outbox.enqueue(connection, "cart.added", {}, tenant=checks["tenant"])
+    environment = {
+        "PYTHONPATH": str(Path(relay_client.__file__).parents[1]),
+        "DATABASE_URL": application,
+        "RELAY_URL": url,
+        "RELAY_API_KEY": checks["api_key"],
+    }
+
+    command = [sys.executable, "-m", "relay_client", "forward", "--once"]
+    subprocess.run(command, env=environment, timeout=WAIT_SECONDS, check=True)
+
+    with psycopg.connect(application) as connection:
+        held = connection.execute("select idempotency_key from relay_outbox order by id").fetchall()
+    assert [key for (key,) in held] == checks["held_keys"]
+    headers = bearer(checks["api_key"]) | {"Relay-Tenant": checks["tenant"]}
+    with relay_client.Relay(url, checks["api_key"], tenant=checks["tenant"], http_client=client) as api:
+        receipts = sorted(api.paginate("/v1/receipts"), key=lambda each: int(each["journal_pos"].partition(":")[2]))
+        stored = [
+            each | {"payload": client.get(f"/v1/receipts/{each['receipt_id']}/payload", headers=headers).text}
+            for each in receipts
+            if each["event_id"] != added
+        ]
+        assert len(receipts) == len(stored) + 1
+        assert_no_differences(differences(checks["events"], stored))
+        assert api.request("POST", "/v1/erasures", json={"subject": checks["subject"]})["total"] == len(stored)
+
+
+@since("0.2.0")
+def test_an_old_inbox_still_drops_duplicates(application, recording):
+    ids = [recording.checks["application"]["inbox_id"], "new", "new"]
+    with psycopg.connect(application) as connection:
+        assert [relay_client.inbox.claim(connection, each) for each in ids] == [False, True, False]
+
+
+@since("0.2.0")
+def test_a_backup_file_restores_with_the_same_data(recorded_files, database_server, tmp_path):
+    # No dispatcher runs here, because the file's endpoints have the recorded URLs.
+    backup = Backup(recorded_files)
+    if backup.made_at > datetime.now(UTC):
+        pytest.skip("this machine's clock is behind the backup, so `relay restore` must reject it")
+    with (
+        empty_database(database_server, "restored") as dsn,
+        closing(Installation(tmp_path, dsn, SETTINGS | {"RELAY_SECRET_KEYS": backup.secret_keys})) as relay,
+    ):
+        run(relay, "restore", str(backup.path))
+
+        gateway = relay.gateway()
+        assert_no_differences(differences(backup.verify_totals, json.loads(run(relay, "verify"))))
+        with connect(gateway.url) as client:
+            assert_no_differences(repeat(client, backup.responses))
+
+
+@pytest.mark.usefixtures("finished_jobs")
 def test_verify_finds_no_fault_after_the_backlog_is_delivered(relay):
     assert json.loads(run(relay, "verify"))["ok"] is True
 

@@ -10,9 +10,10 @@ from typing import Any
 import click
 import pytest
 
+from tests.released.corrections import CORRECTIONS, corrected_facts
+from tests.released.interface.clients.python import member_facts
 from tests.released.interface.command_options import command_facts
 from tests.released.interface.facts import (
-    WIDENED_PATTERNS,
     Facts,
     breaking_changes,
     json_shape,
@@ -167,17 +168,35 @@ def test_metric_may_gain_a_label_value_but_not_a_label() -> None:
     assert changes('rejects{reason="size",tenant="a"} 0\n')[0].startswith("changed: gateway rejects labels")
 
 
-@pytest.mark.parametrize(("member", "is_compatible"), [("patient", True), ("other", False)])
-def test_constant_may_become_an_enum_that_contains_it(member: str, is_compatible: bool) -> None:
-    current = {"preset": {"type": "string", "enum": True}, f"preset enum {member}": True}
-    assert (breaking_changes({"preset": {"type": "string", "const": "patient"}}, current) == []) == is_compatible
+@pytest.mark.parametrize(
+    ("current", "is_compatible"),
+    [
+        pytest.param(lambda a, b=1, d=0, *, e=0, c=2: (a, b, c, d, e), True, id="new optional arguments"),
+        pytest.param(lambda a, b=1, c=2: (a, b, c), True, id="no longer keyword-only"),
+        pytest.param(lambda a, b=1: (a, b), False, id="removed"),
+        pytest.param(lambda a, c=2, b=1: (a, b, c), False, id="moved"),
+        pytest.param(lambda a, b=5, *, c=2: (a, b, c), False, id="other default"),
+        pytest.param(lambda a, b=1, *, c=2, d: (a, b, c, d), False, id="new required argument"),
+    ],
+)
+def test_python_function_must_accept_every_released_call(current: Callable, is_compatible: bool) -> None:
+    released = to_facts(member_facts("send", lambda a, b=1, *, c=2: (a, b, c)))
+
+    assert (breaking_changes(released, to_facts(member_facts("send", current))) == []) == is_compatible
 
 
-@pytest.mark.parametrize(("released", "widened"), WIDENED_PATTERNS.items())
+@pytest.mark.parametrize(("release", "expected"), [("0.1.0", 0), ("0.2.0", 1), ("0.10.0", 1)])
+def test_correction_applies_only_to_earlier_releases(release: str, expected: int) -> None:
+    key = "relay endpoints add required arguments"
+
+    assert corrected_facts(release, "command_options", {key: 1}) == {key: expected}
+
+
+@pytest.mark.parametrize(
+    ("released", "widened"), [pair for each in CORRECTIONS.values() for pair in each.widened_patterns.items()]
+)
 def test_widened_pattern_accepts_released_values(released: str, widened: str) -> None:
     texts = ["".join(each) for length in range(5) for each in product("aZ0_/-.*:", repeat=length)]
     texts += [f"acct_{text}" for text in texts]
 
     assert set(filter(re.compile(released).search, texts)) < set(filter(re.compile(widened).search, texts))
-    assert breaking_changes({"type": {"pattern": released}}, {"type": {"pattern": widened}}) == []
-    assert breaking_changes({"type": {"pattern": widened}}, {"type": {"pattern": released}}) != []

@@ -8,8 +8,8 @@ import httpx
 
 from tests.released.database.signatures import source_headers
 
-PROSE_FIELDS = {"detail", "last_error", "state_reason", "title"}
-"""Fields that may be reworded. They must still be text."""
+PROSE_FIELDS = {"detail", "last_error", "state_reason", "title", "User-Agent"}
+"""Fields that may be reworded, or that name the running version. They must still be text."""
 
 
 def connect(url):

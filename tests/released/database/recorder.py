@@ -1,4 +1,4 @@
-"""Record the database, the API responses and the data directory of the installed version of Relay."""
+"""Record the databases, a backup, the API responses and the data directory of the installed version of Relay."""
 
 import asyncio
 import importlib.util
@@ -12,11 +12,13 @@ from pathlib import Path
 
 import asyncpg
 
-from tests.released.database import data_directory
+from tests.released.database import application, certificates, data_directory
 from tests.released.database.calls import connect, request, send
+from tests.released.database.customers import Customers
+from tests.released.database.endpoint_options import EndpointOptions
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
-from tests.released.database.scenario import IN_TENANT, Scenario
+from tests.released.database.scenario import Scenario
 from tests.support.installation import Installation
 
 # These two lists describe the version that is being recorded. Each recording keeps its own copy.
@@ -28,10 +30,12 @@ DEADLINE_COLUMNS = [
     ("idempotency_keys", "expires_at"),
     ("request_keys", "expires_at"),
     ("signed_requests", "expires_at"),
+    ("portal_tokens", "expires_at"),
+    ("replays", "due_at"),
+    ("customer_deletions", "due_at"),
+    ("order_marks", "held_until"),
 ]
 DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at"]
-
-DATABASE = "recorded"
 
 
 def record(directory: Path) -> None:
@@ -47,27 +51,34 @@ def record(directory: Path) -> None:
         layout = data_directory.describe(data)
         _write_json(target / "data_directory.json", layout)
 
-        asyncio.run(_create_database(data_directory.database_url(data, layout["files"], superuser=True)))
         settings = {
             **SETTINGS,
             "RELAY_SECRET_KEYS": data_directory.secret_keys(layout["files"]),
             "RELAY_TELEGRAM_URL": testkit,
             "RELAY_DISCORD_URL": f"{testkit}/api",
+            "RELAY_SLACK_URL": testkit,
         }
-        dsn = data_directory.database_url(data, layout["files"], DATABASE)
+        dsn = asyncio.run(_create_database(data, layout["files"], "recorded"))
+        application_dsn = asyncio.run(_create_database(data, layout["files"], "application"))
         receiver = stack.enter_context(running_receiver())
-        _record_database(_installation(stack, dsn, settings), receiver, target)
+        _record_database(_installation(stack, dsn, settings), receiver, application_dsn, target)
 
 
-def _record_database(relay, receiver, target):
+def _record_database(relay, receiver, application_dsn, target):
     _run(relay, "migrate")
+    _run(relay, "mark-restored")
     operator_key = json.loads(_run(relay, "keys", "create", "ops", "--local", "--scope", "operator"))["secret"]
     gateway, dispatcher = relay.gateway(), relay.dispatcher()
     with connect(gateway.url) as client:
         scenario = Scenario(client, receiver, operator_key)
-        scenario.write_history()
+        # The scenario itself comes last, because its history ends with a request in flight.
+        parts = [Customers(scenario), EndpointOptions(scenario, certificates.write(target)), scenario]
+        for part in parts:
+            part.write_history()
         dispatcher.kill()
-        scenario.write_backlog()
+        for part in parts:
+            part.write_backlog()
+        scenario.checks["application"] = application.write(scenario, application_dsn)
         calls = ",\n".join(json.dumps(call) for call in _read_everything(scenario))
         (target / "responses.json").write_text(f"[\n{calls}\n]\n")
         _write_json(target / "checks.json", scenario.checks)
@@ -82,37 +93,50 @@ def _record_database(relay, receiver, target):
     }
     _write_json(target / "manifest.json", manifest)
     (target / "dump.sql").write_text(_dump(relay.dsn), encoding="utf-8")
+    (target / "application.sql").write_text(_dump(application_dsn), encoding="utf-8")
+    _run(relay, "backup", str(target / "backup.dump"))
 
 
 def _read_everything(scenario):
     """Return a call for each stored resource. Health and signals are omitted because they depend on the time."""
-    calls = []
+    calls, started = [], datetime.now(UTC)
 
-    def get(path, tenant, exact=False):
+    def without_current_time(fields):
+        """An ordered delivery that only waits for the sequencer shows the current time as its next attempt."""
+        if (due := fields.get("next_attempt_at")) and started <= datetime.fromisoformat(due) <= datetime.now(UTC):
+            del fields["next_attempt_at"]
+        return fields
+
+    def get(path, tenant, exact=False, status=200):
         described = request("GET", path, scenario.operator | tenant)
         response = send(scenario.client, described)
-        assert response.status_code == 200, f"GET {path}: {response.text}"
+        assert response.status_code == status, f"GET {path}: {response.text}"
         if exact:
             body = None
             expected = {"bytes": response.content.decode("latin-1")}
             expected["headers"] = {"content-type": response.headers["content-type"]}
         else:
-            body = response.json()
+            body = response.json(object_hook=without_current_time)
             body.pop("as_of", None)
-            assert body.get("next_cursor") is None, f"GET {path} has more than one page"
+            if body.get("next_cursor"):
+                assert path.startswith("/v1/audit"), f"GET {path} has more than one page"
+                get(f"{path.partition('&cursor=')[0]}&cursor={body.pop('next_cursor')}", tenant)
             expected = {"json": body}
-        calls.append({"name": f"GET {path}", "request": described, "response": {"status": 200, **expected}})
+        calls.append({"name": f"GET {path}", "request": described, "response": {"status": status, **expected}})
         return body
 
     get("/v1/tenants", {})
     get("/v1/audit?tenant=*&limit=100", {})
-    for tenant in ({}, IN_TENANT):
+    for path, headers in scenario.reads:
+        get(path, headers)
+    for tenant in scenario.tenants:
         for name in ("endpoints", "keys", "sources", "event-types", "dead-letters", "dead-letters/groups"):
             get(f"/v1/{name}", tenant)
         for schema in get("/v1/schemas", tenant)["data"]:
             get(f"/v1/schemas/{schema['name']}", tenant, exact=True)
         for receipt in get("/v1/receipts", tenant)["data"]:
-            get(f"/v1/receipts/{receipt['receipt_id']}/payload", tenant, exact=True)
+            expected = {"status": 410} if receipt["erased_at"] else {"exact": True}
+            get(f"/v1/receipts/{receipt['receipt_id']}/payload", tenant, **expected)
             for delivery in receipt["deliveries"]:
                 get(f"/v1/deliveries/{delivery['id']}", tenant)
     return calls
@@ -133,12 +157,13 @@ def _installation(stack, dsn, settings):
     return stack.enter_context(closing(Installation(home, dsn, settings)))
 
 
-async def _create_database(superuser_dsn):
-    connection = await asyncpg.connect(superuser_dsn)
+async def _create_database(data, files, name):
+    connection = await asyncpg.connect(data_directory.database_url(data, files, superuser=True))
     try:
-        await connection.execute(f"create database {DATABASE} owner relay")
+        await connection.execute(f"create database {name} owner relay")
     finally:
         await connection.close()
+    return data_directory.database_url(data, files, name)
 
 
 def _run(relay, *arguments):

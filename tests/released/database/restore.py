@@ -6,9 +6,11 @@ and idempotency keys are still valid. Ids, partitions and all other timestamps k
 """
 
 import json
+import re
 from datetime import UTC, datetime, timedelta
 
 import asyncpg
+from cryptography.fernet import Fernet
 
 APPARENT_AGE = timedelta(hours=1)
 
@@ -20,6 +22,11 @@ SETTINGS = {
 }
 """Timeouts that a busy machine does not reach, for both the recorder and the test."""
 
+_CIPHERTEXT = re.compile(r"(?<=^INSERT INTO public\.secrets VALUES \('.{36}', '\\x)[0-9a-f]+", re.MULTILINE)
+
+# A time that is years from the recording is no deadline but a marker, such as that of a parked delivery.
+_SHIFT = "update {0} set {1} = {1} + $1 where {1} < $2::timestamptz + interval '1 year'"
+
 
 class Recording:
     """The recorded files of one release, adjusted to the current time and to `receiver_url`."""
@@ -28,7 +35,8 @@ class Recording:
         self._directory = directory
         self._manifest = json.loads((directory / "manifest.json").read_text())
         self._receiver_url = receiver_url
-        age = datetime.now(UTC) - datetime.fromisoformat(self._manifest["recorded_at"])
+        self._recorded_at = datetime.fromisoformat(self._manifest["recorded_at"])
+        age = datetime.now(UTC) - self._recorded_at
         # Whole seconds, because the API rounds timestamps.
         self._shift = timedelta(seconds=int((age - APPARENT_AGE).total_seconds()))
         self.secret_keys = self._manifest["secret_keys"]
@@ -40,17 +48,26 @@ class Recording:
         """Load the dump into an empty database and move its deadlines."""
         connection = await asyncpg.connect(dsn)
         try:
-            await connection.execute(self._read("dump.sql"))
+            await connection.execute(_CIPHERTEXT.sub(self._redirect_encrypted, self._read("dump.sql")))
             await connection.execute("reset all")  # The dump clears search_path, which triggers need.
             for table, column in self._manifest["deadline_columns"]:
-                update = f"update {table} set {column} = {column} + $1"  # noqa: S608 - The names are recorded test data.
-                await connection.execute(update, self._shift)
+                await connection.execute(_SHIFT.format(table, column), self._shift, self._recorded_at)
         finally:
             await connection.close()
 
     def _read(self, name):
-        text = (self._directory / name).read_text(encoding="utf-8")
-        return text.replace(f"{self._manifest['receiver_url']}/", f"{self._receiver_url}/")
+        return self._redirect((self._directory / name).read_text(encoding="utf-8"))
+
+    def _redirect(self, text):
+        recorded, current = (url.removeprefix("http:") for url in (self._manifest["receiver_url"], self._receiver_url))
+        return text.replace(f"{recorded}/", f"{current}/")
+
+    def _redirect_encrypted(self, match):
+        """Redirect the URLs that are stored encrypted. Every other secret keeps its recorded bytes."""
+        fernet = Fernet(self.secret_keys)
+        recorded = fernet.decrypt(bytes.fromhex(match[0])).decode()
+        redirected = self._redirect(recorded)
+        return match[0] if redirected == recorded else fernet.encrypt(redirected.encode()).hex()
 
     def _shift_deadlines(self, fields):
         for name in self._manifest["deadline_fields"]:

@@ -23,10 +23,11 @@ def signature_headers(profile, secrets, request):
         case "relay":
             codes = [_sha256(secret.encode(), headers["Relay-Timestamp"], body) for secret in secrets]
             return {"Relay-Signature": ",".join(f"v1={code.hex()}" for code in codes)}
-        case "standard":
+        case "standard" | "svix":
+            prefix = "svix" if profile == "svix" else "webhook"
             keys = [base64.b64decode(secret.removeprefix("whsec_")) for secret in secrets]
-            codes = [_sha256(key, headers["webhook-id"], headers["webhook-timestamp"], body) for key in keys]
-            return {"webhook-signature": " ".join(f"v1,{base64.b64encode(code).decode()}" for code in codes)}
+            codes = [_sha256(key, headers[f"{prefix}-id"], headers[f"{prefix}-timestamp"], body) for key in keys]
+            return {f"{prefix}-signature": " ".join(f"v1,{base64.b64encode(code).decode()}" for code in codes)}
         case "stripe":
             timestamp = headers["Stripe-Signature"].split(",")[0].removeprefix("t=")
             codes = [_sha256(secret.encode(), timestamp, body) for secret in secrets]

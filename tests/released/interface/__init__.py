@@ -3,8 +3,8 @@
 Each module collects one surface as facts (see `facts`). A release's facts are stored in
 `tests/released/<version>/interface/`, one file per surface. The current code must still produce every stored fact.
 
-The collectors import nothing from Relay. They use a running `relay up`, the `relay` console script, the alert rules and
-the generated reference tables in the docs, so moving code or rewording text does not affect them.
+The collectors import nothing from the server. They use a running `relay up`, the `relay` console script, the clients'
+exports, the alert rules and the docs' generated tables, so moving code or rewording text does not affect them.
 """
 
 from pathlib import Path
@@ -22,7 +22,9 @@ from tests.released.interface import (
     responses,
     services,
     settings,
+    svix,
 )
+from tests.released.interface.clients import outbox_command, python, typescript
 from tests.released.interface.facts import Facts, to_facts, write_snapshot
 from tests.released.interface.instance import running_relay
 
@@ -40,8 +42,15 @@ SURFACES = {
     "responses": responses.collect,
     "command_output": command_output.collect,
     "deliveries": deliveries.collect,
+    "svix": svix.collect,
     "services": services.collect,
     "logs": logs.collect,
+}
+
+CLIENT_SURFACES = {
+    "python_client": python.collect,
+    "typescript_client": typescript.collect,
+    "outbox_command": outbox_command.collect,
 }
 
 
@@ -66,4 +75,5 @@ def record(directory: Path) -> None:
     snapshot, failures = collect()
     if failures:
         raise ExceptionGroup("Could not record the interface", failures)
-    write_snapshot(directory, snapshot)
+    clients = {surface: to_facts(collector()) for surface, collector in CLIENT_SURFACES.items()}
+    write_snapshot(directory, snapshot | clients)

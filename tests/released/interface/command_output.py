@@ -31,13 +31,28 @@ class _Recorder:
 
     def run_unrecorded(self, command: str, settings: dict[str, str] | None = None, **values: str) -> program.Result:
         arguments = [word.format(**values) for word in shlex.split(command)]
-        return program.run(arguments, self.relay.settings | (settings or {}))
+        filled = {name: value.format(**values) for name, value in (settings or {}).items()}
+        return program.run(arguments, self.relay.settings | filled)
 
 
 def collect(relay: Relay) -> Iterator[Fact]:
     relay.require_credentials()
     recorder = _Recorder(relay)
-    for steps in (_doctor, _endpoints, _events, _dead_letters, _schemas, _credentials, _database, _failures, _top):
+    for steps in (
+        _doctor,
+        _endpoints,
+        _events,
+        _dead_letters,
+        _schemas,
+        _credentials,
+        _database,
+        _failures,
+        _top,
+        _catalog,
+        _replays_and_erasures,
+        _customers,
+        _backups,
+    ):
         steps(recorder)
     return iter(recorder.facts)
 
@@ -67,6 +82,7 @@ def _endpoints(cli: _Recorder) -> None:
     cli.run("endpoints resume managed")
     cli.run("endpoints rotate-secret managed")
     cli.run("endpoints test managed")
+    cli.run("endpoints disable managed")
     cli.run("endpoints remove managed --yes")
 
 
@@ -130,13 +146,71 @@ def _credentials(cli: _Recorder) -> None:
     cli.run("audit --all")
 
 
+def _catalog(cli: _Recorder) -> None:
+    cli.run(
+        "event-types put refund --description Refunded --example {file}", file=cli.relay.write_file("example", "{}")
+    )
+    cli.run("event-types show refund")
+    cli.run("event-types list")
+    cli.run("event-types remove refund --yes")
+
+
+def _replays_and_erasures(cli: _Recorder) -> None:
+    relay = cli.relay
+    endpoint = relay.add_endpoint("blocked", "/status/422", ordering="key")
+    accepted = cli.run("send blocked {file} --ordering-key a --subject ada", file=relay.write_file("event.json", "{}"))
+    relay.call("POST", "/v1/events", json={"type": "blocked"}, headers={"relay-ordering-key": "a"})
+    program.wait_for(
+        "a blocked key", lambda: relay.call("GET", f"/v1/endpoints/{endpoint['id']}/health")["blocked_keys"]
+    )
+    cli.run("endpoints blocked-keys blocked")
+    cli.run("endpoints test-filter blocked --filter {filter}", filter='{"type": "blocked"}')
+    # A replay to a disabled endpoint keeps running.
+    relay.call("POST", f"/v1/endpoints/{endpoint['id']}/disable")
+    replay = cli.run("replays start blocked --since 1h --no-wait")["id"]
+    cli.run("replays show {replay}", replay=replay)
+    cli.run("replays cancel {replay}", replay=replay)
+    cli.run("replays list blocked")
+    cli.run("erase --subject ada --yes")
+    cli.run("erase {receipt} --yes", receipt=accepted["receipt_id"])
+
+
+def _customers(cli: _Recorder) -> None:
+    relay = cli.relay
+    source, target = relay.add_organization("acct_saas"), relay.add_organization("acct_imported")
+    customer = cli.run("tenants create Shop --uid shop --tenant acct_saas")["id"]
+    cli.run("tenants show {customer}", customer=customer)
+    cli.run("endpoints add {url} --name hooks --tenant {customer}", url=relay.receiver.url, customer=customer)
+    cli.run("endpoints add --pull --name worker --tenant {customer}", customer=customer)
+    cli.run("endpoints secret hooks --tenant {customer}", customer=customer)
+    cli.run("portal settings acct_saas --name SaaS")
+    cli.run("portal session {customer}", customer=customer)
+    cli.run("portal revoke {customer}", customer=customer)
+    # Relay's own Svix-compatible API is the source.
+    keys = {"SVIX_AUTH_TOKEN": "{source}", "RELAY_API_KEY": "{target}"}
+    cli.run("import svix --url {url} --dry-run", keys, url=relay.ready_line["api"], source=source, target=target)
+
+
 def _database(cli: _Recorder) -> None:
     cli.run("migrate")
     cli.run("verify")
     cli.run("keys reencrypt")
+    cli.run("ops-files {directory}", directory=str(cli.relay.directory / "ops"))
     cli.run("config")
     cli.run("secret-key")
     cli.run("secret-key --json")
+
+
+def _backups(cli: _Recorder) -> None:
+    directory = cli.relay.directory
+    paths = {
+        "file": f"{directory}/relay.dump",
+        "data": f"{directory}/restored",
+        "keys": f"{directory}/data/secret-keys",
+    }
+    cli.run("backup {file}", **paths)
+    for command in ("restore {file} --data {data}", "mark-restored --data {data}"):
+        cli.run(command, {"RELAY_SECRET_KEYS_FILE": "{keys}"}, **paths)
 
 
 def _failures(cli: _Recorder) -> None:

@@ -13,13 +13,17 @@ from tests.released.interface.instance import Relay
 _PATHS = [
     ("", "/", "/overview/live", "/sign-in", "/sign-out", "/events", "/tail", "/tail/live", "/static/{digest}/{name}"),
     ("/dead-letters", "/redrive", "/redrive/stopped", "/discard", "/discard/stopped"),
-    ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard"),
+    ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard", "/resend", "/ack", "/erase"),
     ("/endpoints", "/new"),
-    ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove"),
+    ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove", "/disable", "/filter", "/replays"),
+    ("/replays/{id}", "/cancel"),
+    ("/erasures", "/{id}"),
+    ("/customers", "/failing", "/endpoints", "/dead-letters"),
+    ("/settings/event-types", "/{type}/remove"),
     ("/settings", "/audit", "/schemas", "/schemas/{type}/{version}"),
     ("/settings/keys", "/{id}/revoke"),
     ("/settings/sources", "/{id}/change", "/{id}/rotate", "/{id}/remove"),
-    ("/settings/tenants", "/look", "/{id}/change", "/{id}/remove"),
+    ("/settings/tenants", "/look", "/{id}/settings", "/{id}/change", "/{id}/remove"),
 ]
 
 _PERIOD = "since=2026-01-01T00:00:00Z&until=2026-01-02T00:00:00Z"

@@ -29,9 +29,11 @@ _FORWARDED_HEADERS = {
 _CHATS = {
     "telegram": ("telegram://-1001", "1:an-example-token"),
     "discord": ("discord://1234567890123456789", "an-example-token"),
+    "slack": ("slack://T0123/B0456", "anExampleTokenForSlack00"),
 }
 _UNIX_TIME = r"\b\d{10}\b"
 _VARIABLE_PARTS = {
+    r"^msg_[0-9A-Za-z]{27}$": "<message id>",
     _UNIX_TIME: "<Unix time>",
     r"(?<=^00-)[0-9a-f]{32}": "<new trace id>",
     r"(?<=-)[0-9a-f]{16}(?=-)": "<span id>",
@@ -40,11 +42,12 @@ _VARIABLE_PARTS = {
 
 
 def collect(relay: Relay) -> Iterator[Fact]:
-    for profile in ("relay", "standard", "stripe", "github", "none"):
+    for profile in ("relay", "standard", "stripe", "github", "svix", "none"):
         yield from _webhook(relay, profile, {"signature": profile})
         if profile != "none":
             yield from _webhook(relay, f"{profile}-rotating", {"signature": profile}, rotate=True)
     yield from _webhook(relay, "forwarded", {"headers": {"X-Team": "billing"}}, headers=_FORWARDED_HEADERS)
+    yield from _webhook(relay, "ordered", {"ordering": "key"}, headers={"relay-ordering-key": "order-1"})
     for transport, (url, token) in _CHATS.items():
         relay.add_endpoint(transport, "", url=url, secret=token)
         _send(relay, transport, {})
@@ -95,7 +98,8 @@ def _signatures(request: Request, delivery_id: str, secrets: dict[str, str | Non
         placeholders[_sign(key, "").hex()] = f"<hex HMAC of body with {name}>"
         for timestamp in timestamps:
             placeholders[_sign(key, f"{timestamp}.").hex()] = f"<hex HMAC of time.body with {name}>"
-            standard = base64.b64encode(_sign(decoded_key, f"{delivery_id}.{timestamp}.")).decode()
+            signed_id = request.headers.get("svix-id", delivery_id)
+            standard = base64.b64encode(_sign(decoded_key, f"{signed_id}.{timestamp}.")).decode()
             placeholders[standard] = f"<base64 HMAC of id.time.body with decoded {name}>"
     return placeholders
 

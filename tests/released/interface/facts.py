@@ -17,15 +17,6 @@ Facts = dict[str, Any]
 # A released fact with this value only has to exist.
 ANY = "<any>"
 
-_TYPE = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
-
-# Request patterns that accept more than they did when released. A test checks that each still accepts the old values.
-WIDENED_PATTERNS = {
-    r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$": f"^{_TYPE}$",
-    r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$": rf"^(\*|{_TYPE}([./:]\*)?|\*[./:]{_TYPE})$",
-    r"^acct_[A-Za-z0-9_-]{1,64}$": r"^[!-.0-~]{1,256}$",
-}
-
 _JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
 
@@ -44,25 +35,9 @@ def breaking_changes(released: Facts, current: Facts) -> list[str]:
     for key, value in sorted(released.items()):
         if key not in current:
             changes.append(f"removed: {key}")
-        elif _became_enum(key, value, current):
-            continue
-        elif value != ANY and _encode(current[key]) not in {_encode(value), _encode(_widen(value))}:
+        elif value != ANY and _encode(current[key]) != _encode(value):
             changes.append(f"changed: {key}: was {_encode(value)}, is {_encode(current[key])}")
     return changes
-
-
-def _became_enum(key: str, value: Any, current: Facts) -> bool:
-    """Return whether a field with a single value has gained others. Like any enum, such a field may grow."""
-    if not isinstance(value, dict) or "const" not in value:
-        return False
-    as_enum = {name: each for name, each in value.items() if name != "const"} | {"enum": True}
-    return current[key] == as_enum and f"{key} enum {value['const']}" in current
-
-
-def _widen(value: Any) -> Any:
-    if isinstance(value, dict) and value.get("pattern") in WIDENED_PATTERNS:
-        return {**value, "pattern": WIDENED_PATTERNS[value["pattern"]]}
-    return value
 
 
 def json_shape(label: str, document: Any) -> Iterator[Fact]:

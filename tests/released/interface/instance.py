@@ -59,6 +59,12 @@ class Relay:
         endpoint = {"name": name, "url": self.receiver.url + path, "event_types": [name]}
         return self.call("POST", "/v1/endpoints", json=endpoint | fields)
 
+    def add_organization(self, tenant: str) -> str:
+        """Create an organization and return an admin key for it."""
+        self.require_credentials()
+        self.call("POST", "/v1/tenants", json={"id": tenant, "name": tenant, "kind": "organization"})
+        return self.call("POST", "/v1/keys", json={"name": "admin", "scopes": ["admin"], "tenant": tenant})["secret"]
+
     def wait_for_status(self, delivery_id: str, status: str) -> None:
         program.wait_for(
             f"the delivery status '{status}'",
@@ -86,6 +92,7 @@ def running_relay() -> Iterator[Relay]:
             "RELAY_DATA_DIR": str(directory / "data"),
             "RELAY_TELEGRAM_URL": f"{receiver.url}/telegram",
             "RELAY_DISCORD_URL": f"{receiver.url}/discord",
+            "RELAY_SLACK_URL": f"{receiver.url}/slack",
         }
         with program.start(["up", "--dev", "--demo"], settings | {"RELAY_LOG_LEVEL": "debug"}, directory) as service:
             ready_line = service.wait_for_record("running")

@@ -39,8 +39,6 @@ def _request_facts(route: str, operation: dict[str, Any], schemas: dict[str, Any
     for alternative in operation.get("security") or [{}]:
         accepted = " + ".join(f"{name}({', '.join(scopes)})" for name, scopes in sorted(alternative.items()))
         yield f"{route} security {accepted or 'none'}", True
-        if accepted == "bearer(admin)":  # The operator scope includes the admin scope.
-            yield f"{route} security bearer(operator)", True
     parameters = {f"{each['in']} {each['name']}": each for each in operation.get("parameters", [])}
     yield f"{route} required parameters", sorted(name for name, each in parameters.items() if each.get("required"))
     for name, parameter in parameters.items():

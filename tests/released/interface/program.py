@@ -60,11 +60,14 @@ class Service:
 
 
 def run(arguments: list[str], settings: dict[str, str]) -> Result:
-    """Call the console script's entry point as if its output were piped."""
-    main = _entry_point()
+    return run_script(_entry_point(), ["relay", *arguments], settings)
+
+
+def run_script(main: Callable[[], int | None], argv: list[str], settings: dict[str, str]) -> Result:
+    """Call a console script's entry point as if its output were piped."""
     with (
         mock.patch.dict(os.environ, _environment(settings), clear=True),
-        mock.patch.multiple(sys, argv=["relay", *arguments], stdin=io.StringIO()),
+        mock.patch.multiple(sys, argv=argv, stdin=io.StringIO()),
         redirect_stdout(io.StringIO()) as stdout,
         redirect_stderr(io.StringIO()) as stderr,
     ):

@@ -38,7 +38,7 @@ class _Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["content-length"]))
         headers = {name.lower(): value for name, value in self.headers.items()}
         self.server.requests.append(Request(self.path, headers, body))
-        reply = b'{"ok": true}'  # The Telegram transport requires this body.
+        reply = b"ok" if self.path.startswith("/slack/") else b'{"ok": true}'  # Slack's and Telegram's confirmations.
         self.send_response(int(self.path.removeprefix("/status/")) if self.path.startswith("/status/") else 200)
         self.send_header("content-length", str(len(reply)))
         self.end_headers()

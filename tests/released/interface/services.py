@@ -20,3 +20,8 @@ def collect(relay: Relay) -> Iterator[Fact]:
             yield f"relay {command}: running", ready_line["running"]
             yield from json_shape(f"relay {command}: ready line", ready_line)
             yield f"relay {command}: exit code after SIGTERM", service.stop()
+    listen = ["listen", "--forward-to", f"{relay.receiver.url}/listen", "--type", "listened"]
+    with program.start(listen, relay.settings, relay.directory) as service:
+        yield from json_shape("relay listen: ready line", service.wait_for_record("forward_to"))
+        relay.call("POST", "/v1/events", json={"type": "listened"})
+        yield from json_shape("relay listen: event line", service.wait_for_record("receipt_id"))

@@ -11,6 +11,7 @@ _SECRETS = {
     "DATABASE_URL": "postgresql://relay@127.0.0.1/relay",
     "RELAY_API_POOLER_URL": "postgresql://relay@127.0.0.1/relay",
     "RELAY_BROKER_URL": "redis://127.0.0.1",
+    "RELAY_EGRESS_PROXY": "http://127.0.0.1:3128",
     "RELAY_SECRET_KEYS": "A" * 43 + "=",
     "RELAY_API_KEY": "an-example-api-key",
     "RELAY_TESTKIT_SECRET": "an-example-signing-secret",

@@ -1,0 +1,1 @@
+"""Collectors for the client libraries. They need no running Relay."""
