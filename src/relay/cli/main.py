@@ -17,6 +17,7 @@ from typing import NamedTuple
 import click
 from click.shell_completion import CompletionItem
 
+from relay import __version__
 from relay.cli.errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
 from relay.cli.input.tenant import add_tenant_option, tenant_option
 from relay.cli.output.streams import Streams, open_streams
@@ -110,7 +111,7 @@ class _LazyGroup(click.Group):
     epilog="Example: relay up --dev",
     params=[tenant_option()],
 )
-@click.version_option(package_name="relay", message="%(prog)s %(version)s")
+@click.version_option(__version__, message="%(prog)s %(version)s")
 def relay() -> None:
     """Outbound webhook delivery with a receipt for every event.
 
