@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from contextlib import ExitStack, closing
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 import asyncpg
@@ -101,12 +102,6 @@ def _read_everything(scenario):
     """Return a call for each stored resource. Health and signals are omitted because they depend on the time."""
     calls, started = [], datetime.now(UTC)
 
-    def without_current_time(fields):
-        """An ordered delivery that only waits for the sequencer shows the current time as its next attempt."""
-        if (due := fields.get("next_attempt_at")) and started <= datetime.fromisoformat(due) <= datetime.now(UTC):
-            del fields["next_attempt_at"]
-        return fields
-
     def get(path, tenant, exact=False, status=200):
         described = request("GET", path, scenario.operator | tenant)
         response = send(scenario.client, described)
@@ -116,7 +111,7 @@ def _read_everything(scenario):
             expected = {"bytes": response.content.decode("latin-1")}
             expected["headers"] = {"content-type": response.headers["content-type"]}
         else:
-            body = response.json(object_hook=without_current_time)
+            body = response.json(object_hook=partial(_without_current_time, started))
             body.pop("as_of", None)
             if body.get("next_cursor"):
                 assert path.startswith("/v1/audit"), f"GET {path} has more than one page"
@@ -140,6 +135,13 @@ def _read_everything(scenario):
             for delivery in receipt["deliveries"]:
                 get(f"/v1/deliveries/{delivery['id']}", tenant)
     return calls
+
+
+def _without_current_time(started, fields):
+    """Drop the next attempt of an ordered delivery that only waits for the sequencer, which is always the present."""
+    if (due := fields.get("next_attempt_at")) and started <= datetime.fromisoformat(due) <= datetime.now(UTC):
+        del fields["next_attempt_at"]
+    return fields
 
 
 def _dump(dsn):
