@@ -108,7 +108,7 @@ OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PAT
 .PHONY: test-slow
 test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)
 	$(if $(SLOW_PATHS_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))
-	@$(MAKE) --no-print-directory --silent -j 3 $(DEV) test-tools .tools/wheels .tools/kubernetes .tools/typescript
+	@$(MAKE) --no-print-directory --silent -j 3 $(DEV) test-tools .tools/wheels .tools/kubernetes
 	@$(PYTEST) -m slow --durations 10 $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
 
 .PHONY: test-full
