@@ -7,14 +7,10 @@ from __future__ import annotations
 
 from math import isnan
 
-import pytest
-
 from tests.ops.conftest import MonitoredRelay
 from tests.ops.dashboard import expressions
 from tests.support.prometheus import RULES, load_rules
 from tests.support.promql import selectors_in
-
-pytestmark = pytest.mark.slow
 
 ALL_RULES = [rule for path in RULES for rule in load_rules(path)]
 

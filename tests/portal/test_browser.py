@@ -14,7 +14,7 @@ import pytest
 import pytest_asyncio
 from playwright.async_api import expect
 
-from tests.console.browser.conftest import axe_script, browser_program, relay
+from tests.console.browser.conftest import axe_script, browser_program
 from tests.portal.test_pages import HOSTILE
 from tests.support.browser import (
     DARK,
@@ -25,12 +25,15 @@ from tests.support.browser import (
     monitored,
     running_browser,
 )
+from tests.support.installation import Installation, free_port
 from tests.support.portal import BRAND, Portal, expect_heading, open_page
 from tests.support.receiver import Receiver
+from tests.support.showcase import start_services
+from tests.system.conftest import LONG_TIMEOUTS, managed
 
-__all__ = ["axe_script", "browser_program", "relay"]
+__all__ = ["axe_script", "browser_program"]
 
-pytestmark = [pytest.mark.slow, pytest.mark.asyncio(loop_scope="session")]
+pytestmark = pytest.mark.asyncio(loop_scope="session")
 
 HOST_PAGE = """<!doctype html><title>Host</title><link rel="icon" href="data:,">
 <script>
@@ -57,6 +60,13 @@ class HostPage(BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+@pytest.fixture(scope="module")
+def relay(browser_program, shared_dsn, tmp_path_factory, request):
+    """A Relay without sample data. Each test creates its own organization."""
+    for installation in managed(Installation(tmp_path_factory.mktemp("portal"), shared_dsn, LONG_TIMEOUTS), request):
+        yield start_services(installation, free_port())
 
 
 @pytest.fixture
@@ -139,6 +149,7 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         assert await monitor.context.cookies() == []
 
 
+@pytest.mark.slow
 async def test_unlisted_site_cannot_frame_the_portal(relay, browser, host):
     link = Portal.create(relay, frame_ancestors=["https://app.example.com"]).link()
     async with await browser.new_context() as context:
@@ -150,6 +161,7 @@ async def test_unlisted_site_cannot_frame_the_portal(relay, browser, host):
         await expect_heading(page, "Endpoints")
 
 
+@pytest.mark.slow
 async def test_ended_session_tells_the_host_page(relay, browser, host, axe_script):
     portal = Portal.create(relay, frame_ancestors=[host])
     async with await browser.new_context() as context:
@@ -179,6 +191,7 @@ async def test_ended_session_tells_the_host_page(relay, browser, host, axe_scrip
 @pytest.mark.parametrize(
     ("color", "options"), [("#ffff00", LIGHT), ("#000022", {**DARK, **PHONE})], ids=["desktop-light", "phone-dark"]
 )
+@pytest.mark.slow
 async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiver, axe_script, color, options):
     text = HOSTILE + "W" * 50
     portal = Portal.create(relay, text.replace("\u202e", ""), name=text, logo=BRAND["logo"], color=color)

@@ -3,14 +3,11 @@
 import json
 from datetime import UTC, datetime, timedelta
 
-import pytest
-
 from tests.support.installation import api, eventually
 
 DEADLINE = 60.0
 
 
-@pytest.mark.slow
 async def test_organization_serves_three_customers(installation, receiver):
     gateway = installation.gateway()
     assert installation.dispatcher().started

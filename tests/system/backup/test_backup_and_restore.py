@@ -32,8 +32,6 @@ from tests.support.postgres import throwaway_directory
 from tests.support.tools import unpacked_program
 from tests.system.conftest import fresh_database
 
-pytestmark = pytest.mark.slow
-
 EVENT = b'{"type": "invoice.paid"}'
 TABLES = "select count(*) from pg_tables where schemaname = 'public'"
 WAITING = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
@@ -115,6 +113,20 @@ def backup(installation, tmp_path):
     return tmp_path / "relay.dump"
 
 
+async def test_restored_backup_delivers_its_backlog_with_the_same_secret(installation, make, empty_dsn, receiver):
+    gateway, file = installation.gateway(), installation.directory / "relay.dump"
+    receiver.trust(add_endpoint(gateway, receiver.url("/verify"))["secret"])
+    issued = position(gateway)
+    run(installation, "backup", file)
+
+    target = make(empty_dsn, keys_of(installation))
+    assert run(target, "restore", file)["resumed_at"] > issued
+    assert target.dispatcher().started
+    await target.wait_until_delivered(1, START_SECONDS)
+    assert {(each.body, each.status) for each in receiver.received()} == {(EVENT, 200)}
+
+
+@pytest.mark.slow
 async def test_backup_under_load_restores_twice_without_repeating_a_position(make, empty_dsn, receiver, tmp_path):
     source, file = make(None), tmp_path / "relay.dump"
     service = source.up()
@@ -153,6 +165,7 @@ async def test_backup_under_load_restores_twice_without_repeating_a_position(mak
         assert service.stop() == 0
 
 
+@pytest.mark.slow
 def test_backup_beside_replicas_keeps_customers_and_ends_portal_sessions(make, receiver, tmp_path):
     source, file = make(None), tmp_path / "relay.dump"
     service = source.up("--replicas", "3")
@@ -185,6 +198,7 @@ def test_backup_beside_replicas_keeps_customers_and_ends_portal_sessions(make, r
     assert run(target, "verify")["events"] == 2
 
 
+@pytest.mark.slow
 def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn):
     embedded = make(None)
     del embedded.environment["RELAY_DATA_DIR"]
@@ -201,6 +215,7 @@ def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn
     assert len(run(external, "verify")["restores"]) == 2
 
 
+@pytest.mark.slow
 async def test_terminated_backup_leaves_no_file(installation):
     blocker = await asyncpg.connect(installation.dsn)
     await blocker.execute("begin; lock table receipts")
@@ -216,6 +231,7 @@ async def test_terminated_backup_leaves_no_file(installation):
     assert (list(installation.directory.iterdir()), installation.processes()) == ([], [])
 
 
+@pytest.mark.slow
 def test_backup_is_private_and_replaces_a_file_only_when_forced(installation, backup, make, empty_dsn):
     assert stat.S_IMODE(backup.stat().st_mode) == 0o600
     backup.write_bytes(b"precious")
@@ -231,6 +247,7 @@ def test_backup_is_private_and_replaces_a_file_only_when_forced(installation, ba
     assert list(backup.parent.glob("*.partial")) == []
 
 
+@pytest.mark.slow
 async def test_rejected_restore_changes_nothing(installation, backup, make, empty_dsn, tmp_path):
     content, bad = backup.read_bytes(), tmp_path / "bad.dump"
     target = make(empty_dsn, keys_of(installation))
@@ -257,6 +274,7 @@ async def test_rejected_restore_changes_nothing(installation, backup, make, empt
     assert await target.value(TABLES) == 0
 
 
+@pytest.mark.slow
 async def test_killed_restore_leaves_the_database_empty_and_can_be_repeated(installation, backup, make, empty_dsn):
     target = make(empty_dsn, keys_of(installation))
     # The restore waits for this uncommitted name after it has created the other tables.
@@ -274,6 +292,7 @@ async def test_killed_restore_leaves_the_database_empty_and_can_be_repeated(inst
     assert run(target, "verify")["events"] == 2
 
 
+@pytest.mark.slow
 async def test_backup_of_the_released_schema_is_migrated(make, empty_dsn, tmp_path):
     recording = Recording(RELEASED, "http://127.0.0.1:9")
     await recording.restore(empty_dsn)
@@ -291,6 +310,7 @@ async def test_backup_of_the_released_schema_is_migrated(make, empty_dsn, tmp_pa
     assert await target.value("select count(*) from deliveries where owed_by is not null or lease_until > now()") == 0
 
 
+@pytest.mark.slow
 async def test_mark_restored_needs_a_stopped_relay_and_hides_no_real_gap(installation, backup, make, empty_dsn):
     assert_fails(make(empty_dsn), "mark-restored")
     assert_fails(make(installation.dsn), "mark-restored")
@@ -308,6 +328,7 @@ async def test_mark_restored_needs_a_stopped_relay_and_hides_no_real_gap(install
     await installation.fetch("update journal_heads set next_number = next_number - 1 where partition = 6")
 
 
+@pytest.mark.slow
 async def test_large_rows_that_look_like_the_end_of_a_table_survive(installation, backup, make, empty_dsn):
     await installation.fetch("create table notes as select repeat(E'\\n\\\\.\\n FROM stdin;', 2500000) as note")
     await installation.fetch("insert into notes values (E'\\\\.'), (''), (null)")
@@ -342,6 +363,7 @@ def old_data_dir(postgres_15, monkeypatch):
         yield directory
 
 
+@pytest.mark.slow
 def test_embedded_database_is_upgraded_from_postgresql_15(make, old_data_dir, postgres_15, tmp_path):
     keys = {"RELAY_SECRET_KEYS": new_key().expose()}
     old = make(None, keys | {"RELAY_DATA_DIR": str(old_data_dir), "LD_LIBRARY_PATH": os.getenv("LD_LIBRARY_PATH", "")})
@@ -369,6 +391,7 @@ def test_embedded_database_is_upgraded_from_postgresql_15(make, old_data_dir, po
 
 
 @pytest.mark.isolated  # The server listens on port 5432.
+@pytest.mark.slow
 def test_restore_into_and_backup_from_postgresql_15_over_tls(installation, backup, make, old_data_dir, postgres_15):
     server = EmbeddedServer(old_data_dir, bin_dir=postgres_15)
     server.start()

@@ -1,6 +1,8 @@
 """The forwarder and the pull loop against a running Relay."""
 
 import asyncio
+import subprocess
+import sys
 import threading
 from uuid import uuid4
 
@@ -9,9 +11,8 @@ import psycopg
 import pytest
 
 from relay_client import APIConnectionError, AsyncRelay, AuthenticationError, Relay, outbox
+from tests.docs.tree import ROOT
 from tests.support.installation import add_endpoint
-
-pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
@@ -32,6 +33,22 @@ async def accepted_types(running):
     return [row["type"] for row in await running.fetch("select type from receipts")]
 
 
+async def test_the_command_forwards_only_committed_events(db, shared_dsn, running, receiver):
+    add_endpoint(running.gateway, receiver.url())
+    for number, is_rolled_back in enumerate((True, False)):
+        with db.transaction(force_rollback=is_rolled_back):
+            outbox.enqueue(db, "a", number)
+
+    command = [sys.executable, "-m", "relay_client", "forward", "--once", "--url", running.gateway.url]
+    environment = {"PYTHONPATH": str(ROOT / "clients/python/src"), "DATABASE_URL": shared_dsn}
+    await asyncio.to_thread(subprocess.run, command, env=environment, timeout=60, check=True)
+
+    await running.wait_until_delivered(1, 60)
+    assert receiver.bodies() == [b"1"]
+    assert db.execute("select id from relay_outbox").fetchall() == []
+
+
+@pytest.mark.slow
 async def test_a_rejected_row_blocks_only_its_key(db, shared_dsn, running, relay, receiver):
     add_endpoint(running.gateway, receiver.url(), ordering="endpoint")
     for number, (event_type, key) in enumerate([("a", "k"), ("not a type", "k"), ("a", "k"), ("a", "j"), ("a", None)]):
@@ -56,6 +73,7 @@ async def test_a_rejected_row_blocks_only_its_key(db, shared_dsn, running, relay
     assert list(dict.fromkeys(receiver.bodies())) == [b"0", b"3", b"4", b"5", b"1", b"2"]
 
 
+@pytest.mark.slow
 async def test_a_lost_response_and_a_late_commit_lose_and_duplicate_nothing(db, shared_dsn, running, relay):
     def lose(response):
         raise httpx.ReadError("lost", request=response.request)
@@ -71,6 +89,7 @@ async def test_a_lost_response_and_a_late_commit_lose_and_duplicate_nothing(db, 
     assert sorted(await accepted_types(running)) == ["early", "late"]
 
 
+@pytest.mark.slow
 def test_a_wrong_api_key_rejects_no_row(db, shared_dsn, production):
     outbox.enqueue(db, "a", {})
     with Relay(production.gateway.url, "wrong") as relay, pytest.raises(AuthenticationError):
@@ -78,6 +97,7 @@ def test_a_wrong_api_key_rejects_no_row(db, shared_dsn, production):
     assert db.execute("select rejected_at from relay_outbox").fetchall() == [(None,)]
 
 
+@pytest.mark.slow
 async def test_a_rate_limit_only_delays_rows(db, shared_dsn, installation):
     with Relay(installation.gateway().url) as anonymous:
         key = anonymous.request("POST", "/v1/keys", json={"name": "operator", "scopes": ["operator"]})["secret"]

@@ -28,8 +28,6 @@ from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
-pytestmark = pytest.mark.slow
-
 DEADLINE = 90.0
 
 DISPATCHERS = 4
@@ -40,12 +38,15 @@ PROBE_SECONDS = 1.0 + 5.0
 """Time until another probe may start: the send timeout plus the grace period."""
 
 COOLDOWN, MAX_COOLDOWN = 0.3, 0.6
-COOLDOWNS = {"breaker_cooldown_secs": str(COOLDOWN), "breaker_max_cooldown_secs": str(MAX_COOLDOWN)}
 BREAKER_THRESHOLD = 5
-"""The default number of failures that opens a circuit breaker."""
+BREAKER = {
+    "breaker_threshold": str(BREAKER_THRESHOLD),
+    "breaker_cooldown_secs": str(COOLDOWN),
+    "breaker_max_cooldown_secs": str(MAX_COOLDOWN),
+}
 FIRST_FAILURES = 10 * DISPATCHERS
-"""Each dispatcher starts with four requests, and sends one at a time after its first failure, until the fifth failure
-is recorded.
+"""Each dispatcher starts with four requests, and sends one at a time after its first failure, until the circuit breaker
+opens.
 """
 
 RARE_POLL = {"poll_secs": "60"}
@@ -90,6 +91,7 @@ async def assert_within_the_limit(installation: Installation | SharedRelay, rece
     assert max_excess([at for _, at in arrivals]) <= RATE * jitter + 0.01
 
 
+@pytest.mark.slow
 async def test_four_dispatchers_share_one_rate_limit(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
@@ -135,6 +137,7 @@ async def assert_deferral_is_reported(installation: Installation, gateway: Servi
     assert deferred["deferred_for_ms"] > 0
 
 
+@pytest.mark.slow
 async def test_rate_limit_holds_across_dispatcher_crashes(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
     dispatchers = [installation.dispatcher(**SHORT_LEASE) for _ in range(2)]
@@ -196,6 +199,26 @@ def probes(requests: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
     return list(requests[first:])
 
 
+async def test_circuit_breaker_opens_at_its_threshold_and_a_probe_closes_it(gateways_only: SharedRelay) -> None:
+    gateway = gateways_only.gateway
+    gateways_only.installation.dispatcher(**BREAKER | {"breaker_threshold": "2"})
+    async with ManualReceiver() as receiver:
+        endpoint = add_endpoint(gateway, receiver.url)
+
+        def breaker_state() -> str:
+            with api(gateway) as client:
+                return client.get(f"/v1/endpoints/{endpoint['id']}/health").json()["breaker"]["state"]
+
+        await Producer([gateway.url]).post(numbered_events(1, prefix="probed"), DEADLINE)
+        for state, status in (("closed", 503), ("closed", 503), ("half_open", 200)):
+            request = await receiver.next_request(DEADLINE)
+            assert breaker_state() == state
+            request.respond(status)
+        await gateways_only.wait_until_delivered(1, DEADLINE)
+        assert breaker_state() == "closed"
+
+
+@pytest.mark.slow
 async def test_open_circuit_breaker_sends_one_probe_per_cooldown(
     installation: Installation, transport: Mapping[str, str]
 ) -> None:
@@ -206,7 +229,7 @@ async def test_open_circuit_breaker_sends_one_probe_per_cooldown(
         gateway = installation.gateway()
         endpoint = add_endpoint(gateway, failing.receiver.url)
         await Producer([gateway.url]).post(numbered_events(backlog), DEADLINE)
-        limits = COOLDOWNS | {"retry_max_attempts": "3"}
+        limits = BREAKER | {"retry_max_attempts": "3"}
         dispatchers = [installation.dispatcher(**limits) for _ in range(DISPATCHERS)]
         await wait_for_probes(failing, windows)
 
@@ -243,13 +266,14 @@ async def reported(dispatchers: Sequence[Service], gauge: str, value: float) -> 
     return sum(metrics(each).get(gauge, 0.0) for each in dispatchers) == value
 
 
+@pytest.mark.slow
 async def test_probe_of_killed_dispatcher_is_replaced_after_its_deadline(installation: Installation) -> None:
     backlog = 50
     async with ManualReceiver() as receiver:
         gateway = installation.gateway()
         add_endpoint(gateway, receiver.url, max_in_flight=4)
         await Producer([gateway.url]).post(numbered_events(backlog), DEADLINE)
-        doomed = installation.dispatcher(**SHORT_LEASE, **COOLDOWNS)
+        doomed = installation.dispatcher(**SHORT_LEASE, **BREAKER)
 
         async def half_open() -> bool:
             return bool(await installation.value("select breaker = 'half_open' from endpoint_state"))
@@ -271,7 +295,7 @@ async def test_probe_of_killed_dispatcher_is_replaced_after_its_deadline(install
         probed_at = time.monotonic()
         assert await half_open()
         doomed.kill()
-        successor = installation.dispatcher(**SHORT_LEASE, **COOLDOWNS)
+        successor = installation.dispatcher(**SHORT_LEASE, **BREAKER)
         assert successor.started
 
         second = await receiver.next_request(DEADLINE)
@@ -287,6 +311,7 @@ async def test_probe_of_killed_dispatcher_is_replaced_after_its_deadline(install
         await installation.wait_until_delivered(backlog, DEADLINE)
 
 
+@pytest.mark.slow
 async def test_resumed_endpoint_gets_its_backlog_immediately(gateways_only: SharedRelay, receiver: Receiver) -> None:
     installation, gateway = gateways_only.installation, gateways_only.gateway
     endpoint = add_endpoint(gateway, receiver.url())
@@ -300,6 +325,7 @@ async def test_resumed_endpoint_gets_its_backlog_immediately(gateways_only: Shar
     assert await gateways_only.value("select bool_and(attempts = 1) from deliveries")
 
 
+@pytest.mark.slow
 async def test_raised_rate_limit_applies_immediately(gateways_only: SharedRelay, receiver: Receiver) -> None:
     installation, gateway = gateways_only.installation, gateways_only.gateway
     change = {"rate_per_second": 1_000, "burst": 1_000}

@@ -1,8 +1,8 @@
-"""By default, Relay does not delay deliveries for order, but its headers let receivers restore the order."""
+"""Relay delays deliveries only for an ordered endpoint. Other receivers can restore the order from its headers."""
 
 from __future__ import annotations
 
-from tests.support.installation import add_endpoint, eventually
+from tests.support.installation import add_endpoint, eventually, post
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Event, Producer
 from tests.support.receiver import Receiver
@@ -41,6 +41,28 @@ async def test_later_event_overtakes_a_retry_and_headers_reveal_the_order(
     )
     assert [request.headers["relay-event-id"] for request in ordered] == ["first", "second"]
     assert retried.headers["relay-received-at"] <= overtaking.headers["relay-received-at"]
+
+
+async def test_retry_to_an_ordered_endpoint_holds_back_only_its_key(running: SharedRelay) -> None:
+    def send(key: str, body: bytes) -> None:
+        post(running.gateway, body, relay_event_type="counted", relay_ordering_key=key).raise_for_status()
+
+    async with ManualReceiver() as receiver:
+        add_endpoint(running.gateway, receiver.url, ordering="key")
+        send("a", b"1")
+        request = await receiver.next_request(DEADLINE)
+        send("a", b"2")
+        send("b", b"3")
+        while request.body == b"1":
+            request.respond(500)
+            request = await receiver.next_request(DEADLINE)
+        assert request.body == b"3"
+        request.respond(200)
+        for body in (b"1", b"2"):
+            request = await receiver.next_request(DEADLINE)
+            assert request.body == body
+            request.respond(200)
+        await running.wait_until_delivered(3, DEADLINE)
 
 
 async def test_burst_to_a_slow_endpoint_needs_no_retries(running: SharedRelay, receiver: Receiver) -> None:

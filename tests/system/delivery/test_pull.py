@@ -12,8 +12,6 @@ from tests.support.installation import Service, api, eventually, post
 DEADLINE = 60.0
 EVENT = b'{"type": "invoice.paid"}'
 
-pytestmark = pytest.mark.slow
-
 
 def documented(page):
     return [shlex.split(line)[1:] for line in block(page, "relay ").text.splitlines()]
@@ -28,19 +26,20 @@ def call(gateway, endpoint, verb, **body):
         return client.post(f"/v1/endpoints/{endpoint}/{verb}", json=body).raise_for_status().json()
 
 
-def start(installation, *options):
-    """Start Relay and add a pull endpoint with the CLI. Return the gateway and the endpoint's ID."""
+def add_pull_endpoint(installation, *options):
+    """Add a pull endpoint with the CLI, and return its ID."""
+    added = installation.run(*ADD_ENDPOINT, *options)
+    assert added.returncode == 0, added.stderr
+    return json.loads(added.stdout)["id"]
+
+
+@pytest.mark.slow
+async def test_expired_leases_end_in_a_dead_letter(installation, transport):
+    installation.environment |= transport
     gateway = installation.gateway()
     assert installation.dispatcher().started
     installation.environment["RELAY_URL"] = gateway.url
-    added = installation.run(*ADD_ENDPOINT, *options)
-    assert added.returncode == 0, added.stderr
-    return gateway, json.loads(added.stdout)["id"]
-
-
-async def test_expired_leases_end_in_a_dead_letter(installation, transport):
-    installation.environment |= transport
-    gateway, endpoint = start(installation, "--retry", "max_attempts=2")
+    endpoint = add_pull_endpoint(installation, "--retry", "max_attempts=2")
     post(gateway, EVENT)
     for attempt in (1, 2):
         (item,) = call(gateway, endpoint, "receive", wait_seconds=25, visibility_seconds=0.1)["data"]
@@ -55,8 +54,9 @@ async def test_expired_leases_end_in_a_dead_letter(installation, transport):
     assert json.loads(key.stdout)["endpoint"] == endpoint
 
 
-def test_ordered_deliveries_are_leased_one_per_key(installation):
-    gateway, endpoint = start(installation, "--ordering", "key", "--retry", "base_seconds=0.01")
+def test_ordered_deliveries_are_leased_one_per_key(running):
+    gateway = running.gateway
+    endpoint = add_pull_endpoint(running.installation, "--ordering", "key", "--retry", "base_seconds=0.01")
     first, second, other = (post(gateway, EVENT, relay_ordering_key=key).json()["receipt_id"] for key in "aab")
 
     def receive(receipt, verb):
@@ -75,6 +75,7 @@ def test_ordered_deliveries_are_leased_one_per_key(installation):
     receive(second, "ack")
 
 
+@pytest.mark.slow
 async def test_listen_forwards_signed_copies_across_a_restart(installation, receiver):
     gateway = installation.gateway()
     arguments = tuple(receiver.url("/verify") if each.startswith("http:") else each for each in LISTEN)

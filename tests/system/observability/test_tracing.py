@@ -13,8 +13,6 @@ from tests.support.installation import Installation, Service, add_endpoint, api,
 from tests.support.receiver import Receiver
 from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, borrowed, shared_installation
 
-pytestmark = pytest.mark.slow
-
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 DEADLINE = 60.0
 KINDS = {
@@ -118,6 +116,7 @@ async def test_rejected_request_has_only_a_server_span(services: list[Service], 
     assert (span.kind, attributes(span)["http.response.status_code"]) == (Span.SPAN_KIND_SERVER, 400)
 
 
+@pytest.mark.slow
 async def test_unreachable_collector_drops_spans_without_blocking(
     gateways_only: SharedRelay, receiver: Receiver
 ) -> None:
