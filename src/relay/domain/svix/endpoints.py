@@ -74,6 +74,6 @@ def split_headers(headers: Mapping[str, str]) -> tuple[dict[str, str], list[str]
 
 def patch_headers(headers: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
     """Set the changed headers, and remove those whose new value is None. Names are case-insensitive."""
-    changed = {name.lower() for name in changes}
-    kept = {name: value for name, value in headers.items() if name.lower() not in changed}
+    unchanged = set(map(str.lower, headers)).difference(map(str.lower, changes))
+    kept = {name: value for name, value in headers.items() if name.lower() in unchanged}
     return kept | {name: value for name, value in changes.items() if value is not None}

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from operator import countOf
 from typing import Annotated
 
-from pydantic import Field, SecretStr
+from pydantic import BeforeValidator, Field, SecretStr
 
 from relay.domain.auth.credentials import Scope
+from relay.domain.delivery.headers import MAX_HEADERS
 from relay.domain.svix.endpoints import patch_headers, split_headers
 from relay.services.endpoints import secret, service
 from relay.services.endpoints.models import EndpointChange, SecretGiven
@@ -34,8 +36,15 @@ class _HeadersIn(Body):
     headers: CustomHeaders
 
 
+def _check_count(headers: object) -> object:
+    """Limit the headers that a patch sets, before they are validated. It can remove any number."""
+    if isinstance(headers, dict) and len(headers) - countOf(headers.values(), None) > MAX_HEADERS:
+        raise ValueError(f"You can set at most {MAX_HEADERS} headers")
+    return headers
+
+
 class _HeadersPatch(Body):
-    headers: dict[HeaderName, str | None]
+    headers: Annotated[dict[HeaderName, str | None], BeforeValidator(_check_count)]
     delete_headers: list[str] | None = None
 
 
