@@ -170,3 +170,10 @@ def test_sdk_lists_a_pull_endpoint(svix, api):
     (listed,) = svix.endpoint.list("ada").data
     assert listed.url == "urn:relay:pull"
     assert svix.endpoint.get("ada", listed.id) == listed
+
+
+def test_customers_own_key_cannot_move_an_endpoint(server, organization, api, app):
+    created = api.post(f"/app/{app}/endpoint", json={"url": "http://127.0.0.1:9/"}).json()
+    customer = server.client(server.create_key(organization.native.get("/tenants/ada").json()["id"], "admin"))
+    for send in (customer.put, customer.patch):
+        assert send(f"/app/{app}/endpoint/{created['id']}", json={"url": "http://127.0.0.2:9/"}).status_code == 403

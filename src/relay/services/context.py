@@ -21,6 +21,7 @@ from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PER_MINUTE, PortalQuota
 from relay.domain.auth.tenants import ALL_TENANTS, AllTenants
+from relay.domain.endpoints.portal import SESSION, CustomerAccess
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
@@ -69,9 +70,12 @@ class Context:
     """The context of one authorized call to a use case.
 
     Changes made through `endpoints`, `schemas`, `credentials` and `tenants` are recorded in the audit log.
+    `customer_access` is set if a customer calls for itself, in a use case that is open to portal sessions.
     """
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, customer_access: CustomerAccess | None) -> None:
+        self.customer_access = customer_access
+        self.is_restricted = customer_access is not None and customer_access.is_restricted
         self.deps = client.deps
         self.caller = client.caller
         self.tenant = client.caller.tenant
@@ -105,8 +109,8 @@ class Context:
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
 
     async def use_portal_quota(self, quota: PortalQuota) -> None:
-        """Count a portal session's request. Raise `ProblemError` (`rate_limited`) if its customer made too many."""
-        if not self.is_portal:
+        """Count a restricted customer's request. Raise `ProblemError` (`rate_limited`) if it made too many."""
+        if not self.is_restricted:
             return
         used, seconds_left = await self.deps.portal_sessions.count_request(self.tenant, quota)
         if used > PER_MINUTE[quota]:
@@ -162,9 +166,9 @@ class UseCase(Generic[P, R]):
 
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
         require_permission(client.caller, self.permission)
-        ctx = Context(client)
         try:
             with store_errors():
+                ctx = Context(client, await _customer_access(client) if self.permission.portal else None)
                 async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
                     if self.permission.scope is not Scope.READ:
                         await ctx.use_portal_quota(PortalQuota.CHANGES)
@@ -174,6 +178,18 @@ class UseCase(Generic[P, R]):
             raise ProblemError(tenant_gone(client.caller)) from None
         except OlderProcessRunning as error:
             raise ProblemError(Problem(ErrorCode.UPGRADE_IN_PROGRESS, str(error))) from None
+
+
+async def _customer_access(client: Client) -> CustomerAccess | None:
+    caller = client.caller
+    if caller.portal is not None:
+        return SESSION
+    if caller.organization is None or caller.organization == caller.actors_tenant or Scope.OPERATOR in caller.scopes:
+        return None
+    organization = await client.deps.tenants.get(caller.organization)
+    if organization is None:
+        raise NoSuchTenant
+    return CustomerAccess(is_key=True, is_restricted=organization.config.restrict_customer_keys)
 
 
 @contextmanager

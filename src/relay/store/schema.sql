@@ -941,6 +941,7 @@ CREATE TABLE public.tenants (
     svix_id text,
     throttle_rate integer,
     updated_at timestamp with time zone,
+    restrict_customer_keys boolean DEFAULT false NOT NULL,
     CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
     CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
     CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
@@ -1318,6 +1319,8 @@ CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deli
             WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
             ELSE ((new.order_key IS NOT NULL) AND (new.status <> 'in_flight'::public.delivery_status))
         END) EXECUTE FUNCTION public.keep_order();
+
+CREATE TRIGGER tenants_upgrade_gate AFTER INSERT OR UPDATE ON public.tenants FOR EACH ROW WHEN (new.restrict_customer_keys) EXECUTE FUNCTION public.check_tenant_features();
 
 CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON public.tenants DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.kind = 'customer'::text) AND (old.removed_at IS NULL))) EXECUTE FUNCTION public.wait_for_appends();
 

@@ -43,27 +43,27 @@ def test_value_above_the_default_can_only_be_kept(change):
 
 @pytest.mark.parametrize("url", ["https://b.test/hook", "https://a.test:8443/hook", "http://a.test/hook"])
 def test_only_the_sessions_credentials_follow_to_another_origin(url):
-    moved = portal.changed_by_portal(FULL, replace(FULL, url=url), ())
+    moved = portal.changed_by_customer(portal.SESSION, FULL, replace(FULL, url=url), ())
     assert moved == replace(PLAIN, url=url, public_only=True, portal_fields=("url",))
-    own = portal.created_by_portal(FULL)
-    assert portal.changed_by_portal(own, replace(own, url=url), ()) == replace(own, url=url)
+    own = portal.created_by_customer(portal.SESSION, FULL)
+    assert portal.changed_by_customer(portal.SESSION, own, replace(own, url=url), ()) == replace(own, url=url)
 
 
 def test_new_token_origin_drops_the_organizations_credentials():
     oauth2 = replace(OAUTH2, token_url="https://b.test/token")
-    changed = portal.changed_by_portal(FULL, replace(FULL, oauth2=oauth2), ["oauth2"])
+    changed = portal.changed_by_customer(portal.SESSION, FULL, replace(FULL, oauth2=oauth2), ["oauth2"])
     assert changed == replace(PLAIN, oauth2=oauth2, public_only=True, portal_fields=("oauth2",))
 
 
 def test_unchanged_urls_change_nothing():
-    assert portal.changed_by_portal(FULL, FULL, ()) == FULL
+    assert portal.changed_by_customer(portal.SESSION, FULL, FULL, ()) == FULL
 
 
 def test_value_that_the_organization_overwrites_becomes_hidden():
-    own = portal.created_by_portal(FULL)
-    assert portal.shown_to_portal(own) == own
+    own = portal.created_by_customer(portal.SESSION, FULL)
+    assert portal.shown_to(portal.SESSION, own) == own
     changed = portal.changed_by_organization(own, replace(own, url="https://a.test/?key=2", headers={"x-key": "2"}))
-    shown = portal.shown_to_portal(changed)
+    shown = portal.shown_to(portal.SESSION, changed)
     assert (shown.url, shown.headers, shown.public_only) == ("https://a.test/?key=***", {"x-key": "***"}, True)
 
 
@@ -78,3 +78,9 @@ def test_session_can_order_an_endpoint_but_not_let_dead_letters_block_it():
     assert [field for field, _ in caps.errors(None, blocking)] == ["on_dead_letter"]
     assert list(caps.errors(blocking, blocking)) == []
     assert list(caps.errors(None, replace(blocking, on_dead_letter=OnDeadLetter.SKIP))) == []
+
+
+def test_only_restricted_customers_see_masked_values():
+    for access in (None, portal.CustomerAccess(is_key=True, is_restricted=False)):
+        assert portal.shown_to(access, FULL) == FULL
+    assert portal.shown_to(portal.CustomerAccess(is_key=True, is_restricted=True), FULL).headers == {"X-Key": "***"}

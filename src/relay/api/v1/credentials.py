@@ -109,7 +109,14 @@ async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
     return Response(status_code=204)
 
 
-@router.operation("create_tenant", "POST /tenants", tenants.create_tenant.permission, *_ERRORS, status=201)
+@router.operation(
+    "create_tenant",
+    "POST /tenants",
+    tenants.create_tenant.permission,
+    ErrorCode.UPGRADE_IN_PROGRESS,
+    *_ERRORS,
+    status=201,
+)
 async def create_tenant(client: ApiClient, body: TenantNew) -> TenantShown:
     """Create a tenant. An operator can create any kind of tenant. An organization's admin key creates a customer."""
     return await tenants.create_tenant(client, body)
@@ -131,6 +138,7 @@ async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
     "change_tenant",
     "PATCH /tenants/{id}",
     tenants.change_tenant.permission,
+    ErrorCode.UPGRADE_IN_PROGRESS,
     ErrorCode.NOT_FOUND,
     ErrorCode.TENANT_IN_USE,
     *_ERRORS,

@@ -24,6 +24,7 @@ FIELD_OPTIONS = {
     "metadata": "--metadata",
     "endpoint_defaults": "--endpoint-defaults",
     "operational_events": "--operational-events",
+    "restrict_customer_keys": "--restrict-customer-keys",
 }
 
 _LIMITS: Mapping[str, Callable[[str], object]] = {
@@ -64,6 +65,11 @@ def settings_options(command: F) -> F:
                 "--strict-schemas/--no-strict-schemas",
                 default=None,
                 help="Whether to reject events whose type has no schema.",
+            ),
+            click.option(
+                "--restrict-customer-keys/--no-restrict-customer-keys",
+                default=None,
+                help="Whether the keys of an organization's customers have the same caps as portal sessions.",
             ),
         )
     ):

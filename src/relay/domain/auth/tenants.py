@@ -60,6 +60,7 @@ class TenantConfig:
     """The id that a customer had as an application in Svix, if it was imported."""
     throttle_rate: int | None = None
     """A field of Svix's applications. Like Svix's open-source server, Relay only stores it."""
+    restrict_customer_keys: bool = False
 
 
 class Customer(NamedTuple):

@@ -1,10 +1,14 @@
-"""The rules for endpoints that customers configure through portal sessions.
+"""The rules for endpoints that customers configure, through portal sessions or with their own API keys.
 
-- A session cannot raise an option above the organization's default.
-- Once a session has chosen a URL, the endpoint reaches only public addresses, for the rest of its life.
-- The organization's credentials are never shown to a session, and never follow the endpoint to another origin.
+The organization's credentials never follow the endpoint to an origin that a customer chose. Further rules restrict
+sessions, and also keys if the organization has set `restrict_customer_keys`:
 
-`EndpointConfig.portal_fields` lists the credentials that a session set. All others are the organization's.
+- They cannot raise an option above the organization's default.
+- Once they have chosen a URL, the endpoint reaches only public addresses, for the rest of its life.
+- They never see the organization's credentials.
+
+`EndpointConfig.portal_fields` lists the credentials that a session set and, with `KEY_PREFIX`, those that a customer's
+key set. All others are the organization's. A key owns both kinds, and a session only the first.
 """
 
 from __future__ import annotations
@@ -21,6 +25,27 @@ from relay.domain.endpoints.credentials import masked_url
 
 DEFAULT_MAX_ENDPOINTS = 50
 """How many endpoints portal sessions can create for a customer that has no `max_endpoints`."""
+
+KEY_PREFIX = "key:"
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerAccess:
+    """How a customer acts for itself: with a key or a session, and whether the portal's restrictions apply."""
+
+    is_key: bool
+    is_restricted: bool
+
+    def owned(self, config: EndpointConfig) -> set[str]:
+        """Return the credentials that this caller may see and move."""
+        return {name.removeprefix(KEY_PREFIX) if self.is_key else name for name in config.portal_fields}
+
+    def entry(self, credential: str) -> str:
+        """Return the entry in `portal_fields` for a credential that this caller set."""
+        return KEY_PREFIX + credential if self.is_key else credential
+
+
+SESSION = CustomerAccess(is_key=False, is_restricted=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,11 +68,11 @@ class PortalCaps:
             if amount > (cap := max(default_amounts[name], current_amounts[name])):
                 yield name.partition(".")[0], f"{name} must be set to at most {cap:.10g}."
         if new.when_disabled not in (WhenDisabled.SKIP, defaults.when_disabled, current.when_disabled):
-            yield "when_disabled", "A portal session cannot hold deliveries for a disabled endpoint."
+            yield "when_disabled", "You cannot hold deliveries for a disabled endpoint."
         if _can_block(new) and not (_can_block(defaults) or _can_block(current)):
-            yield "on_dead_letter", "A portal session must set on_dead_letter to skip on an ordered endpoint."
+            yield "on_dead_letter", "You must set on_dead_letter to skip on an ordered endpoint."
         if new.ack not in (AckMode.RESPONSE, defaults.ack, current.ack):
-            yield "ack", "A portal session cannot choose explicit acknowledgments."
+            yield "ack", "You cannot choose explicit acknowledgments."
 
     def _amounts(self, config: EndpointConfig) -> dict[str, float]:
         retry = self.retry.with_overrides(config.retry or {})
@@ -72,23 +97,25 @@ def header_field(name: str) -> str:
     return f"header:{name.lower()}"
 
 
-def created_by_portal(config: EndpointConfig) -> EndpointConfig:
-    return replace(config, public_only=True, portal_fields=tuple(_credentials(config)))
+def created_by_customer(access: CustomerAccess, config: EndpointConfig) -> EndpointConfig:
+    fields = tuple(map(access.entry, _credentials(config)))
+    return replace(config, public_only=access.is_restricted, portal_fields=fields)
 
 
 def changed_by_organization(old: EndpointConfig, new: EndpointConfig) -> EndpointConfig:
     """Return `new`, in which every credential that changed now belongs to the organization."""
-    before, after = _credentials(old), _credentials(new)
-    return replace(new, portal_fields=tuple(name for name in old.portal_fields if before.get(name) == after.get(name)))
+    return replace(new, portal_fields=_unchanged_entries(old, new))
 
 
-def changed_by_portal(old: EndpointConfig, new: EndpointConfig, supplied: Collection[str]) -> EndpointConfig:
-    """Return `new` without the credentials that the session may not send to its new URL or token URL.
+def changed_by_customer(
+    access: CustomerAccess, old: EndpointConfig, new: EndpointConfig, supplied: Collection[str]
+) -> EndpointConfig:
+    """Return `new` without the credentials that the customer may not send to its new URL or token URL.
 
     `supplied` names the credentials whose real values were in the request. Sending the current URL again does not count
     as choosing it.
     """
-    owned = {*old.portal_fields, *supplied, *(["url"] if new.url != old.url else [])}
+    owned = {*access.owned(old), *supplied, *(["url"] if new.url != old.url else [])}
     new_urls = changed_urls(old, new)
     if any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
         new = replace(
@@ -97,8 +124,15 @@ def changed_by_portal(old: EndpointConfig, new: EndpointConfig, supplied: Collec
             tls=new.tls if "tls" in owned else None,
             oauth2=new.oauth2 if "oauth2" in owned else None,
         )
-    fields = tuple(name for name in _credentials(new) if name in owned)
-    return replace(new, public_only=old.public_only or bool(new_urls), portal_fields=fields)
+    fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
+    public_only = old.public_only or (access.is_restricted and bool(new_urls))
+    return replace(new, public_only=public_only, portal_fields=tuple(dict.fromkeys(fields)))
+
+
+def _unchanged_entries(old: EndpointConfig, new: EndpointConfig) -> tuple[str, ...]:
+    before = _credentials(old)
+    unchanged = {name for name, value in _credentials(new).items() if before.get(name) == value}
+    return tuple(entry for entry in old.portal_fields if entry.removeprefix(KEY_PREFIX) in unchanged)
 
 
 def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, str]:
@@ -106,9 +140,11 @@ def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, s
     return {name: url for name, url in _urls(new).items() if old is None or _urls(old).get(name) != url}
 
 
-def shown_to_portal(config: EndpointConfig) -> EndpointConfig:
-    """Mask the header values and the credentials in the URL that the organization set."""
-    owned = config.portal_fields
+def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointConfig:
+    """For a restricted customer, mask the header values and the credentials in the URL that it does not own."""
+    if access is None or not access.is_restricted:
+        return config
+    owned = access.owned(config)
     headers = {name: value if header_field(name) in owned else MASK for name, value in config.headers.items()}
     return replace(config, url=config.url if "url" in owned else masked_url(config), headers=headers)
 

@@ -99,10 +99,13 @@ class _TenantFields(RequestModel):
     )
     strict_schemas: Flag | None = Field(None, description="Whether to reject an event if its event type has no schema.")
     portal: PortalChange | None = Field(None, description="An organization's portal settings. Null resets all of them.")
-
-    _not_null = field_validator("kind", "metadata", "unrouted", "operational_events", "strict_schemas", mode="before")(
-        reject_null
+    restrict_customer_keys: Flag | None = Field(
+        None, description="Whether the keys of an organization's customers have the same caps as portal sessions."
     )
+
+    _not_null = field_validator(
+        "kind", "metadata", "unrouted", "operational_events", "strict_schemas", "restrict_customer_keys", mode="before"
+    )(reject_null)
 
 
 _NULLABLE = ("uid", "endpoint_defaults", "limits", "portal")
@@ -153,6 +156,7 @@ class TenantShown(BaseModel):
     operational_events: bool
     strict_schemas: bool
     portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
+    restrict_customer_keys: bool
     created_at: Timestamp
 
     @classmethod
@@ -172,6 +176,7 @@ class TenantShown(BaseModel):
             operational_events=config.operational_events or is_organization,
             strict_schemas=config.strict_schemas,
             portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
+            restrict_customer_keys=config.restrict_customer_keys,
             created_at=timestamps.write(tenant.created_at),
         )
 

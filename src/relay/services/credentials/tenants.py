@@ -165,6 +165,10 @@ def _with_fields(ctx: Context, config: TenantConfig, request: TenantNew | Tenant
     changed = replace(config, **given)
     if changed.kind is TenantKind.ORGANIZATION and request.operational_events is False:
         raise invalid_field("operational_events", "An organization always receives operational events.")
+    if changed.kind is not TenantKind.ORGANIZATION:
+        if request.restrict_customer_keys:
+            raise invalid_field("restrict_customer_keys", "Only an organization can restrict its customers' keys.")
+        changed = replace(changed, restrict_customer_keys=False)
     try:
         return check_config(changed)
     except InvalidTenant as error:

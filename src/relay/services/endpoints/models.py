@@ -290,7 +290,7 @@ class EndpointShown(BaseModel, _OptionTypes):
     tls: TlsShown | None  # type: ignore[assignment]  # the key is masked
     oauth2: OAuth2Shown | None  # type: ignore[assignment]  # the secret is masked
     public_only: bool = Field(
-        description="Whether a portal session has chosen a URL, so that the endpoint cannot reach private networks."
+        description="Whether a portal session or restricted key has chosen a URL, which rules out private networks."
     )
     state: EndpointState
     state_reason: str | None

@@ -20,28 +20,31 @@ from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     """Return the configuration of a new endpoint, within the rules for the caller."""
-    if not ctx.is_portal:
-        return validation.read_new(ctx.deps, new)
-    _check_public(ctx, {"url": new.url})
-    config = portal.created_by_portal(validation.read_new(ctx.deps, new))
-    _check_public(ctx, portal.changed_urls(None, config))
-    _check_caps(await _load_caps(ctx), None, config)
+    if ctx.is_restricted:
+        _check_public(ctx, {"url": new.url})
+    config = validation.read_new(ctx.deps, new)
+    if ctx.customer_access is not None:
+        config = portal.created_by_customer(ctx.customer_access, config)
+    if ctx.is_restricted:
+        _check_public(ctx, portal.changed_urls(None, config))
+        _check_caps(await _load_caps(ctx), None, config)
     return config
 
 
 async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the latest configuration, within the rules for the caller."""
-    if ctx.is_portal and body.url is not None and body.url != current.url and MASK not in body.url:
+    if ctx.is_restricted and body.url is not None and body.url != current.url and MASK not in body.url:
         require_http(ctx, current.transport, "url")
         _check_public(ctx, {"url": body.url})
     change = validation.read_change(ctx.deps, current.transport, body)
-    caps = await _load_caps(ctx) if ctx.is_portal else None
+    caps = await _load_caps(ctx) if ctx.is_restricted else None
 
     def apply(old: EndpointConfig) -> EndpointConfig:
-        if caps is None:
+        if ctx.customer_access is None:
             new = portal.changed_by_organization(old, change(old))
         else:
-            new = _changed_by_portal(old, change(old), body)
+            new = _changed_by_customer(ctx.customer_access, old, change(old), body)
+        if caps is not None:
             _check_caps(caps, old, new)
         if new.public_only:
             _check_public(ctx, portal.changed_urls(old, new))
@@ -51,27 +54,30 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
 
 
 def require_http(ctx: Context, transport: Transport, field: str) -> None:
-    """Keep portal sessions away from chat transports, whose hosts the operator configures."""
-    if ctx.is_portal and transport is not Transport.HTTP:
-        raise invalid_field(field, "A portal session can set up only HTTP endpoints. Use an https:// URL.")
+    """Keep restricted customers away from chat transports, whose hosts the operator configures."""
+    if ctx.is_restricted and transport is not Transport.HTTP:
+        raise invalid_field(field, "You can set up only HTTP endpoints. Use an https:// URL.")
 
 
-def _changed_by_portal(old: EndpointConfig, new: EndpointConfig, body: EndpointChange) -> EndpointConfig:
+def _changed_by_customer(
+    access: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
+) -> EndpointConfig:
     supplied = {portal.header_field(name) for name, value in (body.headers or {}).items() if value != MASK}
     if body.tls is not None:
         key = body.tls.client_key
         if new.tls != old.tls if key is None else key.get_secret_value() != MASK:
             supplied.add("tls")
     if body.oauth2 is not None and body.oauth2.client_secret.get_secret_value() != MASK:
-        supplied.add("oauth2")
-    elif new.oauth2 not in (None, old.oauth2) and "oauth2" not in old.portal_fields:
+        if MASK not in body.oauth2.token_url:  # A masked URL keeps a stored credential.
+            supplied.add("oauth2")
+    elif access.is_restricted and new.oauth2 not in (None, old.oauth2) and "oauth2" not in access.owned(old):
         raise invalid(
             [FieldError(pointer("oauth2", "client_secret"), "To change oauth2, send the real client secret.")]
         )
     # A session sees every header of the organization as masked, not only those that look like credentials.
     stored = {name.lower(): value for name, value in old.headers.items()}
     headers = {name: stored[name.lower()] if value == MASK else value for name, value in new.headers.items()}
-    return portal.changed_by_portal(old, replace(new, headers=headers), supplied)
+    return portal.changed_by_customer(access, old, replace(new, headers=headers), supplied)
 
 
 async def _load_caps(ctx: Context) -> portal.PortalCaps:

@@ -21,7 +21,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
-from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to_portal
+from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
@@ -111,7 +111,7 @@ async def create_endpoint(
 ) -> Versioned[EndpointCreated]:
     new = await with_defaults(ctx, new)
     portal.require_http(ctx, validation.requested_transport(new), "transport")
-    limit = DEFAULT_MAX_ENDPOINTS if ctx.is_portal else None
+    limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
     secret = validation.read_secret(new)
     if secret is None:
         secret = new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
@@ -322,8 +322,7 @@ async def _dead_letter_removed(deps: ServiceDeps) -> None:
 
 
 def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
-    if ctx.is_portal:
-        endpoint = replace(endpoint, config=shown_to_portal(endpoint.config))
+    endpoint = replace(endpoint, config=shown_to(ctx.customer_access, endpoint.config))
     return EndpointShown.of(endpoint, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 

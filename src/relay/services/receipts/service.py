@@ -177,7 +177,7 @@ def _show(ctx: Context, receipt: ReceiptView | None) -> ReceiptShown:
     if receipt is None:
         raise not_found("receipt")
     shown = show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)
-    if ctx.caller.portal is not None and shown.source != TEST_SOURCE:
+    if ctx.is_restricted and ctx.caller.organization and shown.source != TEST_SOURCE:
         # The names of the organization's keys and sources are not the customer's business.
-        shown.source = ctx.caller.portal.organization
+        shown.source = ctx.caller.organization
     return shown

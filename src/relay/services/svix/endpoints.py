@@ -15,7 +15,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.headers import mask_headers
 from relay.domain.endpoints.config import Destination, Endpoint, Transport
 from relay.domain.endpoints.credentials import masked_url
-from relay.domain.endpoints.portal import shown_to_portal
+from relay.domain.endpoints.portal import shown_to
 from relay.domain.events.operational import SVIX_PREFIX
 from relay.domain.ids import first_at
 from relay.domain.svix import ids
@@ -104,7 +104,7 @@ async def has_secret(ctx: Context, endpoint_id: UUID, secret: str) -> bool:
 
 def _visible(ctx: Context, endpoint: Endpoint) -> Endpoint:
     """Mask the credentials in the URL and the headers that the caller may not see."""
-    config = shown_to_portal(endpoint.config) if ctx.is_portal else endpoint.config
+    config = shown_to(ctx.customer_access, endpoint.config)
     if Scope.ADMIN not in ctx.caller.scopes:
         config = replace(config, url=masked_url(config), headers=mask_headers(config.headers))
     return replace(endpoint, config=config)

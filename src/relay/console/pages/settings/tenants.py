@@ -27,7 +27,7 @@ PAGE_SIZE = 50
 
 _LIMITS = ("events_per_second", "max_endpoints")
 _TEXT_FIELDS = ("name", "kind", "uid", "unrouted")
-_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", *_LIMITS)
+_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", "restrict_customer_keys", *_LIMITS)
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
