@@ -11,7 +11,7 @@ RUN python -m venv --without-pip /opt/relay \
     && python -m pip --python /opt/relay/bin/python install --require-hashes --no-deps -r requirements.lock
 RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements-dev.lock > build.lock \
     && python -m pip install --require-hashes --no-deps -r build.lock
-COPY pyproject.toml README.md LICENSE ./
+COPY pyproject.toml setup.py README.md LICENSE ./
 COPY ops ops
 COPY src src
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir wheels . \

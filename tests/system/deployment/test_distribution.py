@@ -1,4 +1,4 @@
-"""Install Relay from a wheel and from a Git URL, each in a fresh environment outside the checkout."""
+"""Install Relay from an sdist's wheel and from a Git URL, each in a fresh environment outside the checkout."""
 
 import os
 import shutil
@@ -10,6 +10,7 @@ import pytest
 from tests.docs.tree import ROOT
 from tests.support.installation import Service
 from tests.support.main_job import run_main_job
+from tests.support.source_archives import create_repository
 from tests.support.tools import downloaded
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("git")]
@@ -23,26 +24,13 @@ def run(*command, cwd):
     assert result.returncode == 0, result.stderr
 
 
-@pytest.fixture
-def repository(tmp_path):
-    """A Git repository with the working tree's current sources."""
-    copy = tmp_path / "repository"
-    for name in ("src", "ops"):
-        shutil.copytree(ROOT / name, copy / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__", "*-info"))
-    for name in ("pyproject.toml", "README.md", "LICENSE"):
-        shutil.copy(ROOT / name, copy)
-    for arguments in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "--message=Test"]):
-        run("git", "-c", "user.name=Test", "-c", "user.email=test@example.com", *arguments, cwd=copy)
-    return copy
-
-
 @pytest.mark.parametrize("source", ["wheel", "git"])
-async def test_installed_relay_runs_the_main_job_and_has_the_ops_files(
-    source, repository, embedded_installation, tmp_path
-):
+async def test_installed_relay_runs_the_main_job_and_has_the_ops_files(source, embedded_installation, tmp_path):
+    repository = create_repository(tmp_path / "repository")
     requirement, programs = f"git+{repository.as_uri()}", tmp_path / "venv" / "bin"
     if source == "wheel":
-        run(sys.executable, "-m", "pip", "wheel", "--no-deps", repository, cwd=tmp_path)
+        run(sys.executable, "-c", "from setuptools import build_meta; build_meta.build_sdist('dist')", cwd=repository)
+        run(sys.executable, "-m", "pip", "wheel", "--no-deps", *repository.glob("dist/*.tar.gz"), cwd=tmp_path)
         (requirement,) = tmp_path.glob("relay_webhooks-*.whl")
     run(sys.executable, "-m", "venv", "--without-pip", programs.parent, cwd=tmp_path)
     run(

@@ -1,13 +1,15 @@
 """The alert rules, the dashboard and the systemd units that ship with Relay.
 
-In the repository, the directories here are symbolic links into the top-level `ops`. A wheel contains their files.
+A checkout keeps them in the top-level `ops`. `setup.py` runs this module to copy them into a wheel, so it can import
+only the standard library.
 """
 
 from __future__ import annotations
 
 from pathlib import Path
 
-_ROOT = Path(__file__).parent
+PACKAGED = Path(__file__).with_name("files")
+_CHECKOUT = (Path(__file__).parent / "../../../../ops").resolve()
 _PATTERNS = ("prometheus/rules/*.yml", "grafana/dashboards/*.json", "systemd/*.service")
 
 
@@ -18,13 +20,26 @@ class FilesDiffer(Exception):
         super().__init__(", ".join(map(str, paths)))
 
 
+class FilesMissing(Exception):
+    """This copy of Relay lacks some of the files."""
+
+
+def _read_ops_files() -> dict[Path, bytes]:
+    root = PACKAGED if PACKAGED.is_dir() else _CHECKOUT
+    files: dict[Path, bytes] = {}
+    for pattern in _PATTERNS:
+        if not (sources := sorted(root.glob(pattern))):
+            raise FilesMissing(f"No file matches {root / pattern}. Install Relay from a complete copy of its source.")
+        files |= {source.relative_to(root): source.read_bytes() for source in sources}
+    return files
+
+
 def write_ops_files(directory: Path, *, overwrite: bool) -> list[Path]:
-    """Write the files under `directory` and return their paths. May raise `OSError`.
+    """Write the files under `directory` and return their paths. May raise `FilesMissing` or `OSError`.
 
     Unless `overwrite` is set, raise `FilesDiffer` and write nothing if that would replace a different file.
     """
-    sources = (source for pattern in _PATTERNS for source in sorted(_ROOT.glob(pattern)))
-    files = {directory / source.relative_to(_ROOT): source.read_bytes() for source in sources}
+    files = {directory / name: content for name, content in _read_ops_files().items()}
     if not overwrite and (changed := [path for path in files if path.exists() and path.read_bytes() != files[path]]):
         raise FilesDiffer(changed)
     for path, content in files.items():

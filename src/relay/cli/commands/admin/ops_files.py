@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from relay.admin.ops import FilesDiffer, write_ops_files
+from relay.admin.ops import FilesDiffer, FilesMissing, write_ops_files
 from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.output.streams import Streams
@@ -29,6 +29,8 @@ def command(streams: Streams, directory: Path, force: bool) -> None:
         raise CommandFailed(
             f"These files differ from this version's, so nothing was written: {error}. Use --force to replace them."
         ) from error
+    except FilesMissing as error:
+        raise CommandFailed(str(error)) from error
     except OSError as error:
         raise CommandFailed(
             f"Cannot write {error.filename or directory}: {error.strerror}. Choose another directory."

@@ -1,0 +1,54 @@
+"""A wheel contains the files of `relay ops-files`, even if it is built from a zip archive."""
+
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from tests.docs.tree import ROOT
+from tests.support.source_archives import create_repository, unpack_zip_archive
+
+pytestmark = pytest.mark.requires_tool("git")
+
+
+def python(*arguments, cwd):
+    command = [sys.executable, *arguments]
+    return subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=300, check=False)
+
+
+def build_wheel(source):
+    return python("-c", "from setuptools import build_meta; build_meta.build_wheel('dist')", cwd=source)
+
+
+def contents(directory):
+    return {path.name: path.read_bytes() for path in directory.iterdir()}
+
+
+@pytest.fixture
+def source(tmp_path):
+    return unpack_zip_archive(create_repository(tmp_path / "repository"), tmp_path / "source")
+
+
+def test_wheel_from_a_zip_archive_has_the_ops_files(source, tmp_path):
+    result = build_wheel(source)
+    assert result.returncode == 0, result.stderr
+    installed = tmp_path / "installed"
+    shutil.unpack_archive(next(source.glob("dist/*.whl")), installed, "zip")
+
+    # With `-m`, Python imports from the current directory first.
+    result = python("-m", "relay", "ops-files", "written", cwd=installed)
+    assert result.returncode == 0, result.stderr
+    for name in ("prometheus/rules", "grafana/dashboards", "systemd"):
+        assert contents(installed / "written" / name) == contents(ROOT / "ops" / name)
+
+    shutil.rmtree(installed / "relay/admin/ops/files/systemd")
+    result = python("-m", "relay", "ops-files", "incomplete", cwd=installed)
+    assert (result.returncode, "systemd" in result.stderr, "Traceback" in result.stderr) == (1, True, False)
+    assert not (installed / "incomplete").exists()
+
+
+def test_build_fails_without_the_ops_files(source):
+    shutil.rmtree(source / "ops" / "grafana")
+    result = build_wheel(source)
+    assert (result.returncode, "grafana/dashboards" in result.stderr) == (1, True)
