@@ -1,14 +1,17 @@
-"""Rolling restarts of two gateways behind the load balancer from ``docs/operations/high-availability.md``."""
+"""Long polls and rolling restarts behind the load balancer from ``docs/operations/high-availability.md``."""
 
 from __future__ import annotations
 
 import asyncio
 import re
+from contextlib import asynccontextmanager
 from pathlib import Path
 
 import httpx
 import pytest
 
+from relay.api.v1 import receipts
+from relay.services.pull import models as pull
 from tests.support.haproxy import SETTINGS, HAProxy
 from tests.support.installation import LOOPBACK, Installation, eventually, free_port
 
@@ -54,9 +57,31 @@ async def test_rolling_restart_with_shutdown_delay_needs_no_retries(
     assert set(statuses) == {202}
 
 
-async def _rolling_restart(installation: Installation, haproxy: HAProxy, directory: Path, settings: str) -> list[int]:
-    """Restart two gateways in turn while senders post through HAProxy, and return all status codes."""
-    gateways = [installation.gateway(), installation.gateway()]
+def test_documented_timeout_outlasts_every_long_poll():
+    (seconds,) = re.findall(r"timeout server (\d+)s", SETTINGS)
+    assert int(seconds) > max(pull.MAX_WAIT_SECONDS, receipts.MAX_WAIT_SECONDS)
+
+
+@pytest.mark.slow
+async def test_longest_polls_return_200(installation, haproxy, tmp_path):
+    gateway, wait = installation.gateway(), {"wait_seconds": pull.MAX_WAIT_SECONDS}
+    async with _balanced(haproxy, tmp_path, SETTINGS, [gateway, gateway]) as (client, url, _):
+        client.base_url, client.timeout = url, pull.MAX_WAIT_SECONDS + DEADLINE
+        receipt = (await client.post("/v1/events", json={"type": "never.routed"})).json()["receipt_id"]
+        endpoint = (await client.post("/v1/endpoints", json={"transport": "pull", "name": "worker"})).json()["id"]
+        cursor = (await client.post("/v1/listen", json={})).json()["next_after"]
+        received, heard, waited = responses = await asyncio.gather(
+            client.post(f"/v1/endpoints/{endpoint}/receive", json=wait),
+            client.post("/v1/listen", json=wait | {"after": cursor}),
+            client.get(f"/v1/receipts/{receipt}/wait", params={"timeout": receipts.MAX_WAIT_SECONDS}),
+        )
+    assert [each.status_code for each in responses] == [200, 200, 200]
+    assert (received.json()["data"], heard.json()["data"], waited.json()["state"]) == ([], [], "open")
+
+
+@asynccontextmanager
+async def _balanced(haproxy, directory, settings, gateways):
+    """Run HAProxy in front of two gateways. Yield a client, HAProxy's URL and the URL of its monitor."""
     port, monitor_port = free_port(), free_port()
     settings = settings.replace("bind :8000", f"bind {LOOPBACK}:{port}")
     for number, gateway in enumerate(gateways, start=1):
@@ -67,16 +92,23 @@ async def _rolling_restart(installation: Installation, haproxy: HAProxy, directo
     with haproxy.running(directory, settings):
         async with httpx.AsyncClient(trust_env=False, timeout=DEADLINE) as client:
             await eventually(lambda: _is_ok(client, monitor_url), DEADLINE, "HAProxy sees both gateways")
-            stop = asyncio.Event()
-            names = [f"sender-{each}" for each in range(SENDERS)]
-            senders = [asyncio.create_task(_send(client, url, name, stop)) for name in names]
-            for gateway in gateways:
-                assert await asyncio.to_thread(gateway.stop) == 0
-                gateway.start()
-                assert await asyncio.to_thread(lambda each=gateway: each.started)  # type: ignore[misc] # mypy cannot infer the lambda's type
-                await eventually(lambda: _is_ok(client, monitor_url), DEADLINE, "HAProxy sees the restarted gateway")
-            stop.set()
-            return [status for sent in await asyncio.gather(*senders) for status in sent]
+            yield client, url, monitor_url
+
+
+async def _rolling_restart(installation: Installation, haproxy: HAProxy, directory: Path, settings: str) -> list[int]:
+    """Restart two gateways in turn while senders post through HAProxy, and return all status codes."""
+    gateways = [installation.gateway(), installation.gateway()]
+    async with _balanced(haproxy, directory, settings, gateways) as (client, url, monitor_url):
+        stop = asyncio.Event()
+        names = [f"sender-{each}" for each in range(SENDERS)]
+        senders = [asyncio.create_task(_send(client, url, name, stop)) for name in names]
+        for gateway in gateways:
+            assert await asyncio.to_thread(gateway.stop) == 0
+            gateway.start()
+            assert await asyncio.to_thread(lambda each=gateway: each.started)  # type: ignore[misc] # mypy cannot infer the lambda's type
+            await eventually(lambda: _is_ok(client, monitor_url), DEADLINE, "HAProxy sees the restarted gateway")
+        stop.set()
+        return [status for sent in await asyncio.gather(*senders) for status in sent]
 
 
 async def _is_ok(client: httpx.AsyncClient, url: str) -> bool:
