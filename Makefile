@@ -74,6 +74,7 @@ test-tools: .tools/debian .tools/npm .tools/svix .tools/typescript  ## Download 
 
 .tools/npm .tools/svix .tools/wheels .tools/kubernetes .tools/typescript: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
+.tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
@@ -248,6 +249,10 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))
 	$(LOCK_VENV)/bin/python $(PIP_INSTALL) --quiet $(PIP_TOOLS)
+
+.PHONY: check-platforms
+check-platforms: $(RUNTIME)  ## Check that every dependency has a wheel on each supported platform
+	@$(BIN)/python -m scripts.check_platforms
 
 .PHONY: clean
 clean:  ## Remove build output and tools, but no data

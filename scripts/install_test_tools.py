@@ -4,7 +4,7 @@ Run it as `python -m scripts.install_test_tools KIND`; `make test` does. The tes
 Nothing is installed system-wide, so it needs no privileges. If a download fails, the command prints a warning and the
 tests that need the tool are skipped. With `CI=true` the command fails instead.
 
-This module imports only the standard library, so it can run while pip is still filling the virtual environment.
+This module needs only the standard library, so it can run while pip is still filling the virtual environment.
 """
 
 from __future__ import annotations
@@ -19,6 +19,8 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+
+from scripts.lower_bounds import HAVE_WHEELS, client_bounds, server_bounds
 
 ROOT = Path(__file__).parents[1]
 TOOLS = ROOT / ".tools"
@@ -109,9 +111,12 @@ def install_typescript(target: Path) -> None:
 
 
 def download_wheels(target: Path) -> None:
-    """Download the wheels that the test of the Dockerfile installs."""
+    """Download the locked and the oldest dependencies, for the tests that install Relay."""
     for lock in (ROOT / "requirements.lock", Path(sys.prefix, "build.lock")):
         run(sys.executable, "-m", "pip", "download", "--no-deps", "--dest", target, "--requirement", lock)
+    if HAVE_WHEELS:
+        for bounds in (server_bounds(), client_bounds()):
+            run(sys.executable, "-m", "pip", "download", "--only-binary=:all:", "--dest", target / "oldest", *bounds)
 
 
 def install_kubernetes(target: Path) -> None:

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.source_archives import create_repository, unpack_zip_archive
+from tests.support.packaging import create_repository, unpack_zip_archive
 
 pytestmark = pytest.mark.requires_tool("git")
 

@@ -1,10 +1,13 @@
-"""Package the working tree's current sources in the ways that users get them."""
+"""Package and install the working tree's current sources in the ways that users do."""
 
+import os
 import shutil
 import subprocess
+import sys
 import zipfile
 
 from tests.docs.tree import ROOT
+from tests.support.tools import downloaded
 
 
 def _git(repository, *arguments):
@@ -30,3 +33,20 @@ def unpack_zip_archive(repository, path):
     with zipfile.ZipFile(repository / "source.zip") as archive:
         archive.extractall(path)
     return path
+
+
+def run_offline(*command, cwd):
+    """Run a command in which pip finds only the downloaded wheels."""
+    offline = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": str(downloaded("wheels")), "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
+    result = subprocess.run(
+        command, cwd=cwd, env=os.environ | offline, capture_output=True, text=True, timeout=600, check=False
+    )
+    assert result.returncode == 0, result.stderr
+
+
+def install(path, *arguments):
+    """Run `pip install` in a new virtual environment, and return the directory of its programs."""
+    run_offline(sys.executable, "-m", "venv", "--without-pip", path, cwd=path.parent)
+    pip = (sys.executable, "-m", "pip", "--python", path / "bin/python")
+    run_offline(*pip, "install", "--no-compile", *arguments, cwd=path.parent)
+    return path / "bin"
