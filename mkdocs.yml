@@ -47,7 +47,6 @@ nav:
   - Serving customers:
       - guides/customers.md
       - guides/portal.md
-      - guides/portal-sessions.md
       - guides/tenant-settings.md
       - guides/migrating-from-svix.md
   - Administration:

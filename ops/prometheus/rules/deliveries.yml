@@ -58,7 +58,7 @@ groups:
           summary: "{{ $labels.instance }} cannot send"
           description: >-
             The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no
-            free connection. It retries every second until the problem is fixed.
+            free connection. Deliveries back off, and become dead letters after their retry window.
           runbook: docs/operations.md#relaysendsfailhere
 
       - alert: RelayDeliveriesUnaccounted

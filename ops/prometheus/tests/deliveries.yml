@@ -190,7 +190,7 @@ tests:
               instance: "d:9091"
             exp_annotations:
               summary: "d:9091 cannot send"
-              description: "The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no free connection. It retries every second until the problem is fixed."
+              description: "The dispatcher cannot send because of a local problem, such as no free file descriptors, no DNS server or no free connection. Deliveries back off, and become dead letters after their retry window."
               runbook: "docs/operations.md#relaysendsfailhere"
 
   - name: one send failed locally, limits cause hand-backs, a dispatcher restarts

@@ -22,7 +22,9 @@ def test_settings_options_become_the_request_body(tmp_path):
 @pytest.mark.slow
 @pytest.mark.requires_tool("jq", "curl")
 def test_guide_and_a_token_work_against_a_real_relay(tmp_path):
-    script = "\n".join(each.text for each in all_blocks() if each.page == "docs/guides/portal-sessions.md")
+    script = "\n".join(
+        each.text for each in all_blocks() if each.page == "docs/guides/portal.md" and each.language == "sh"
+    )
     installation = Installation(tmp_path, None)
     try:
         relay = installation.up("--dev")
