@@ -187,28 +187,13 @@ where d.day >= (now() at time zone 'UTC')::date - $1::integer and d.day < (now()
 -- name: oldest_open
 -- parameters: tenant, retry window seconds, window seconds of the preset, ack seconds
 -- index: endpoints_page, deliveries_to_pending, deliveries_leased, journal_pkey
--- Return one tenant's oldest open receipt, by the same rules as measure_queue. A test checks that they agree.
-select extract(epoch from now() - j.committed_at)::double precision as age, first.receipt_id
+-- Return one tenant's oldest open receipt among its active endpoints. See functions/oldest_open_delivery.sql.
+select extract(epoch from now() - d.committed_at)::double precision as age, d.receipt_id
 from endpoints e
 cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
-cross join lateral (
-    select seen.journal_day, seen.receipt_id from (
-        select d.* from deliveries_to(e.id, s.status) d order by d.endpoint_id, d.id limit 1000
-    ) seen
-    where case when seen.is_replayed or seen.due_at = parked_at() then false
-               when seen.received_at is not null then seen.received_at + $4::float8 * interval '1 second' > now()
-               else coalesce(seen.generation_started_at + interval '1 second'
-                                 * case when e.retry ? 'preset' then $3::float8
-                                        else coalesce((e.retry ->> 'window_seconds')::float8, $2::float8) end
-                             > now(), true) end
-    order by seen.endpoint_id, seen.id limit 1
-) first
-cross join lateral (
-    select j0.committed_at from journal j0
-    where j0.day = first.journal_day and j0.receipt_id = first.receipt_id offset 0
-) j
+cross join lateral oldest_open_delivery(e.id, s.status, e.retry, $2, $3, $4) d
 where e.tenant = $1 and e.removed_at is null and e.status = 'active'
-order by j.committed_at limit 1;
+order by d.committed_at limit 1;
 
 -- name: normal_open
 -- parameters: tenant, days integer, low share double precision, high share double precision
@@ -305,8 +290,7 @@ where c.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 -- parameters: tenant, max names integer
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
 -- Return the tenant's worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
--- whose circuit breaker is not closed. As in measure_lateness, a blocked delivery counts as due once the block ends.
--- Paused and disabled endpoints are reported separately.
+-- whose circuit breaker is not closed. Paused and disabled endpoints are reported separately.
 with endpoint_queue as materialized (
     select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
            case when f.due_at <= now() then
@@ -314,7 +298,7 @@ with endpoint_queue as materialized (
                    coalesce(closed_by(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
            end as blocked_by,
            case when e.status = 'active' and f.due_at <= now() and not is_full(s)
-                then extract(epoch from now() - greatest(f.due_at, opens_at(e, s, true), s.full_at))::double precision
+                then extract(epoch from now() - lag_since(e, s, f.due_at))::double precision
            end as late
     from endpoints e
     cross join lateral state_of(e.id) s

@@ -108,11 +108,8 @@ select (select count(*) from deliveries where status = 'pending')
 -- Measure the queue for the gauges. Each count is an index-only scan for one status, because `in ('pending',
 -- 'in_flight')` would match no partial index.
 --
--- A tenant's oldest open receipt considers only active endpoints and only deliveries within their retry window or, once
--- received, their ack deadline. Otherwise, a paused endpoint, a dead letter or a long outage would keep the alert
--- firing forever. Only the first 1,000 deliveries per endpoint are checked. More than that can be overdue only behind
--- an open circuit breaker, which has its own gauge. Replayed deliveries are ignored, because their events are old by design.
--- So are parked deliveries: the delivery that they wait for decides.
+-- A tenant's oldest open receipt considers only active endpoints, because a paused endpoint would keep the alert firing
+-- forever. See functions/oldest_open_delivery.sql for the deliveries that count.
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found while counting these deliveries.
@@ -137,31 +134,14 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        (select coalesce(sum(h.rows), 0)::bigint from held h) as in_flight,
        (select coalesce(sum(h.expired), 0)::bigint from held h) as leases_expired,
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
-       -- The timestamp in a delivery id comes from the gateway's clock, so take the age from the journal, which uses
-       -- the database's clock.
        (select jsonb_object_agg(o.tenant, jsonb_build_array(o.age, is_customer(o.tenant)))::text from (
-        select e.tenant, extract(epoch from now() - min(j.committed_at))::double precision as age
+        select e.tenant, extract(epoch from now() - min(d.committed_at))::double precision as age
         from endpoint_queue l
         cross join lateral (
             select e0.tenant, e0.retry from endpoints e0
             where e0.id = l.endpoint_id and e0.status = 'active' and e0.removed_at is null offset 0
         ) e
-        cross join lateral (
-            select seen.journal_day, seen.receipt_id from (
-                select d.* from deliveries_to(l.endpoint_id, l.status) d order by d.endpoint_id, d.id limit 1000
-            ) seen
-            where case when seen.is_replayed or seen.due_at = parked_at() then false
-                       when seen.received_at is not null then seen.received_at + $3::float8 * interval '1 second' > now()
-                       else coalesce(seen.generation_started_at + interval '1 second'
-                                         * case when e.retry ? 'preset' then $2::float8
-                                                else coalesce((e.retry ->> 'window_seconds')::float8, $1::float8) end
-                                     > now(), true) end
-            order by seen.endpoint_id, seen.id limit 1
-        ) first
-        cross join lateral (
-            select j0.committed_at from journal j0
-            where j0.day = first.journal_day and j0.receipt_id = first.receipt_id offset 0
-        ) j
+        cross join lateral oldest_open_delivery(l.endpoint_id, l.status, e.retry, $1, $2, $3) d
         group by e.tenant) o) as oldest_open_ages,
        (select count(*) from delivery_attempts_default) as default_partition_rows,
        (select count(*) from journal_default) as journal_default_partition_rows,
@@ -171,11 +151,11 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 -- name: measure_lateness
 -- parameters: after endpoint uuid, max endpoints integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
--- Return the lag in seconds of the most overdue delivery among the next endpoints after the given one. It is negative
+-- Return the longest lag in seconds of any delivery among the next endpoints after the given one. It is negative
 -- if nothing is due yet, and null if no eligible endpoint has a backlog. `last` is the next cursor, or null at the end.
 --
--- A blocked delivery counts as due once the block ends. Endpoints that are paused, disabled, removed or at their
--- concurrency limit are never late, and neither is a pull endpoint or a customer's failing endpoint.
+-- Endpoints that are paused, disabled, removed or at their concurrency limit are never late, and neither is a pull
+-- endpoint or a customer's failing endpoint.
 --
 -- The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
 with recursive endpoint_queue as (
@@ -190,14 +170,14 @@ with recursive endpoint_queue as (
     ) n
     where l.visits < $2::integer
 )
-select extract(epoch from now() - min(greatest(l.due_at, g.opens_at)) filter (where g.open))::double precision as late,
+select extract(epoch from now() - min(g.lag_since) filter (where g.is_eligible))::double precision as late,
        (select last.endpoint_id from endpoint_queue last where last.visits >= $2::integer) as last
 from endpoint_queue l
 left join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
     select e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and not is_full(s)
-               and (s.failing_since is null or not is_customer(e.tenant)) as open,
-           greatest(opens_at(e, s, true), s.full_at) as opens_at
+               and (s.failing_since is null or not is_customer(e.tenant)) as is_eligible,
+           lag_since(e, s, l.due_at) as lag_since
     from endpoints e join endpoint_state s on s.endpoint_id = e.id
     where e.id = l.endpoint_id and l.due_at < parked_at()
     offset 0
