@@ -21,7 +21,7 @@ STATEMENTS = {
     "append": b"append_events",
     "read routing rules": b"rule_changes",
     "read schema catalog": b"s)::text as types",
-    "read credentials": b"credentials_in_force",
+    "read credentials": b"active_credentials",
 }
 
 

@@ -853,10 +853,10 @@ CREATE VIEW public.shown_deliveries AS
     d.redriven_at,
     d.discarded_at,
     (e.status)::text AS endpoint_status,
-    (g.gate IS NOT NULL) AS lane_held,
-    g.gate AS held_reason,
+    (g.blocked_by IS NOT NULL) AS lane_held,
+    g.blocked_by AS held_reason,
         CASE
-            WHEN (g.gate <> 'endpoint_concurrency'::text) THEN public.opens_at(e.*, s.*, true)
+            WHEN (g.blocked_by <> 'endpoint_concurrency'::text) THEN public.unblocked_at(e.*, s.*, true)
             ELSE NULL::timestamp with time zone
         END AS held_until,
     (e.removed_at IS NOT NULL) AS endpoint_removed,
@@ -876,11 +876,11 @@ CREATE VIEW public.shown_deliveries AS
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
-     CROSS JOIN LATERAL ( SELECT COALESCE(public.closed_by(e.*, s.*, true, now()),
+     CROSS JOIN LATERAL ( SELECT COALESCE(public.blocking_limit(e.*, s.*, true, now()),
                 CASE
                     WHEN ((d.status = 'pending'::public.delivery_status) AND public.is_full(s.*)) THEN 'endpoint_concurrency'::text
                     ELSE NULL::text
-                END) AS gate) g)
+                END) AS blocked_by) g)
   WHERE (d.status <> 'void'::public.delivery_status);
 
 CREATE TABLE public.signed_requests (
@@ -1302,13 +1302,13 @@ ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.jour
 
 ALTER INDEX public.journal_pkey ATTACH PARTITION public.journal_default_pkey;
 
-CREATE TRIGGER a_dead_letter_is_noted AFTER UPDATE OF status ON public.deliveries FOR EACH ROW WHEN (((new.status = 'dead'::public.delivery_status) AND (old.status <> 'dead'::public.delivery_status))) EXECUTE FUNCTION public.note_dead_letter();
+CREATE TRIGGER a_dead_letter_is_noted AFTER UPDATE OF status ON public.deliveries FOR EACH ROW WHEN (((new.status = 'dead'::public.delivery_status) AND (old.status <> 'dead'::public.delivery_status))) EXECUTE FUNCTION public.count_dead_letter();
 
-CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state FOR EACH ROW EXECUTE FUNCTION public.refuse_second_state();
+CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state FOR EACH ROW EXECUTE FUNCTION public.reject_duplicate_state();
 
-CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.note_unrouted_anew();
+CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.recount_unrouted_event();
 
-CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_rewriting();
+CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.reject_audit_change();
 
 CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 

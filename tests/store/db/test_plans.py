@@ -49,9 +49,9 @@ STAGES = (
 )
 
 # Plans do not show the constraint that an insert relies on, or the statements inside a function.
-UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "keep_verification"} | {
+UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "save_verification"} | {
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
-    "add_commits", "add_acks", "add_up_dead_letters", "keep_oldest_open", "keep_commit_day",
+    "add_commits", "add_acks", "aggregate_dead_letters", "save_oldest_open", "save_commit_day",
     "insert_routed_deliveries", "count_portal_request", "append_one_event",
 }  # fmt: skip
 CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
@@ -65,9 +65,9 @@ WHOLE_TABLES = {
     "bump_rules",
     "changed_rules",
     "report_heartbeat",
-    "forget_heartbeats",
+    "prune_heartbeats",
     "last_heartbeat",
-    "count_present",
+    "count_recent_heartbeats",
     "read_credentials",
     "bump_schemas",
     "load_catalog",
@@ -384,7 +384,7 @@ async def test_lag_query_cost_depends_on_endpoints_not_rows(profiled: tuple[Harn
     harness, _ = profiled
     async with harness.database.connection() as connection:
         plan_json = await connection.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text('measure_lateness')}", FIRST_ENDPOINT, 20_000
+            f"explain (analyze, buffers, format json) {statements.text('measure_lag')}", FIRST_ENDPOINT, 20_000
         )
     top = json.loads(plan_json)[0]["Plan"]
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < ENDPOINTS * 15

@@ -122,9 +122,9 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     tenant_management |= {"lock_tenant", "hold_tenant"}
     tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
-    journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
-    rollups = {"try_signal_days", "days_to_roll_up", "commits_between", "keep_commit_day", "forget_signals"}
-    rollups |= {"lately_removed_tenants"}
+    journal_wide = {"add_commits", "recent_commits", "commit_baseline", "count_running_processes"}
+    rollups = {"try_rollup_lock", "days_to_roll_up", "commits_between", "save_commit_day", "prune_signals"}
+    rollups |= {"recently_removed_tenants"}
     global_statements |= {"any_erasure_running", "lock_next_erasure", "advance_erasure"}
     global_statements |= journal_wide | rollups
     user_facing_files = (

@@ -429,7 +429,7 @@ async def test_day_being_read_is_skipped_immediately(harness: Harness, retention
     try:
         async with reader.transaction():
             await reader.execute(LONG_READ)
-            with pytest.raises(StoreBusy, match="in use for long"):
+            with pytest.raises(StoreBusy, match="long transaction"):
                 await retention.prune_day(day, DELIVERED_DAYS)
     finally:
         await reader.close()
@@ -467,7 +467,7 @@ async def test_final_check_sees_redrive_after_first_check(harness: Harness, rete
         await harness.until_blocked(pruning)
         async with harness.database.transaction() as connection:
             assert await RedriveTransaction(connection, TENANT, os.urandom).delivery(delivery) is not None
-    with pytest.raises(StoreBusy, match="is owed again"):
+    with pytest.raises(StoreBusy, match="requeued"):
         await pruning
     assert (await harness.claim_one()).receipt_id == receipt
     assert await verifies(harness)

@@ -387,7 +387,7 @@ async def test_sql_breaker_matches_domain_model(harness: Harness) -> None:
             "update endpoint_state s"
             " set (breaker, failures, trips, opened_at, cooldown_until, probe_token, probe_until)"
             " = (select b.breaker, b.failures, b.trips, b.opened_at, b.cooldown_until, b.probe_token, b.probe_until"
-            "    from breaker_after(s, $1, $2, $3, 5, 30, 300, $4) b)",
+            "    from next_breaker_state(s, $1, $2, $3, 5, 30, 300, $4) b)",
             observed.token, start + timedelta(seconds=observed.started_at), observed.responded,
             start + timedelta(seconds=now),
         )  # fmt: skip

@@ -19,16 +19,16 @@ with scanned as materialized (
     from audit a
     where a.tenant = $tenant and (a.at, a.id) < ($before_at, $before_id) and a.at >= $since
     order by a.at desc, a.id desc limit $window::bigint
-), ended as (
+), window_end as (
     select s.at, s.id from scanned s where (select count(*) from scanned) = $window::bigint order by s.at, s.id limit 1
-), wanted as (
+), matching as (
     select s.* from scanned s
     where ($actor::text is null or s.actor = $actor) and ($action::text is null or s.action = $action)
       and ($subject::text is null or s.subject = $subject)
     order by s.at desc, s.id desc limit $limit::bigint
 )
 select e.at as floor_at, e.id as floor_id, w.*
-from (values (1)) as one (row) left join ended e on true left join wanted w on true
+from (values (1)) as one (row) left join window_end e on true left join matching w on true
 order by w.at desc, w.id desc;
 
 -- name: walk_audit_of_all
@@ -42,14 +42,14 @@ with scanned as materialized (
       and ($organization::text is null or a.tenant = $organization
            or (select t.parent from tenants t where t.id = a.tenant) = $organization)
     order by a.at desc, a.id desc limit $window::bigint
-), ended as (
+), window_end as (
     select s.at, s.id from scanned s where (select count(*) from scanned) = $window::bigint order by s.at, s.id limit 1
-), wanted as (
+), matching as (
     select s.* from scanned s
     where ($actor::text is null or s.actor = $actor) and ($action::text is null or s.action = $action)
       and ($subject::text is null or s.subject = $subject)
     order by s.at desc, s.id desc limit $limit::bigint
 )
 select e.at as floor_at, e.id as floor_id, w.*
-from (values (1)) as one (row) left join ended e on true left join wanted w on true
+from (values (1)) as one (row) left join window_end e on true left join matching w on true
 order by w.at desc, w.id desc;

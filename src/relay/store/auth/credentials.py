@@ -191,7 +191,7 @@ class CredentialStore:
                 # A caller cannot revoke a key with more permissions than its own.
                 raise OperatorKeyProtected
             if ADMIN_SCOPES & set(key["scopes"]) and not await connection.fetchval(
-                statements.text("is_administered"), tenant
+                statements.text("has_admin_key"), tenant
             ):
                 raise LastAdminKey
             await self._audit(connection, tenant, AuditAction.KEY_REVOKE, ids.write(ids.KEY, key_id), key["name"])

@@ -4,7 +4,7 @@
 -- parameters: known version
 -- index: versions_pkey
 -- Return the active credentials of all tenants, or null if they have not changed since the given version.
-select v.credentials, case when v.credentials is distinct from $1::bigint then credentials_in_force()::text end as active
+select v.credentials, case when v.credentials is distinct from $1::bigint then active_credentials()::text end as active
 from versions v;
 
 -- name: bump_credentials
@@ -51,7 +51,7 @@ update keys k set revoked_at = now()
 where k.tenant = $1 and k.id = $2 and k.revoked_at is null
 returning k.name, k.scopes;
 
--- name: is_administered
+-- name: has_admin_key
 -- parameters: tenant
 -- index: keys_page
 -- Return whether any active key can create keys for the tenant. A customer's keys can be created by its organization.

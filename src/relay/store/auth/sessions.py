@@ -34,7 +34,7 @@ class Sessions:
 
     async def open(self, token: str, secret_sha256: bytes, *, seconds: float) -> None:
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("forget_sessions"), PRUNE_BATCH_SIZE)
+            await connection.execute(statements.text("prune_sessions"), PRUNE_BATCH_SIZE)
             await connection.execute(statements.text("open_session"), hash_secret(token), secret_sha256, seconds)
 
     async def read(self, token: str) -> Session | None:

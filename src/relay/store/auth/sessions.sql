@@ -22,7 +22,7 @@ update console_sessions set tenant = $2 where token_sha256 = $1;
 -- index: console_sessions_pkey
 delete from console_sessions where token_sha256 = $1;
 
--- name: forget_sessions
+-- name: prune_sessions
 -- parameters: limit
 -- index: console_sessions_expiry
 -- Delete expired sessions, skipping those that another transaction is deleting.

@@ -92,19 +92,19 @@ class DatabaseInspector:
     async def lock_holders(self, seconds: float) -> tuple[LockHolder, ...]:
         """Return the sessions that have blocked Relay for at least `seconds`, longest wait first."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("who_holds_locks"), seconds)
+            rows = await connection.fetch(statements.text("list_lock_holders"), seconds)
         return tuple(LockHolder(**row) for row in rows)
 
     async def endpoints(self, limit: int) -> tuple[EndpointAddress, ...]:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoints_to_reach"), limit)
+            rows = await connection.fetch(statements.text("endpoints_to_probe"), limit)
         return tuple(map(_endpoint_address, rows))
 
     async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoints_called"), name, endpoint)
+            rows = await connection.fetch(statements.text("find_endpoints_to_probe"), name, endpoint)
         return tuple(map(_endpoint_address, rows))
 
     async def disabled(self, limit: int) -> tuple[tuple[str, str], ...]:

@@ -29,7 +29,7 @@ from pg_stat_activity a
 where a.datname = current_database() and a.application_name like 'relay %'
 group by 1;
 
--- name: who_holds_locks
+-- name: list_lock_holders
 -- parameters: min wait seconds
 -- index:
 -- Return the sessions that block Relay's statements, with the number of waiters, the longest wait, and the table for
@@ -52,7 +52,7 @@ where w.datname = current_database() and w.application_name like 'relay %'
 group by 1, 2, 3, 4
 order by waiting_for desc, 1;
 
--- name: endpoints_to_reach
+-- name: endpoints_to_probe
 -- parameters: max
 -- index: endpoints_page
 select e.id, e.name, e.url, e.transport::text as transport, e.public_only
@@ -61,7 +61,7 @@ where e.removed_at is null and e.status = 'active' and e.transport <> 'pull' and
 order by e.tenant, e.id desc
 limit $1;
 
--- name: endpoints_called
+-- name: find_endpoints_to_probe
 -- parameters: name or null, id uuid or null
 -- index: endpoints_page or endpoints_pkey or endpoints_name or endpoints_every_name
 select e.id, e.name, e.url, e.transport::text as transport, e.public_only

@@ -51,7 +51,7 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
     assert row is not None, "the claim locked the row"
     if row["fingerprint"] != key.fingerprint:
         raise RequestKeyReused("this idempotency key was used for a different request")
-    return StoredResponse(row["status"], row["answer"])
+    return StoredResponse(row["status"], row["body"])
 
 
 async def store_response(connection: Connection, tenant: str, key: RequestKey, response: StoredResponse) -> None:

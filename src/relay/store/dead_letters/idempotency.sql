@@ -22,7 +22,7 @@ returning k.key;
 -- name: read_request_key
 -- parameters: tenant, key
 -- index: request_keys_pkey
-select k.fingerprint, k.status, k.answer from request_keys k where k.tenant = $1 and k.key = $2;
+select k.fingerprint, k.status, k.answer as body from request_keys k where k.tenant = $1 and k.key = $2;
 
 -- name: store_response
 -- parameters: tenant, key, status, response body

@@ -364,7 +364,7 @@ class RedriveTransaction:
         rules = await self._rules()
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
-        locked = [row for row in await self._lock({receipt}) if row["unrouted"] or row["given_up"]]
+        locked = [row for row in await self._lock({receipt}) if row["unrouted"] or row["closed_unrouted"]]
         await self._find(receipt)  # An erasure may have held the lock.
         created, _ = await self._create_deliveries(locked, rules)
         if endpoints is not None and locked and not created:

@@ -131,10 +131,10 @@ returning d.id, d.receipt_id;
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey, journal_pkey
 -- The tenant comparison cannot use an index, which forces a lookup by id even in a plan made for an empty table.
--- `unrouted` marks an event that matched no rule, and `given_up` marks one that was then discarded or that had no
--- subscribers. Reading the event blocks the pruning of its day.
+-- `unrouted` marks an event that matched no rule, and `closed_unrouted` marks one that was then discarded or that had
+-- no subscribers. Reading the event blocks the pruning of its day.
 select r.id, r.type, r.journal_day, r.unrouted_at is not null as unrouted,
-       r.expected = 0 and r.outcome is not null as given_up
+       r.expected = 0 and r.outcome is not null as closed_unrouted
 from receipts r
 where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1
   and exists (select from journal j where j.day = r.journal_day and j.receipt_id = r.id)

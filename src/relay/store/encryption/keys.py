@@ -63,7 +63,7 @@ async def register_keys(
             if key_id is None:
                 missing.append(marker)
             elif marker.key_id is None:
-                await connection.execute(statements.text("name_key_mark"), marker.ciphertext, key_id)
+                await connection.execute(statements.text("set_key_mark_id"), marker.ciphertext, key_id)
                 known.add(key_id)
         if missing and (
             allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == len(markers))
@@ -92,7 +92,7 @@ async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]
     """Return {fingerprint: is retired} for each of this process's keys that is registered in the database."""
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
-    found = {row["key_id"] or vault.key_of(row["sealed"]): row["is_retired"] for row in rows}
+    found = {row["key_id"] or vault.key_of(row["ciphertext"]): row["is_retired"] for row in rows}
     return {key_id: found[key_id] for key_id in vault.key_ids if key_id in found}
 
 
@@ -127,7 +127,7 @@ async def has_encrypted_data(database: Database) -> bool:
 
 
 def _active_markers(rows: list[asyncpg.Record]) -> list[KeyMarker]:
-    return [KeyMarker(row["sealed"], row["key_id"]) for row in rows if not row["is_retired"]]
+    return [KeyMarker(row["ciphertext"], row["key_id"]) for row in rows if not row["is_retired"]]
 
 
 def _key_mismatch(missing: int, markers: int) -> EncryptionKeyMismatch:

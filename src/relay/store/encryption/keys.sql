@@ -9,7 +9,7 @@ lock table key_marks in share row exclusive mode;
 -- name: list_key_marks
 -- parameters:
 -- index:
-select m.sealed, m.key_id, m.retired_at is not null as is_retired from key_marks m order by m.made_at;
+select m.sealed as ciphertext, m.key_id, m.retired_at is not null as is_retired from key_marks m order by m.made_at;
 
 -- name: has_key_marks
 -- parameters:
@@ -26,7 +26,7 @@ select exists (select from secrets);
 -- index:
 insert into key_marks (sealed, key_id) values ($1, $2);
 
--- name: name_key_mark
+-- name: set_key_mark_id
 -- parameters: ciphertext, key id
 -- index:
 -- Add the fingerprint to a marker that predates fingerprints.
@@ -48,7 +48,7 @@ from key_marks m where m.key_id = any ($1::bytea[]) order by m.sealed for share;
 -- parameters:
 -- index:
 -- Wait for transactions that are storing secrets, and block new ones.
-select m.sealed, m.key_id from key_marks m where m.retired_at is null order by m.sealed for update;
+select m.sealed as ciphertext, m.key_id from key_marks m where m.retired_at is null order by m.sealed for update;
 
 -- name: count_secrets_by_key
 -- parameters:
@@ -92,7 +92,7 @@ returning s.id;
 -- index:
 -- Return the endpoints and sources that use these secrets. A previous secret counts during its overlap, unless
 -- its key was retired as lost. It cannot be recovered then, and the current secret signs alone.
-with given_up as materialized (
+with abandoned as materialized (
     select s.id from secrets s join key_marks m on m.key_id = s.key_id
     where s.id = any ($1::uuid[]) and m.retired_at is not null
 )
@@ -101,7 +101,7 @@ from endpoints e where e.removed_at is null and e.secret_id = any ($1::uuid[])
 union all
 select 'endpoint', e.id, e.tenant, e.name, true, false
 from endpoints e where e.removed_at is null and e.previous_secret_id = any ($1::uuid[]) and e.previous_secret_expires_at > now()
-    and e.previous_secret_id not in (select g.id from given_up g)
+    and e.previous_secret_id not in (select g.id from abandoned g)
 union all
 select 'endpoint', e.id, e.tenant, e.name, false, true
 from endpoints e where e.removed_at is null and e.config_secret_id = any ($1::uuid[])
@@ -111,7 +111,7 @@ from sources s where s.removed_at is null and s.secret_id = any ($1::uuid[])
 union all
 select 'source', s.id, s.tenant, s.name, true, false
 from sources s where s.removed_at is null and s.previous_secret_id = any ($1::uuid[]) and s.previous_secret_expires_at > now()
-    and s.previous_secret_id not in (select g.id from given_up g)
+    and s.previous_secret_id not in (select g.id from abandoned g)
 order by kind, tenant, name, is_previous, is_config;
 
 -- name: secrets_under_unknown_keys
@@ -120,7 +120,7 @@ order by kind, tenant, name, is_previous, is_config;
 -- Return the secrets whose key is unknown or is not one of the given keys.
 select s.id from secrets s where s.key_id is null or s.key_id <> all ($1::bytea[]);
 
--- name: sessions_called
+-- name: count_sessions_named
 -- parameters: name pattern
 -- index:
 -- Count the other sessions in this database whose application_name matches the pattern.

@@ -164,8 +164,8 @@ class Reencryption:
             given_up = {marker.ciphertext for marker in lost}
             for marker in markers:
                 in_vault = marker["key_id"] in self._vault.key_ids
-                if marker["sealed"] in given_up or (in_vault and marker["key_id"] != self._vault.newest):
-                    await connection.execute(statements.text("retire_key_mark"), marker["sealed"])
+                if marker["ciphertext"] in given_up or (in_vault and marker["key_id"] != self._vault.newest):
+                    await connection.execute(statements.text("retire_key_mark"), marker["ciphertext"])
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
@@ -190,7 +190,7 @@ class Reencryption:
     async def sessions(self, names: Sequence[str]) -> int:
         """Count the sessions whose `application_name` starts with one of `names`."""
         async with self._database.connection() as connection:
-            counts = [await connection.fetchval(statements.text("sessions_called"), f"{name}%") for name in names]
+            counts = [await connection.fetchval(statements.text("count_sessions_named"), f"{name}%") for name in names]
         return sum(counts)
 
     async def _remaining(self, connection: Connection, unreadable: Collection[UUID]) -> int:

@@ -3,7 +3,7 @@
 -- name: insert_endpoint
 -- parameters: id, tenant, masked config as JSON, secret id, credential, config secret id
 -- index: endpoints_name
-with made as (
+with inserted as (
     insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
                            max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
@@ -17,9 +17,9 @@ with made as (
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
-    insert into endpoint_state (endpoint_id) select m.id from made m
+    insert into endpoint_state (endpoint_id) select m.id from inserted m
 )
-select m.*, null::text as lane_closed_by, null::timestamptz as lane_opens_at from made m;
+select m.*, null::text as block_reason, null::timestamptz as block_ends_at from inserted m;
 
 -- name: insert_secret
 -- parameters: id or null, ciphertext, key id
@@ -47,7 +47,7 @@ where t.id = $1 and coalesce(t.max_endpoints, $2) is not null
 -- name: get_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 
 -- name: get_signing_secret
@@ -60,14 +60,14 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 -- name: lock_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
 -- name: list_endpoints
 -- parameters: tenant, before id, limit, state, search text
 -- index: endpoints_page
 -- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
-select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
        or case when (select octet_length($5::text) = length($5))
@@ -81,7 +81,7 @@ order by e.id desc limit $3;
 -- index: endpoints_pkey, tenants_pkey
 -- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null. The
 -- `case` hides a condition from the planner, which without statistics would read all of endpoints_page and sort it.
-select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.id < $2 and case when e.removed_at is null then $4::text is null or e.status::text = $4 end
@@ -105,14 +105,14 @@ select e.* from (
     ) own
     order by own.id desc limit $3
 ) page
-cross join lateral (select e1.*, e1.lane_closed_by, e1.lane_opens_at from endpoints e1 where e1.id = page.id offset 0) e
+cross join lateral (select e1.*, e1.block_reason, e1.block_ends_at from endpoints e1 where e1.id = page.id offset 0) e
 order by e.id desc;
 
 -- name: list_stopped_endpoints_of_all
 -- parameters: organization, before id, limit, state
 -- index: endpoints_stopped, tenants_pkey
 -- Like list_endpoints_of_all without a search, for paused or disabled endpoints, which are usually few.
-select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.status = $4::endpoint_status and e.id < $2 and e.status <> 'active' and e.removed_at is null and e.tenant <> ''
@@ -132,7 +132,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.lane_closed_by, e.lane_opens_at;
+returning e.*, e.block_reason, e.block_ends_at;
 
 -- name: lock_endpoint_state
 -- parameters: tenant, id
@@ -174,7 +174,7 @@ select e.name from endpoints e where e.timeout_seconds > $1 and e.removed_at is 
 update endpoints e
 set status = $3::text::endpoint_status, status_reason = $4, revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.lane_closed_by, e.lane_opens_at;
+returning e.*, e.block_reason, e.block_ends_at;
 
 -- name: rotate_secret
 -- parameters: tenant, id, new secret id, overlap seconds, credential
@@ -184,7 +184,7 @@ update endpoints e
 set secret_id = $3, previous_secret_id = e.secret_id, credential = $5,
     previous_secret_expires_at = now() + $4 * interval '1 second', revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.lane_closed_by, e.lane_opens_at;
+returning e.*, e.block_reason, e.block_ends_at;
 
 -- name: remove_endpoint
 -- parameters: tenant, id
@@ -218,21 +218,21 @@ where e.id > $1 order by e.id limit $2;
 -- name: changed_rules
 -- parameters: known rules version, its mark, known credentials version
 -- index: versions_pkey, rule_changes_pkey, endpoints_pkey
--- Return the current versions and the changes since the given ones. If the change log is incomplete, `follows` is false
--- and `changes` is null. `tenants` is null if the credentials version is unchanged.
-with now_is as materialized (
+-- Return the current versions and the changes since the given ones. If the change log is incomplete, `is_complete` is
+-- false and `changes` is null. `tenants` is null if the credentials version is unchanged.
+with current_versions as materialized (
     select v.rules, v.credentials, v.schemas,
            (select c.mark from rule_changes c where c.version = v.rules) as mark,
            coalesce((select c.mark from rule_changes c where c.version = $1) is not distinct from $2::uuid
                     and (select count(*) from rule_changes c where c.version > $1 and c.version <= v.rules)
-                        = v.rules - $1::bigint, false) as follows
+                        = v.rules - $1::bigint, false) as is_complete
     from versions v
 )
-select n.rules, n.credentials, n.schemas, n.mark, n.follows,
+select n.rules, n.credentials, n.schemas, n.mark, n.is_complete,
        case when n.credentials is distinct from $3::bigint
             then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t where t.parent is null)::text
        end as tenants,
-       case when n.follows then (
+       case when n.is_complete then (
            select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c
            cross join lateral (
@@ -241,4 +241,4 @@ select n.rules, n.credentials, n.schemas, n.mark, n.follows,
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e
        )::text end as changes
-from now_is n;
+from current_versions n;

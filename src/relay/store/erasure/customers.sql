@@ -24,7 +24,7 @@ with removed as (
 ), bumped as (
     update versions v set rules = v.rules + c.changes from (select count(*) as changes from removed) c
     returning v.rules
-), forgotten as (
+), pruned as (
     delete from rule_changes c where c.version <= (select b.rules from bumped b) - 10000
 )
 insert into rule_changes (version, endpoint_id)

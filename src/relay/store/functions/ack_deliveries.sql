@@ -12,15 +12,15 @@ returns table (place integer, delivery_id uuid, endpoint_id uuid, consumer text,
 language plpgsql as $$
 #variable_conflict use_column
 declare
-    places integer[];
-    wanted uuid[];
+    ordinals integer[];
+    delivery_ids uuid[];
     newly_acked uuid[];
-    of_receipts uuid[];
-    given_up integer[];
-    held_receipts uuid[];
-    held_outcomes receipt_outcome[];
+    receipt_ids uuid[];
+    discard_counts integer[];
+    locked_receipts uuid[];
+    old_outcomes receipt_outcome[];
 begin
-    select array_agg(w.place), array_agg(w.id) into places, wanted
+    select array_agg(w.place), array_agg(w.id) into ordinals, delivery_ids
     from (
         select o.place::integer as place, d.id
         from unnest(p_tenant, p_receipt, p_delivery) with ordinality as o (tenant, receipt, delivery, place)
@@ -46,34 +46,34 @@ begin
         ) d
         order by o.place, e.removed_at desc nulls first, e.id desc)
     ) w;
-    if wanted is null then
+    if delivery_ids is null then
         return;
     end if;
-    perform from deliveries d where d.id = any (wanted) order by d.id for no key update of d;
+    perform from deliveries d where d.id = any (delivery_ids) order by d.id for no key update of d;
 
-    with held as materialized (
+    with unacked as materialized (
         select d.id, d.discarded_at is not null as discarded from deliveries d
-        where d.id = any (wanted) and d.status not in ('delivered', 'void')
+        where d.id = any (delivery_ids) and d.status not in ('delivered', 'void')
     ), moved as (
         update deliveries d
         set status = 'delivered', acked_at = now(), acked_token = d.lease_token, lease_token = null,
             lease_until = null, dead_reason = null, discarded_at = null
-        from held h where d.id = h.id
+        from unacked h where d.id = h.id
         returning d.id, d.receipt_id, h.discarded
     )
     select array_agg(m.id), array_agg(m.receipt_id), array_agg(m.discarded::integer)
-    into newly_acked, of_receipts, given_up from moved m;
+    into newly_acked, receipt_ids, discard_counts from moved m;
 
     if newly_acked is not null then
-        select array_agg(l.id), array_agg(l.outcome) into held_receipts, held_outcomes
-        from (select r.id, r.outcome from receipts r where r.id = any (of_receipts) order by r.id for no key update) l;
+        select array_agg(l.id), array_agg(l.outcome) into locked_receipts, old_outcomes
+        from (select r.id, r.outcome from receipts r where r.id = any (receipt_ids) order by r.id for no key update) l;
         update receipts r
         set acked = r.acked + a.acks, discarded = r.discarded - a.discards, outcome = n.outcome,
             -- A receipt that was closed by a discard gets a new closing time only if its outcome changes.
             closed_at = case when n.outcome is null then null
                              when n.outcome = r.outcome then r.closed_at else clock_timestamp() end
         from (select x.id, count(*)::integer as acks, sum(x.discards)::integer as discards
-              from unnest(of_receipts, given_up) as x (id, discards) group by x.id) a
+              from unnest(receipt_ids, discard_counts) as x (id, discards) group by x.id) a
         cross join lateral (
             select case when k.outcome = 'expired' and o.outcome = 'closed_incomplete' then k.outcome
                         else o.outcome end as outcome
@@ -90,9 +90,9 @@ begin
         select w.place, d.id, d.endpoint_id, e.name, d.acked_at, coalesce(d.id = any (newly_acked), false), r.outcome,
                coalesce(d.id = any (newly_acked), false) and r.outcome is not null
                    and r.outcome is distinct from b.outcome
-        from unnest(places, wanted) as w (place, id)
+        from unnest(ordinals, delivery_ids) as w (place, id)
         join deliveries d on d.id = w.id and d.status = 'delivered'
         join endpoints e on e.id = d.endpoint_id
         join receipts r on r.id = d.receipt_id
-        left join unnest(held_receipts, held_outcomes) as b (id, outcome) on b.id = r.id;
+        left join unnest(locked_receipts, old_outcomes) as b (id, outcome) on b.id = r.id;
 end $$;

@@ -17,19 +17,22 @@ begin
     return query
         select a.ordinal, a.result, a.number, a.answer_head, a.answer_tail, a.receipt, (select wal_position())
         from append_events_v2(
-            p_rules, p_credentials, p_schemas,
-            array(select (n, e_receipt[n], e_day[n], e_partition[n], e_tenant[n], e_source[n], e_event_id[n], e_type[n],
-                          e_schema[n], e_received[n], e_content_type[n], e_sha256[n], e_forwarded[n], e_hops[n],
-                          e_checked_us[n], e_assigned_us[n], null, e_fanout[n])::new_event
-                  from generate_subscripts(e_receipt, 1) n),
-            e_payload,
-            array(select (d_event[n], d_id[n], d_receipt[n], d_endpoint[n], e_tenant[d_event[n]],
-                          e_day[d_event[n]])::new_delivery
-                  from generate_subscripts(d_id, 1) n),
-            e_tenant, d_endpoint,
-            array(select (n, e_tenant[n], e_source[n], k_key[n], k_fingerprint[n], e_receipt[n], e_day[n], k_head[n],
-                          k_tail[n])::new_key
-                  from generate_subscripts(k_key, 1) n where k_key[n] is not null),
-            p_key_seconds
+            p_rules => p_rules, p_credentials => p_credentials, p_schemas => p_schemas,
+            p_events => array(
+                select (n, e_receipt[n], e_day[n], e_partition[n], e_tenant[n], e_source[n], e_event_id[n], e_type[n],
+                        e_schema[n], e_received[n], e_content_type[n], e_sha256[n], e_forwarded[n], e_hops[n],
+                        e_checked_us[n], e_assigned_us[n], null, e_fanout[n])::new_event
+                from generate_subscripts(e_receipt, 1) n),
+            p_payloads => e_payload,
+            p_deliveries => array(
+                select (d_event[n], d_id[n], d_receipt[n], d_endpoint[n], e_tenant[d_event[n]],
+                        e_day[d_event[n]])::new_delivery
+                from generate_subscripts(d_id, 1) n),
+            p_tenants => e_tenant, p_endpoints => d_endpoint,
+            p_keys => array(
+                select (n, e_tenant[n], e_source[n], k_key[n], k_fingerprint[n], e_receipt[n], e_day[n], k_head[n],
+                        k_tail[n])::new_key
+                from generate_subscripts(k_key, 1) n where k_key[n] is not null),
+            p_key_seconds => p_key_seconds
         ) a;
 end $$;

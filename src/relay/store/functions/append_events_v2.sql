@@ -48,8 +48,8 @@ begin
     end if;
 
     if p_customers is not null then
-        return query select 0, 'customer_changed', c.place, null::bytea, null::bytea, null::uuid, false
-                     from unnest(changed_customers(p_customers, p_customer_uids)) as c (place);
+        return query select 0, 'customer_changed', c.customer_index, null::bytea, null::bytea, null::uuid, false
+                     from unnest(changed_customers(p_customers, p_customer_uids)) as c (customer_index);
         if found then
             return;
         end if;

@@ -7,11 +7,11 @@ create or replace function claimable_at(e endpoints, s endpoint_state, p_due tim
 returns timestamptz language sql stable as $$
     select case
         when e.removed_at is not null or e.transport = 'pull' or p_due is null or p_due >= parked_at() then null
-        when closed_by(e, s, p_breaker, now()) is null then p_due
-        when p_due <= now() and closed_by(e, s, p_breaker, now()) is distinct from s.found_closed_reason then p_due
+        when blocking_limit(e, s, p_breaker, now()) is null then p_due
+        when p_due <= now() and blocking_limit(e, s, p_breaker, now()) is distinct from s.found_closed_reason then p_due
         when e.status <> 'active' then null
         when p_breaker and s.breaker = 'half_open' then
-            greatest(p_due, least(opens_at(e, s, true), greatest(s.held_until, now() + interval '0.3 seconds')))
-        else greatest(p_due, opens_at(e, s, p_breaker))
+            greatest(p_due, least(unblocked_at(e, s, true), greatest(s.held_until, now() + interval '0.3 seconds')))
+        else greatest(p_due, unblocked_at(e, s, p_breaker))
     end
 $$;

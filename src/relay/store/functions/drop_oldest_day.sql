@@ -15,7 +15,7 @@ begin
     if oldest is null then
         return null;
     end if;
-    perform refuse_if_held(array[p_parent::regclass, oldest.child]);
+    perform raise_if_locked(array[p_parent::regclass, oldest.child]);
     perform lock_alone(array[p_parent::regclass, oldest.child]);
     execute format('drop table %s', oldest.child);
     return (oldest.from_at at time zone 'UTC')::date;

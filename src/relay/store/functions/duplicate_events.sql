@@ -9,7 +9,7 @@ begin
 
     return query
         select e.ordinal
-        from (select x.*, row_number() over (partition by x.tenant, x.event_id order by x.ordinal) as place
+        from (select x.*, row_number() over (partition by x.tenant, x.event_id order by x.ordinal) as occurrence
               from unnest(p_events) x where x.event_id is not null) e
-        where e.place > 1 or receipt_of_event(e.tenant, e.event_id) is not null;
+        where e.occurrence > 1 or receipt_of_event(e.tenant, e.event_id) is not null;
 end $$;

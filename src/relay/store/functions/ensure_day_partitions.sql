@@ -8,28 +8,28 @@ language plpgsql set timezone = 'UTC' as $$
 declare
     day date;
     child text;
-    made integer := 0;
+    created integer := 0;
     today date := now()::date;
     key_column text := case parent when 'journal' then 'day' else 'at' end;
-    fallen date[];
+    default_days date[];
     missing date[];
-    late boolean;
+    has_default_rows boolean;
 begin
     perform pg_advisory_xact_lock(hashtext('ensure_day_partitions'), hashtext(parent));
     execute format('select array(select distinct %I::date as day from %I order by day limit 100)',
-                   key_column, parent || '_default') into fallen;
+                   key_column, parent || '_default') into default_days;
     missing := array(
-        select distinct d.day from unnest(fallen || array(
+        select distinct d.day from unnest(default_days || array(
             select n::date from generate_series(today - 1, today + days_ahead, interval '1 day') n)) as d (day)
         where isfinite(d.day) and not exists (
             select from partitions_of(parent) p
             where not p.is_default and coalesce(p.from_at < d.day + 1, true) and coalesce(p.below_at > d.day, true))
         order by d.day);
-    if missing && fallen then
-        perform refuse_if_held(array[parent::regclass, (parent || '_default')::regclass]);
+    if missing && default_days then
+        perform raise_if_locked(array[parent::regclass, (parent || '_default')::regclass]);
         perform lock_alone(array[parent::regclass, (parent || '_default')::regclass]);
     elsif missing <> '{}' then
-        perform refuse_if_held(array[(parent || '_default')::regclass]);
+        perform raise_if_locked(array[(parent || '_default')::regclass]);
     end if;
     foreach day in array missing loop
         child := parent || '_' || to_char(day, 'YYYYMMDD');
@@ -39,16 +39,17 @@ begin
         execute format('create table %I (like %I including all)', child, parent);
         perform lock_alone(array[(parent || '_default')::regclass]);
         execute format('select exists (select from %1$I where %2$I >= %3$L and %2$I < %4$L)',
-                       parent || '_default', key_column, day, day + 1) into late;
-        if late and day <> all (fallen) then
-            raise exception using errcode = 'lock_not_available', message = format('rows of %s have just come', day);
+                       parent || '_default', key_column, day, day + 1) into has_default_rows;
+        if has_default_rows and day <> all (default_days) then
+            raise exception using errcode = 'lock_not_available',
+                message = format('new rows for %s are in the default partition', day);
         end if;
         execute format(
-            'with fallen as (delete from %1$I where %2$I >= %3$L and %2$I < %4$L returning *)'
-            ' insert into %5$I select * from fallen',
+            'with moved as (delete from %1$I where %2$I >= %3$L and %2$I < %4$L returning *)'
+            ' insert into %5$I select * from moved',
             parent || '_default', key_column, day, day + 1, child);
         execute format('alter table %I attach partition %I for values from (%L) to (%L)', parent, child, day, day + 1);
-        made := made + 1;
+        created := created + 1;
     end loop;
-    return made;
+    return created;
 end $$;

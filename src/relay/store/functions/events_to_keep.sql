@@ -22,6 +22,6 @@ create or replace function events_to_keep(
                           and d.acked_at > now() - p_delivered * interval '1 day')))
              limit p_most)
             union
-            select o.id from owed_between(p_first, p_last, p_most) o
+            select o.id from outstanding_between(p_first, p_last, p_most) o
         ) k limit p_most)
 $$;

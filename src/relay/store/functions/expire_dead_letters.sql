@@ -6,27 +6,27 @@ create or replace function expire_dead_letters(p_days double precision, p_batch 
 returns table (deliveries bigint, events bigint, closed bigint) language plpgsql as $$
 #variable_conflict use_column
 declare
-    before timestamptz := now() - p_days * interval '1 day';
+    cutoff timestamptz := now() - p_days * interval '1 day';
     dead uuid[];
     unrouted uuid[];
-    of_receipts uuid[];
+    receipt_ids uuid[];
     closed_now bigint;
 begin
     select array_agg(d.id) into dead
     from (select d0.id from deliveries d0
-          where d0.dead_at <= before and d0.status = 'dead' and d0.discarded_at is null and d0.tenant <> ''
+          where d0.dead_at <= cutoff and d0.status = 'dead' and d0.discarded_at is null and d0.tenant <> ''
           order by d0.dead_at, d0.id limit p_batch) d;
     perform from deliveries d where d.id = any (dead) order by d.id for no key update of d;
-    with given_up as (
+    with expired as (
         update deliveries d set discarded_at = now()
-        where d.id = any (dead) and d.status = 'dead' and d.discarded_at is null and d.dead_at <= before
+        where d.id = any (dead) and d.status = 'dead' and d.discarded_at is null and d.dead_at <= cutoff
         returning d.receipt_id
     )
-    select array_agg(g.receipt_id) into of_receipts from given_up g;
+    select array_agg(g.receipt_id) into receipt_ids from expired g;
     select array_agg(u.id) into unrouted
-    from (select r0.id from receipts r0 where r0.unrouted_at <= before and r0.tenant <> ''
+    from (select r0.id from receipts r0 where r0.unrouted_at <= cutoff and r0.tenant <> ''
           order by r0.unrouted_at, r0.id limit p_batch) u;
-    perform from receipts r where r.id = any (of_receipts || unrouted) order by r.id for no key update;
+    perform from receipts r where r.id = any (receipt_ids || unrouted) order by r.id for no key update;
     with changed as (
         update receipts r
         set discarded = r.discarded + g.dead_letters, unrouted_at = null,
@@ -34,13 +34,13 @@ begin
                            then 'expired'::receipt_outcome end,
             closed_at = case when r.acked + r.discarded + g.dead_letters >= greatest(r.expected, 1)
                              then clock_timestamp() end
-        from (select x.id, count(*)::integer as dead_letters from unnest(of_receipts || unrouted) as x (id)
+        from (select x.id, count(*)::integer as dead_letters from unnest(receipt_ids || unrouted) as x (id)
               group by x.id) g
         where r.id = g.id
-          and (r.id = any (of_receipts) or r.unrouted_at <= before)
+          and (r.id = any (receipt_ids) or r.unrouted_at <= cutoff)
         returning r.outcome
     )
     select count(c.outcome) into closed_now from changed c;
-    return query select coalesce(cardinality(of_receipts), 0)::bigint, coalesce(cardinality(unrouted), 0)::bigint,
+    return query select coalesce(cardinality(receipt_ids), 0)::bigint, coalesce(cardinality(unrouted), 0)::bigint,
                         closed_now;
 end $$;

@@ -11,13 +11,13 @@ create or replace function group_dead_letters(
 #variable_conflict use_column
 begin
     return query
-    with recursive groups (endpoint_id, dead_reason, place) as (
+    with recursive groups (endpoint_id, dead_reason, ordinal) as (
         (select d.endpoint_id, d.dead_reason, 1 from deliveries d
          where (d.tenant, d.endpoint_id, d.dead_reason) > (p_tenant, p_endpoint, p_reason) and d.tenant <= p_tenant
            and d.status = 'dead' and d.discarded_at is null
          order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1)
         union all
-        select n.endpoint_id, n.dead_reason, g.place + 1
+        select n.endpoint_id, n.dead_reason, g.ordinal + 1
         from groups g
         cross join lateral (
             select d.endpoint_id, d.dead_reason from deliveries d
@@ -25,12 +25,13 @@ begin
               and d.status = 'dead' and d.discarded_at is null
             order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit 1
         ) n
-        where g.place < p_groups
+        where g.ordinal < p_groups
     ), share as materialized (
-        select least(p_of_each::bigint, p_in_all::bigint / greatest(count(*), 1)) as most from groups
+        select least(p_of_each::bigint, p_in_all::bigint / greatest(count(*), 1)) as max_count from groups
     )
     select g.endpoint_id, e.name as consumer, e.removed_at is not null as is_removed, g.dead_reason::text as reason,
-           least(c.count, s.most) as count, c.count > s.most as more, o.dead_at as oldest_at, n.dead_at as newest_at
+           least(c.count, s.max_count) as count, c.count > s.max_count as more,
+           o.dead_at as oldest_at, n.dead_at as newest_at
     from groups g
     cross join share s
     cross join lateral (select e0.name, e0.removed_at from endpoints e0 where e0.id = g.endpoint_id offset 0) e
@@ -40,7 +41,7 @@ begin
             where (d.tenant, d.endpoint_id, d.dead_reason) >= (p_tenant, g.endpoint_id, g.dead_reason)
               and (d.tenant, d.endpoint_id, d.dead_reason) <= (p_tenant, g.endpoint_id, g.dead_reason)
               and d.status = 'dead' and d.discarded_at is null
-            order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit s.most + 1
+            order by d.tenant, d.endpoint_id, d.dead_reason, d.dead_at limit s.max_count + 1
         ) counted
     ) c
     cross join lateral (
@@ -57,5 +58,5 @@ begin
           and d.status = 'dead' and d.discarded_at is null
         order by d.tenant desc, d.endpoint_id desc, d.dead_reason desc, d.dead_at desc limit 1
     ) n
-    order by g.place;
+    order by g.ordinal;
 end $$;

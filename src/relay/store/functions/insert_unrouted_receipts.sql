@@ -16,7 +16,7 @@ begin
         cross join lateral (select closes_unrouted(e.tenant, e.fan_out) as closes offset 0) u
         where coalesce(e.fan_out, 0) = 0
         returning id, tenant, reason, outcome
-    ), noted as (
+    ), counted as (
         insert into dead_letters_noted (tenant, reason) select i.tenant, i.reason from inserted i where i.outcome is null
     )
     select array(select i.id from inserted i where i.outcome is not null) into closed;

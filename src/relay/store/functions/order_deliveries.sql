@@ -4,11 +4,11 @@
 -- turn. A dead letter can stop blocking its key, but cannot start to.
 create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$
 declare
-    wanted record;
+    target record;
     marked_endpoints uuid[];
     marked_keys bigint[];
 begin
-    for wanted in
+    for target in
         select d.id, d.endpoint_id, d.order_key as old_key, j.number,
                case when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
@@ -26,16 +26,16 @@ begin
         ) j on true
         where d.status::text in ('pending', 'in_flight', 'dead')
     loop
-        continue when wanted.order_key is null and wanted.old_key is null;
+        continue when target.order_key is null and target.old_key is null;
         -- Update by key. A join that was planned while the table was small would read every delivery.
         update deliveries d
-        set order_key = wanted.order_key, order_no = case when wanted.order_key is not null then wanted.number end,
+        set order_key = target.order_key, order_no = case when target.order_key is not null then target.number end,
             due_at = case when d.status <> 'pending' then d.due_at
-                          when wanted.order_key is not null then parked_at()
+                          when target.order_key is not null then parked_at()
                           when d.due_at = parked_at() then now() else d.due_at end
-        where d.id = wanted.id;
-        marked_endpoints := array_append(marked_endpoints, wanted.endpoint_id);
-        marked_keys := array_append(marked_keys, wanted.order_key);
+        where d.id = target.id;
+        marked_endpoints := array_append(marked_endpoints, target.endpoint_id);
+        marked_keys := array_append(marked_keys, target.order_key);
     end loop;
     insert into order_marks (endpoint_id, order_key)
     select distinct m.endpoint_id, m.order_key from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)

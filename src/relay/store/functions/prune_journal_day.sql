@@ -12,12 +12,12 @@ create or replace function prune_journal_day(p_day date, p_first uuid, p_last uu
 returns table (result text, gone bigint, kept bigint) language plpgsql set timezone = 'UTC' as $$
 #variable_conflict use_column
 declare
-    most constant integer := 50000;
-    most_bytes constant bigint := 64 * 1024 * 1024;
-    few_bytes constant bigint := 1024 * 1024;
-    old regclass;
-    staying uuid[];
-    staying_bytes bigint;
+    max_kept constant integer := 50000;
+    max_kept_bytes constant bigint := 64 * 1024 * 1024;
+    small_bytes constant bigint := 1024 * 1024;
+    day_table regclass;
+    kept_ids uuid[];
+    kept_bytes bigint;
     total bigint;
     partitions smallint[];
     firsts bigint[];
@@ -27,26 +27,26 @@ begin
         return query select 'elsewhere', 0::bigint, 0::bigint;
         return;
     end if;
-    select p.child into old from partitions_of('journal') p
+    select p.child into day_table from partitions_of('journal') p
     where p.from_at = p_day::timestamptz and p.below_at = (p_day + 1)::timestamptz;
-    if old is null then
+    if day_table is null then
         return query select 'absent', 0::bigint, 0::bigint;
         return;
     end if;
-    perform refuse_if_held(array[old]);
-    execute format('lock table %s in share mode', old);
+    perform raise_if_locked(array[day_table]);
+    execute format('lock table %s in share mode', day_table);
 
     select count(*) into total from journal j where j.day = p_day;
     if exists (select from idempotency_keys k
                where k.journal_day = p_day and k.expires_at > now() - interval '1 hour') then
-        staying := null;
+        kept_ids := null;
     else
-        staying := events_to_keep(p_day, p_first, p_last, p_delivered, most + 1);
-        select coalesce(sum(octet_length(j.payload)), 0) into staying_bytes
-        from unnest(staying) as s (id) join journal j on j.day = p_day and j.receipt_id = s.id;
+        kept_ids := events_to_keep(p_day, p_first, p_last, p_delivered, max_kept + 1);
+        select coalesce(sum(octet_length(j.payload)), 0) into kept_bytes
+        from unnest(kept_ids) as s (id) join journal j on j.day = p_day and j.receipt_id = s.id;
     end if;
-    if staying is null or cardinality(staying) > most or cardinality(staying) >= total and total > 0
-       or staying_bytes > most_bytes or cardinality(staying) > total / 2 and staying_bytes > few_bytes then
+    if kept_ids is null or cardinality(kept_ids) > max_kept or cardinality(kept_ids) >= total and total > 0
+       or kept_bytes > max_kept_bytes or cardinality(kept_ids) > total / 2 and kept_bytes > small_bytes then
         insert into old_days as o (day, kept, look_again_at)
         values (p_day, total, now() + case when total > 10000 then interval '6 hours' else interval '0' end)
         on conflict (day) do update set kept = excluded.kept, look_again_at = excluded.look_again_at;
@@ -58,44 +58,45 @@ begin
         select i.partition, int8range(min(i.number), max(i.number), '[]') as span
         from (select j.partition, j.number,
                      j.number - row_number() over (partition by j.partition order by j.number) as island
-              from journal j where j.day = p_day and j.receipt_id <> all (staying)) i
+              from journal j where j.day = p_day and j.receipt_id <> all (kept_ids)) i
         group by i.partition, i.island
-    ), known as (
+    ), spans as (
         select i.partition, i.span from island i
         union all
         select p.partition, int8range(p.first, p.last, '[]') from pruned_ranges p where p.day = p_day
     )
     select array_agg(r.partition), array_agg(lower(r.span)), array_agg(upper(r.span) - 1)
     into partitions, firsts, lasts
-    from (select k.partition, unnest(range_agg(k.span)) as span from known k group by k.partition) r;
+    from (select k.partition, unnest(range_agg(k.span)) as span from spans k group by k.partition) r;
     delete from pruned_ranges p where p.day = p_day;
     insert into pruned_ranges (day, partition, first, last)
     select p_day, n.partition, n.first, n.last from unnest(partitions, firsts, lasts) as n (partition, first, last);
     insert into old_days as o (day, kept, look_again_at, pruned_at)
-    values (p_day, cardinality(staying), now(), now())
+    values (p_day, cardinality(kept_ids), now(), now())
     on conflict (day) do update
         set kept = excluded.kept, look_again_at = excluded.look_again_at, pruned_at = excluded.pruned_at,
             swept_at = null;
 
-    if staying = '{}' then
-        perform refuse_if_held(array['journal'::regclass, old]);
-        perform lock_alone(array['journal'::regclass, old]);
+    if kept_ids = '{}' then
+        perform raise_if_locked(array['journal'::regclass, day_table]);
+        perform lock_alone(array['journal'::regclass, day_table]);
     else
-        create temporary table staying_events on commit drop as
-            select j.* from unnest(staying) as s (id) join journal j on j.day = p_day and j.receipt_id = s.id;
-        perform refuse_if_held(array[old]);
-        perform lock_alone(array[old]);
+        create temporary table kept_events on commit drop as
+            select j.* from unnest(kept_ids) as s (id) join journal j on j.day = p_day and j.receipt_id = s.id;
+        perform raise_if_locked(array[day_table]);
+        perform lock_alone(array[day_table]);
     end if;
-    if exists (select from owed_between(p_first, p_last, most + 1) o where o.id <> all (staying)) then
-        raise exception using errcode = 'lock_not_available', message = format('something of %s is owed again', old);
+    if exists (select from outstanding_between(p_first, p_last, max_kept + 1) o where o.id <> all (kept_ids)) then
+        raise exception using errcode = 'lock_not_available',
+            message = format('an event in %s was requeued', day_table);
     end if;
-    if staying = '{}' then
-        execute format('drop table %s', old);
+    if kept_ids = '{}' then
+        execute format('drop table %s', day_table);
     else
-        execute format('truncate %s', old);
-        execute format('insert into %s select * from staying_events', old);
-        drop table staying_events;
+        execute format('truncate %s', day_table);
+        execute format('insert into %s select * from kept_events', day_table);
+        drop table kept_events;
     end if;
-    return query select case when staying = '{}' then 'dropped' else 'thinned' end, total - cardinality(staying),
-                        cardinality(staying)::bigint;
+    return query select case when kept_ids = '{}' then 'dropped' else 'thinned' end, total - cardinality(kept_ids),
+                        cardinality(kept_ids)::bigint;
 end $$;

@@ -6,7 +6,7 @@
 create or replace function purge_customer(p_tenant text, p_batch integer) returns boolean language plpgsql as $$
 declare
     events uuid[];
-    doomed uuid[];
+    endpoint_ids uuid[];
     unused uuid[];
 begin
     if not delete_tenant_rows(p_tenant, '{replays, erasures, idempotency_keys}', p_batch) then
@@ -18,12 +18,12 @@ begin
         return false;
     end if;
 
-    doomed := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
-    if doomed <> '{}' then
-        delete from endpoint_state s where s.endpoint_id = any (doomed);
-        delete from order_changes c where c.endpoint_id = any (doomed);
-        delete from order_marks m where m.endpoint_id = any (doomed);
-        with deleted as (delete from endpoints e where e.id = any (doomed) returning e.*)
+    endpoint_ids := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
+    if endpoint_ids <> '{}' then
+        delete from endpoint_state s where s.endpoint_id = any (endpoint_ids);
+        delete from order_changes c where c.endpoint_id = any (endpoint_ids);
+        delete from order_marks m where m.endpoint_id = any (endpoint_ids);
+        with deleted as (delete from endpoints e where e.id = any (endpoint_ids) returning e.*)
         select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
         into unused;
         delete from secrets s where s.id = any (unused);

@@ -3,10 +3,11 @@
 -- The o_* arrays hold one element per attempt. A delivery changes only if it still has the attempt's lease token.
 -- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
 -- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
+-- `o_answered` is `p_responded` in next_breaker_state.
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
--- changes from teach_lanes, and endpoints that an infinite `o_hold` disabled.
+-- changes from apply_endpoint_feedback, and endpoints that an infinite `o_hold` disabled. `lane` is the endpoint's id.
 --
 -- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id. Operational events
 -- come last.
@@ -24,12 +25,12 @@ create or replace function record_outcomes(
 language plpgsql as $$
 #variable_conflict use_column
 declare
-    held uuid[];
-    held_tokens uuid[];
-    settled uuid[];
-    settled_tokens uuid[];
-    settled_lanes uuid[];
-    settled_troubled uuid[];
+    leased uuid[];
+    lease_tokens uuid[];
+    preacked uuid[];
+    preacked_tokens uuid[];
+    preacked_endpoints uuid[];
+    preacked_failing uuid[];
     moved_before uuid[];
     moved_before_tokens uuid[];
     acked_before uuid[];
@@ -38,22 +39,22 @@ declare
     closed_outcomes receipt_outcome[];
     closed_before receipt_outcome[];
     receipts_before uuid[];
-    lanes uuid[];
-    troubled uuid[];
-    quiet uuid[];
-    gone uuid[];
-    gone_reasons text[];
+    endpoint_ids uuid[];
+    failing uuid[];
+    stale uuid[];
+    to_disable uuid[];
+    disable_reasons text[];
     events jsonb := '[]';
 begin
-    -- held: deliveries that still have their claim's token, locked in id order.
+    -- leased: deliveries that still have their claim's token, locked in id order.
     select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
-           array_agg(distinct l.endpoint) filter (where l.is_troubled)
-    into held, held_tokens, lanes, troubled
+           array_agg(distinct l.endpoint) filter (where l.is_failure)
+    into leased, lease_tokens, endpoint_ids, failing
     from (
         select d.id, d.lease_token, o.endpoint,
-               o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+               o.responded is false or o.hold is not null or o.class <> 'success' as is_failure
         from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
-            as o (delivery, token, endpoint, answered, hold, class)
+            as o (delivery, token, endpoint, responded, hold, class)
         join deliveries d on d.id = o.delivery and d.lease_token = o.token
         order by d.id for no key update of d
     ) l;
@@ -78,25 +79,25 @@ begin
         cross join lateral (
             select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short
         ) c
-        where d.id = o.delivery and d.id = any (held) and d.lease_token = o.token
+        where d.id = o.delivery and d.id = any (leased) and d.lease_token = o.token
         returning d.receipt_id, o.move
     )
     select array_agg(m.receipt_id) filter (where m.move = 'ack') into acked_receipts from moved m;
 
-    -- settled: deliveries that an explicit ack completed during the send. Their attempts are not late.
-    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+    -- preacked: deliveries that an explicit ack completed during the send. Their attempts are not late.
+    if coalesce(cardinality(leased), 0) < cardinality(o_delivery) then
         select array_agg(s.id), array_agg(s.acked_token), array_agg(distinct s.endpoint),
-               array_agg(distinct s.endpoint) filter (where s.is_troubled)
-        into settled, settled_tokens, settled_lanes, settled_troubled
+               array_agg(distinct s.endpoint) filter (where s.is_failure)
+        into preacked, preacked_tokens, preacked_endpoints, preacked_failing
         from (
             select d.id, d.acked_token, o.endpoint,
-                   o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+                   o.responded is false or o.hold is not null or o.class <> 'success' as is_failure
             from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
-                as o (delivery, token, endpoint, answered, hold, class)
+                as o (delivery, token, endpoint, responded, hold, class)
             join deliveries d on d.id = o.delivery and d.acked_token = o.token
         ) s;
-        lanes := lanes || settled_lanes;
-        troubled := troubled || settled_troubled;
+        endpoint_ids := endpoint_ids || preacked_endpoints;
+        failing := failing || preacked_failing;
     end if;
 
     insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, reason,
@@ -110,7 +111,7 @@ begin
                 o_display_url, o_headers)
         as o (delivery, claimed_at, token, attempt, generation, class, reason, status_code, error_class, snippet,
               wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
-    left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+    left join unnest(leased || preacked, lease_tokens || preacked_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
     -- An earlier call of record_successes may have stored the attempt in its delivery.
     where h.id is not null or not exists (
@@ -135,12 +136,12 @@ begin
         from progressed p where p.outcome is not null;
     end if;
 
-    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
-        perform erase_late_attempts(array(select unnest(o_delivery) except select unnest(held)));
+    if coalesce(cardinality(leased), 0) < cardinality(o_delivery) then
+        perform erase_late_attempts(array(select unnest(o_delivery) except select unnest(leased)));
     end if;
 
     -- The remaining attempts are late or were recorded by an earlier call.
-    if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
+    if coalesce(cardinality(leased), 0) + coalesce(cardinality(preacked), 0) < cardinality(o_delivery) then
         select array_agg(o.delivery), array_agg(o.token), array_agg(o.delivery) filter (where o.move = 'ack')
         into moved_before, moved_before_tokens, acked_before
         from unnest(o_delivery, o_token, o_claimed_at, o_wait_ms, o_move)
@@ -151,7 +152,7 @@ begin
               and coalesce(a.lease_token = o.token, true) and not a.late
             offset 0
         ) and not exists (
-            select from unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+            select from unnest(leased || preacked, lease_tokens || preacked_tokens) as h (id, token)
             where h.id = o.delivery and h.token = o.token
         );
         select array_agg(r.id), array_agg(r.outcome) into receipts_before, closed_before
@@ -161,37 +162,43 @@ begin
     end if;
 
     select array_agg(s.endpoint_id) filter (where not h.is_healthy),
-           array_agg(s.endpoint_id) filter (where h.is_healthy and was_quiet(s, now()))
-    into lanes, quiet
+           array_agg(s.endpoint_id) filter (where h.is_healthy and is_last_response_stale(s, now()))
+    into endpoint_ids, stale
     from endpoint_state s
-    cross join lateral (select is_healthy(s) and s.endpoint_id <> all (coalesce(troubled, '{}')) as is_healthy) h
-    where s.endpoint_id = any (lanes);
-    if lanes is not null then
+    cross join lateral (select is_healthy(s) and s.endpoint_id <> all (coalesce(failing, '{}')) as is_healthy) h
+    where s.endpoint_id = any (endpoint_ids);
+    if endpoint_ids is not null then
         return query
-            select null::uuid, null::uuid, false, null::receipt_outcome, m.lane, m.breaker, m.trips
-            from teach_lanes(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token,
-                             o_claimed_at, o_endpoint, o_answered, o_hold, o_hold_reason, p_threshold, p_cooldown,
-                             p_max_cooldown) m;
-        events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
-                                 o_endpoint, o_class, o_error_class);
+            select null::uuid, null::uuid, false, null::receipt_outcome, m.changed_endpoint, m.breaker, m.trips
+            from apply_endpoint_feedback(
+                p_endpoints => endpoint_ids, p_leased => leased || preacked,
+                p_lease_tokens => lease_tokens || preacked_tokens, o_delivery => o_delivery, o_token => o_token,
+                o_claimed_at => o_claimed_at, o_endpoint => o_endpoint, o_responded => o_answered, o_hold => o_hold,
+                o_hold_reason => o_hold_reason, p_threshold => p_threshold, p_cooldown => p_cooldown,
+                p_max_cooldown => p_max_cooldown
+            ) m;
+        events := track_failures(
+            p_endpoints => endpoint_ids, p_held => leased || preacked, p_held_tokens => lease_tokens || preacked_tokens,
+            o_delivery => o_delivery, o_token => o_token, o_receipt => o_receipt, o_endpoint => o_endpoint,
+            o_class => o_class, o_error_class => o_error_class);
     end if;
-    if quiet is not null then
-        perform note_responses(quiet);
+    if stale is not null then
+        perform refresh_last_response(stale);
     end if;
 
     if 'infinity' = any (o_hold) then
-        select array_agg(g.endpoint), array_agg(g.reason) into gone, gone_reasons from (
+        select array_agg(g.endpoint), array_agg(g.reason) into to_disable, disable_reasons from (
             select o.endpoint, min(o.reason) as reason
             from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
                 as o (delivery, token, endpoint, hold, reason)
-            join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+            join unnest(leased || preacked, lease_tokens || preacked_tokens) as h (id, token)
                 on h.id = o.delivery and h.token = o.token
             where o.hold = 'infinity' group by o.endpoint
         ) g;
-        events := events || disable_endpoints(gone, gone_reasons, 'gone');
+        events := events || disable_endpoints(to_disable, disable_reasons, 'gone');
         return query
             select null::uuid, null::uuid, false, null::receipt_outcome, g.id, null::breaker_status, null::integer
-            from unnest(gone) as g (id);
+            from unnest(to_disable) as g (id);
     end if;
 
     -- Svix reports a message whose fourth attempt fails, and reports it again if it then succeeds.
@@ -202,14 +209,14 @@ begin
                 'endpoint_id', o.endpoint, 'delivery_id', o.delivery)
             from unnest(o_delivery, o_token, o_endpoint, o_attempt, o_class)
                 as o (delivery, token, endpoint, attempt, class)
-            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            join unnest(leased, lease_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
             where case when o.class = 'success' then o.attempt > 4 else o.attempt = 4 end));
     end if;
     if 'exhausted' = any (o_dead_reason) then
         events := events || to_jsonb(array(
             select exhausted_event(o.endpoint, o.delivery, o.reason)
             from unnest(o_delivery, o_token, o_endpoint, o_dead_reason) as o (delivery, token, endpoint, reason)
-            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            join unnest(leased, lease_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
             where o.reason = 'exhausted'));
     end if;
     if events <> '[]' then
@@ -220,9 +227,9 @@ begin
         select o.delivery, o.token, case when s.id is null then h.id is not null end, c.outcome, null::uuid,
                null::breaker_status, null::integer
         from unnest(o_delivery, o_token, o_receipt) as o (delivery, token, receipt)
-        left join unnest(held || moved_before, held_tokens || moved_before_tokens) as h (id, token)
+        left join unnest(leased || moved_before, lease_tokens || moved_before_tokens) as h (id, token)
             on h.id = o.delivery and h.token = o.token
-        left join unnest(settled, settled_tokens) as s (id, token) on s.id = o.delivery and s.token = o.token
+        left join unnest(preacked, preacked_tokens) as s (id, token) on s.id = o.delivery and s.token = o.token
         left join unnest(closed_receipts || receipts_before, closed_outcomes || closed_before) as c (receipt, outcome)
             on c.receipt = o.receipt;
 end $$;

@@ -16,12 +16,12 @@ create or replace function record_successes(
 ) language plpgsql set enable_bitmapscan = off as $$
 declare
     unhealthy uuid[];
-    quiet uuid[];
+    stale uuid[];
     acked_receipts uuid[];
 begin
     select coalesce(array_agg(s.endpoint_id) filter (where not is_healthy(s)), '{}'),
-           array_agg(s.endpoint_id) filter (where is_healthy(s) and was_quiet(s, now()))
-    into unhealthy, quiet
+           array_agg(s.endpoint_id) filter (where is_healthy(s) and is_last_response_stale(s, now()))
+    into unhealthy, stale
     from endpoint_state s where s.endpoint_id = any (p_endpoints);
 
     with delivered as (
@@ -33,7 +33,7 @@ begin
                 select d.claimed_at + o_wait_ms[i] * interval '1 millisecond', o_wait_ms[i], o_connect_ms[i],
                        o_send_ms[i], o_first_byte_ms[i], o_total_ms[i], o_status_code[i], o_snippet[i],
                        o_display_url[i], o_headers[i]
-                from (select width_bucket(d.id, o_delivery) as i offset 0) place)
+                from (select width_bucket(d.id, o_delivery) as i offset 0) slot)
         where d.id = any (o_delivery) and d.lease_token = o_token[width_bucket(d.id, o_delivery)]
           and d.endpoint_id <> all (unhealthy) and d.claimed_at < d.journal_day + 1
         returning d.receipt_id, width_bucket(d.id, o_delivery) as i
@@ -52,7 +52,7 @@ begin
     )
     select array_agg(p.id), array_agg(p.outcome::text) into closed, outcomes from progressed p where p.outcome is not null;
 
-    if quiet is not null then
-        perform note_responses(quiet);
+    if stale is not null then
+        perform refresh_last_response(stale);
     end if;
 end $$;

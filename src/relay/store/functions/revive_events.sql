@@ -5,16 +5,16 @@
 -- deliveries of an event that was erased while it was void are discarded instead.
 create or replace function revive_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
 declare
-    owed uuid[];
+    delivery_ids uuid[];
     revived uuid[];
 begin
     if not exists (select from receipts r where r.id = any (p_receipts) and r.void_at is not null) then
         return '{}';
     end if;
-    owed := deliveries_of(p_receipts);
-    perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
+    delivery_ids := deliveries_of(p_receipts);
+    perform from deliveries d where d.id = any (delivery_ids) order by d.id for no key update of d;
     perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
-    with again as (
+    with restored as (
         update receipts r
         set void_at = null, unrouted_at = case when r.reason = 'no_route' then now() end,
             outcome = case when r.expected = 0 and r.reason is null then 'no_subscribers'::receipt_outcome end,
@@ -22,9 +22,9 @@ begin
         where r.id = any (p_receipts) and r.void_at is not null
         returning r.id
     )
-    select coalesce(array_agg(a.id), '{}') into revived from again a;
+    select coalesce(array_agg(a.id), '{}') into revived from restored a;
     update deliveries d set status = 'pending', due_at = now(), owed_by = pg_current_xact_id()
-    where d.id = any (owed) and d.receipt_id = any (revived) and d.status = 'void';
+    where d.id = any (delivery_ids) and d.receipt_id = any (revived) and d.status = 'void';
     perform erase_events(array(
         select r.id from receipts r
         where r.id = any (revived) and (select j.erased_at is not null from journal j

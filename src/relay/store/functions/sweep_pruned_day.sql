@@ -6,13 +6,13 @@ create or replace function sweep_pruned_day(p_day date, p_after uuid, p_last uui
 returns table (reached uuid, receipts bigint, deliveries bigint) language plpgsql as $$
 #variable_conflict use_column
 declare
-    over uuid[];
-    furthest uuid;
-    parts uuid[];
-    swept bigint;
-    parts_swept bigint;
+    receipt_ids uuid[];
+    last_id uuid;
+    delivery_ids uuid[];
+    deleted_receipts bigint;
+    deleted_deliveries bigint;
 begin
-    select array_agg(n.id), max(n.id::text)::uuid into over, furthest
+    select array_agg(n.id), max(n.id::text)::uuid into receipt_ids, last_id
     from (
         select c.id, sum(greatest(c.expected, 1)) over (order by c.id) - greatest(c.expected, 1) as before
         from (
@@ -23,25 +23,25 @@ begin
         ) c
     ) n
     where n.before < p_batch;
-    if over is null then
+    if receipt_ids is null then
         return;
     end if;
-    parts := deliveries_of(over);
-    perform from deliveries d where d.id = any (parts) order by d.id for update of d;
-    perform from receipts r where r.id = any (over) order by r.id for update;
-    over := array(select x.id from unnest(over) as x (id)
+    delivery_ids := deliveries_of(receipt_ids);
+    perform from deliveries d where d.id = any (delivery_ids) order by d.id for update of d;
+    perform from receipts r where r.id = any (receipt_ids) order by r.id for update;
+    receipt_ids := array(select x.id from unnest(receipt_ids) as x (id)
                   except
                   select d.receipt_id from deliveries d
-                  where d.id = any (parts) and d.status in ('pending', 'in_flight'));
-    parts := deliveries_of(over);
-    delete from event_subjects s where s.receipt_id = any (over);
-    delete from past_generations g where g.delivery_id = any (parts);
+                  where d.id = any (delivery_ids) and d.status in ('pending', 'in_flight'));
+    delivery_ids := deliveries_of(receipt_ids);
+    delete from event_subjects s where s.receipt_id = any (receipt_ids);
+    delete from past_generations g where g.delivery_id = any (delivery_ids);
     -- Deleting a dead letter that blocks its ordering key releases the key.
     insert into order_marks (endpoint_id, order_key)
-    select d.endpoint_id, d.order_key from deliveries d where d.id = any (parts) and d.order_key is not null;
-    delete from deliveries d where d.id = any (parts);
-    get diagnostics parts_swept = row_count;
-    delete from receipts r where r.id = any (over);
-    get diagnostics swept = row_count;
-    return query select furthest, swept, parts_swept;
+    select d.endpoint_id, d.order_key from deliveries d where d.id = any (delivery_ids) and d.order_key is not null;
+    delete from deliveries d where d.id = any (delivery_ids);
+    get diagnostics deleted_deliveries = row_count;
+    delete from receipts r where r.id = any (receipt_ids);
+    get diagnostics deleted_receipts = row_count;
+    return query select last_id, deleted_receipts, deleted_deliveries;
 end $$;

@@ -16,22 +16,22 @@ create or replace function track_failures(
 declare
     events jsonb := '[]';
     batch record;
-    known endpoint_state;
+    old_state endpoint_state;
     s endpoint_state;
-    place integer;
+    ordinal integer;
 begin
     for batch in
-        select o.endpoint, array_agg(o.place order by o.place) as places
+        select o.endpoint, array_agg(o.ordinal order by o.ordinal) as ordinals
         from unnest(o_delivery, o_token, o_endpoint, o_class, o_error_class) with ordinality
-            as o (delivery, token, endpoint, class, error_class, place)
+            as o (delivery, token, endpoint, class, error_class, ordinal)
         join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
         where o.endpoint = any (p_endpoints) and (o.class = 'success' or o.error_class is distinct from 'cut_short')
         group by o.endpoint order by o.endpoint
     loop
-        select k.* into known from endpoint_state k where k.endpoint_id = batch.endpoint;
-        s := known;
-        foreach place in array batch.places loop
-            if o_class[place] = 'success' then
+        select k.* into old_state from endpoint_state k where k.endpoint_id = batch.endpoint;
+        s := old_state;
+        foreach ordinal in array batch.ordinals loop
+            if o_class[ordinal] = 'success' then
                 s.failing_since := null;
                 s.failed_attempts := null;
                 s.failed_delivery := null;
@@ -40,23 +40,23 @@ begin
                 s.failing_since := coalesce(s.failing_since, now());
                 continue when s.failing_reported_at >= s.failing_since;
             end if;
-            continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[place]);
+            continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[ordinal]);
 
-            if o_class[place] = 'success' then
+            if o_class[ordinal] = 'success' then
                 s.failing_reported_at := null;
                 events := events || jsonb_build_object(
                     'type', 'relay.endpoint.recovered', 'endpoint_id', s.endpoint_id,
-                    'delivery_id', o_delivery[place]);
+                    'delivery_id', o_delivery[ordinal]);
             else
                 s.failed_attempts := coalesce(s.failed_attempts, 0) + 1;
-                s.failed_delivery := o_delivery[place];
+                s.failed_delivery := o_delivery[ordinal];
                 if s.failed_attempts >= 3 then
                     s.failing_reported_at := greatest(now(), s.failing_since);
                     events := events || failing_event(s);
                 end if;
             end if;
         end loop;
-        continue when s is not distinct from known;
+        continue when s is not distinct from old_state;
         update endpoint_state k
         set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
             failing_reported_at = s.failing_reported_at

@@ -14,24 +14,24 @@ create or replace function void_events(
 ) returns table (receipt uuid, result text) language plpgsql as $$
 #variable_conflict use_column
 declare
-    promised boolean := coalesce(p_promise = current_setting('synchronous_standby_names'), false);
+    is_guaranteed boolean := coalesce(p_promise = current_setting('synchronous_standby_names'), false);
     timeline bigint := ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
     certain integer;
     possible integer;
-    owed uuid[] := deliveries_of(p_receipts);
+    delivery_ids uuid[] := deliveries_of(p_receipts);
     voided uuid[];
 begin
-    perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
+    perform from deliveries d where d.id = any (delivery_ids) order by d.id for no key update of d;
     perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
     -- A replay may have added deliveries before the receipts were locked.
-    owed := deliveries_of(p_receipts);
+    delivery_ids := deliveries_of(p_receipts);
 
     select count(*) into certain from listed_standbys l where l.flushed >= pg_current_wal_flush_lsn();
     select count(*) into possible
     from (select s.name, max(s.flushed) as flushed
           from (select l.name, l.flushed from listed_standbys l
                 union all
-                select lower(w.application_name), w.flush_lsn from pg_stat_replication w where not promised
+                select lower(w.application_name), w.flush_lsn from pg_stat_replication w where not is_guaranteed
                 union all
                 select t.slot_name::text, t.restart_lsn from pg_replication_slots t
                 where t.slot_type = 'physical' and t.slot_name = any (p_names)) s
@@ -44,19 +44,19 @@ begin
             select r.id from receipts r
             where r.id = any (p_receipts) and (r.outcome is null or r.outcome = 'no_subscribers') and r.routed_at is null
             except
-            select d.receipt_id from deliveries d where d.id = any (owed) and d.status in ('delivered', 'dead')
+            select d.receipt_id from deliveries d where d.id = any (delivery_ids) and d.status in ('delivered', 'dead')
         );
         update deliveries d
         set status = 'void', lease_token = null, lease_until = null, attempts = 0, generation_attempts = 0,
             generation_started_at = null
-        where d.id = any (owed) and d.receipt_id = any (voided);
+        where d.id = any (delivery_ids) and d.receipt_id = any (voided);
         update receipts r set void_at = now(), unrouted_at = null, outcome = null, closed_at = null
         where r.id = any (voided);
     end if;
     return query
         -- An event that only a failed primary had is missing here, and counts as void.
         select v.id, case when r.id is null or v.id = any (voided) then 'void'
-                          when timeline = p_timeline and promised and certain >= p_standbys then 'confirmed'
+                          when timeline = p_timeline and is_guaranteed and certain >= p_standbys then 'confirmed'
                           else 'unknown' end
         from unnest(p_receipts) as v (id) left join receipts r on r.id = v.id;
 end $$;

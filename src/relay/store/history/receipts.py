@@ -224,7 +224,7 @@ class ReceiptReader:
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
-    held, awaited = bool(row["lane_held"]), row["awaited"]
+    held, awaited = row["held_reason"] is not None, row["awaited"]
     return DeliveryView(
         id=row["id"],
         receipt_id=row["receipt_id"],

@@ -43,8 +43,8 @@ class SignalRollup:
         async with self._try_lock() as connection:
             if connection is None:
                 return 0
-            deleted: int = await connection.fetchval(statements.text("forget_signals"), signals.BASELINE_DAYS, batch)
-            for (tenant,) in await connection.fetch(statements.text("lately_removed_tenants")):
+            deleted: int = await connection.fetchval(statements.text("prune_signals"), signals.BASELINE_DAYS, batch)
+            for (tenant,) in await connection.fetch(statements.text("recently_removed_tenants")):
                 await delete_tenant_signals(connection, tenant)
             return deleted
 
@@ -57,7 +57,7 @@ class SignalRollup:
     async def _try_lock(self) -> AsyncIterator[Connection | None]:
         """Open a transaction that holds the rollup lock. Yield None if another process holds it."""
         async with self._database.transaction() as connection:
-            yield connection if await connection.fetchval(statements.text("try_signal_days")) else None
+            yield connection if await connection.fetchval(statements.text("try_rollup_lock")) else None
 
     async def _roll_up_commits(self, day: date) -> None:
         """Compute a day's range of p99 commit latencies. Read one hour at a time to avoid blocking the event loop."""
@@ -77,4 +77,4 @@ class SignalRollup:
             return
         low, high = (signals.quantile(p99s, quantile) for quantile in signals.DAILY_QUANTILES)
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("keep_commit_day"), day, commits, low, high)
+            await connection.execute(statements.text("save_commit_day"), day, commits, low, high)

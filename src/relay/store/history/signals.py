@@ -136,7 +136,9 @@ class SignalStore:
 
     async def read(self, tenant: str) -> SignalsSnapshot:
         async with self._database.connection() as connection:
-            processes = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
+            processes = await connection.fetchrow(
+                statements.text("count_running_processes"), GATEWAY_SESSION, PRESENT_SECONDS
+            )
             assert processes is not None, "expected one row, got none"
             commit, commits = await _commit(connection)
             oldest, receipt = await self._oldest_open(connection, tenant)
@@ -153,7 +155,8 @@ class SignalStore:
                 inflow=inflow,
                 more_inflow=more,
                 accepted_per_second=await _accepted(connection, tenant, processes["now"]),
-                acked_per_second=await connection.fetchval(statements.text("acked_lately"), tenant) / ACKED_SECONDS,
+                acked_per_second=await connection.fetchval(statements.text("count_recent_acks"), tenant)
+                / ACKED_SECONDS,
                 depth=await _depth(connection, tenant),
                 queues=await _queue_summary(connection, tenant),
                 gateways=processes["gateways"],
@@ -172,7 +175,7 @@ class SignalStore:
     async def aggregate_dead_letters(self) -> int:
         """Aggregate a batch of newly recorded dead letters by minute, and return the number of rows processed."""
         async with self._database.connection() as connection:
-            added: int = await connection.fetchval(statements.text("add_up_dead_letters"), AGGREGATION_BATCH_SIZE)
+            added: int = await connection.fetchval(statements.text("aggregate_dead_letters"), AGGREGATION_BATCH_SIZE)
         return added
 
     async def _oldest_open(self, connection: Connection, tenant: str) -> tuple[Signal, UUID | None]:
@@ -185,7 +188,7 @@ class SignalStore:
             deadlines.ack_seconds,
         )
         days = await connection.fetch(
-            statements.text("normal_open"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
+            statements.text("oldest_open_baseline"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
         )
         age = 0.0 if row is None else max(row["age"], 0.0)
         marks = signals.OPEN_SECONDS
@@ -194,11 +197,11 @@ class SignalStore:
 
 
 async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
-    await connection.execute(statements.text("forget_signals_of_tenant"), tenant)
+    await connection.execute(statements.text("delete_tenant_signals"), tenant)
 
 
 async def _depth(connection: Connection, tenant: str) -> QueueDepth:
-    row = await connection.fetchrow(statements.text("depth_of_tenant"), tenant, MAX_COUNTED)
+    row = await connection.fetchrow(statements.text("tenant_queue_depth"), tenant, MAX_COUNTED)
     assert row is not None, "expected one row, got none"
     pending, in_flight, dead = (min(row[name], MAX_COUNTED) for name in ("pending", "in_flight", "dead"))
     return QueueDepth(pending, in_flight, dead)
@@ -206,7 +209,7 @@ async def _depth(connection: Connection, tenant: str) -> QueueDepth:
 
 async def _commit(connection: Connection) -> tuple[Signal, int]:
     rows = await connection.fetch(statements.text("recent_commits"), COMMIT_MINUTES)
-    days = await connection.fetch(statements.text("normal_commits"), signals.BASELINE_DAYS)
+    days = await connection.fetch(statements.text("commit_baseline"), signals.BASELINE_DAYS)
     p99 = signals.percentile(signals.merge_histograms(row["counts"] for row in rows), 0.99)
     marks = signals.COMMIT_SECONDS
     normal = signals.normal_range([tuple(day) for day in days])
@@ -222,9 +225,9 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
     for row in await connection.fetch(statements.text("recent_dead_letters"), tenant):
         found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
     named = sorted(found, key=lambda each: (each != "", -sum(found[each].values()), each))[:MAX_CONSUMERS]
-    others = await connection.fetch(statements.text("consumers_of_yesterday"), tenant, MAX_CONSUMERS_FROM_YESTERDAY)
+    others = await connection.fetch(statements.text("top_dead_letter_endpoints"), tenant, MAX_CONSUMERS_FROM_YESTERDAY)
     named += [row["consumer"] for row in others if row["consumer"] not in found]
-    rows = await connection.fetch(statements.text("normal_dead_letters"), tenant, signals.BASELINE_DAYS, named)
+    rows = await connection.fetch(statements.text("dead_letter_baseline"), tenant, signals.BASELINE_DAYS, named)
     past = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in rows}
     known = await connection.fetch(statements.text("days_counted"), tenant, named)
     days = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in known}
@@ -262,7 +265,7 @@ def _consumer_inflow(
 
 async def _accepted(connection: Connection, tenant: str, now: datetime) -> float:
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    row = await connection.fetchrow(statements.text("accepted_lately"), tenant, since, MAX_ACCEPTED)
+    row = await connection.fetchrow(statements.text("count_recent_events"), tenant, since, MAX_ACCEPTED)
     assert row is not None, "expected one row, got none"
     if row["events"] < MAX_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS

@@ -18,7 +18,7 @@ select n.tenant, date_bin('10 seconds', now(), 'epoch'), n.acks
 from unnest($1::text[], $2::bigint[]) as n (tenant, acks) order by n.tenant
 on conflict (tenant, at) do update set acks = c.acks + excluded.acks;
 
--- name: add_up_dead_letters
+-- name: aggregate_dead_letters
 -- parameters: batch integer
 -- index: dead_letter_minutes_pkey
 -- Move new dead-letter records into per-minute totals. Skip rows that another process has locked, and drop rows of
@@ -38,7 +38,7 @@ with taken as (
 )
 select count(*) from taken;
 
--- name: keep_oldest_open
+-- name: save_oldest_open
 -- parameters: tenants text[], ages double precision[]
 -- index: open_receipt_days_pkey
 -- Keep each tenant's maximum age for the current five-minute slot. The row with an empty tenant records which slots
@@ -58,7 +58,7 @@ set oldest = array(select greatest(a.before, a.new)
 where exists (select from unnest(o.oldest, excluded.oldest) as a (before, new)
               where a.new is not null and a.new > coalesce(a.before, '-infinity'));
 
--- name: try_signal_days
+-- name: try_rollup_lock
 -- parameters:
 -- index:
 -- Try to take the rollup lock until the transaction ends, without waiting.
@@ -82,7 +82,7 @@ order by m.day;
 -- index: commit_minutes_pkey
 select c.minute, c.commits, c.counts from commit_minutes c where c.minute >= $1 and c.minute < $2 order by c.minute;
 
--- name: keep_commit_day
+-- name: save_commit_day
 -- parameters: day date, commits bigint, low seconds, high seconds
 -- index: commit_days_pkey
 insert into commit_days (day, commits, low, high) values ($1, $2, $3, $4)
@@ -112,7 +112,7 @@ on conflict (tenant, day, consumer) do update
 set letters = excluded.letters, low = excluded.low, high = excluded.high
 where d.letters is distinct from excluded.letters;
 
--- name: forget_signals
+-- name: prune_signals
 -- parameters: days integer, batch integer
 -- index: commit_minutes_pkey, dead_letter_minutes_minute, acks_counted_at, commit_days_pkey, open_receipt_days_day, dead_letter_days_day
 -- Delete minutes that are no longer needed for rollups and days outside the normal-range period, up to one batch per
@@ -151,16 +151,16 @@ with minutes as (
 select greatest((select count(*) from minutes), (select count(*) from letters), (select count(*) from acks),
                 (select count(*) from days), (select count(*) from open_days), (select count(*) from letter_days));
 
--- name: lately_removed_tenants
+-- name: recently_removed_tenants
 -- parameters:
 -- index:
 -- A concurrent aggregation may have written rows for these tenants after their removal.
 select t.id from tenants t where t.removed_at > now() - interval '1 day';
 
--- name: forget_signals_of_tenant
+-- name: delete_tenant_signals
 -- parameters: tenant
 -- index: dead_letter_minutes_pkey, dead_letter_days_pkey, open_receipt_days_pkey, acks_counted_pkey, attempt_stats_pkey
--- Records that are not aggregated yet are dropped by add_up_dead_letters.
+-- Records that are not aggregated yet are dropped by aggregate_dead_letters.
 with minutes as (
     delete from dead_letter_minutes m where m.tenant = $1
 ), days as (
@@ -178,7 +178,7 @@ delete from acks_counted a where a.tenant = $1;
 select c.commits, c.counts from commit_minutes c
 where c.minute > now() - $1::integer * interval '1 minute' and c.minute <= now();
 
--- name: normal_commits
+-- name: commit_baseline
 -- parameters: days integer
 -- index: commit_days_pkey
 select d.low, d.high from commit_days d
@@ -195,7 +195,7 @@ cross join lateral oldest_open_delivery(e.id, s.status, e.retry, $2, $3, $4) d
 where e.tenant = $1 and e.removed_at is null and e.status = 'active'
 order by d.committed_at limit 1;
 
--- name: normal_open
+-- name: oldest_open_baseline
 -- parameters: tenant, days integer, low share double precision, high share double precision
 -- index: open_receipt_days_pkey, tenants_pkey
 -- Return the low and high percentiles of the sampled ages for each completed day since the tenant was created.
@@ -227,7 +227,7 @@ group by l.consumer, l.reason
 having sum(l.letters) > 0
 order by l.consumer, l.reason;
 
--- name: consumers_of_yesterday
+-- name: top_dead_letter_endpoints
 -- parameters: tenant, max integer
 -- index: dead_letter_days_pkey
 -- Return the endpoints with the most dead letters yesterday.
@@ -235,7 +235,7 @@ select d.consumer from dead_letter_days d
 where d.tenant = $1 and d.day = (now() at time zone 'UTC')::date - 1
 order by d.letters desc, d.consumer limit $2;
 
--- name: normal_dead_letters
+-- name: dead_letter_baseline
 -- parameters: tenant, days integer, consumers text[]
 -- index: dead_letter_days_pkey
 -- Return the daily lows and highs of each given endpoint that had dead letters.
@@ -264,14 +264,14 @@ cross join lateral (
     select min(e0.created_at) as since from endpoints e0 where e0.tenant = $1 and e0.name = c.consumer
 ) e;
 
--- name: accepted_lately
+-- name: count_recent_events
 -- parameters: tenant, first id, max integer
 -- index: receipts_page
 -- Count the most recent events and return the id of the oldest among them.
 select count(*) as events, (array_agg(r.id order by r.id))[1] as first
 from (select r0.id from receipts r0 where r0.tenant = $1 and r0.id >= $2 order by r0.id desc limit $3) r;
 
--- name: acked_lately
+-- name: count_recent_acks
 -- parameters: tenant
 -- index: acks_counted_pkey, endpoints_page or endpoints_name or endpoints_every_name, recent_attempts_shard
 -- Sum the latest six ten-second intervals that every process has already reported. For a customer, acks_counted has
@@ -295,7 +295,7 @@ with endpoint_queue as materialized (
     select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
            case when f.due_at <= now() then
                case when e.status = 'disabled' then 'disabled' else
-                   coalesce(closed_by(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
+                   coalesce(blocking_limit(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
            end as blocked_by,
            case when e.status = 'active' and f.due_at <= now() and not is_full(s)
                 then extract(epoch from now() - lag_since(e, s, f.due_at))::double precision
@@ -320,7 +320,7 @@ select greatest(max(l.late), 0) as late,
        count(*) filter (where l.has_open_breaker) as open_breakers
 from endpoint_queue l;
 
--- name: depth_of_tenant
+-- name: tenant_queue_depth
 -- parameters: tenant, max integer
 -- index: endpoints_page, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead, receipts_unrouted
 -- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
@@ -344,7 +344,7 @@ select (select count(*) from (
 -- index: tenants_pkey
 select is_customer($1);
 
--- name: processes_now
+-- name: count_running_processes
 -- parameters: session name of a gateway text, present seconds double precision
 -- index:
 -- Count connected gateway workers and dispatchers with a recent heartbeat.

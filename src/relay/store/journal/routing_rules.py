@@ -95,7 +95,7 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
             statements.text("changed_rules"), known.versions.rules, known.mark, known.versions.credentials
         )
     assert row is not None, "the first migration creates the versions row"
-    if not row["follows"]:
+    if not row["is_complete"]:
         return None
     changes = _CHANGES.decode(row["changes"] or "[]")
     rules = known.rules.with_changes(

@@ -67,7 +67,7 @@ select r.id, r.expected, r.acked, r.discarded, r.reason::text as reason, r.outco
        d.dead, d.received, d.retrying, d.next_at,
        (select (select e.name from endpoints e where e.id = t.endpoint_id)
                    || ': ' || coalesce(t.last_error, t.dead_reason::text)
-        from deliveries t where t.id = d.troubled) as trouble
+        from deliveries t where t.id = d.failed_id) as trouble
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0) r
 cross join lateral (
@@ -75,7 +75,7 @@ cross join lateral (
            count(*) filter (where o.received_at is not null and o.status <> 'dead') as received,
            count(*) filter (where o.attempts > 0 and o.received_at is null and o.status <> 'dead') as retrying,
            min(nullif(o.due_at, parked_at())) filter (where o.attempts > 0 and o.status = 'pending') as next_at,
-           (array_agg(o.id) filter (where o.last_error is not null or o.status = 'dead'))[1] as troubled
+           (array_agg(o.id) filter (where o.last_error is not null or o.status = 'dead'))[1] as failed_id
     from (
         select * from deliveries d0
         where r.outcome is null and d0.tenant = $1 and d0.receipt_id = r.id
@@ -93,7 +93,8 @@ cross join lateral (
 -- Return the limits that block each receipt, as in a delivery's `waiting_for`, except that a disabled endpoint gives
 -- `disabled`. Sample up to 100 pending deliveries per receipt, and check each endpoint once.
 with endpoint_queue as materialized (
-    select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts, array_agg(d.due_at) as dues
+    select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts,
+           array_agg(d.due_at) as due_times
     from unnest($2::uuid[]) as w (id)
     cross join lateral (
         select * from deliveries d0
@@ -112,7 +113,7 @@ cross join lateral (
            case when s.endpoint_status = 'active' then s.held_until end as until
     from shown_deliveries s where s.id = l.delivery offset 0
 ) g
-cross join lateral unnest(l.receipts, l.dues) as w (receipt_id, due_at)
+cross join lateral unnest(l.receipts, l.due_times) as w (receipt_id, due_at)
 where w.due_at = parked_at() or g.blocked_by is not null and (g.until is null or g.until > w.due_at);
 
 -- name: void_among

@@ -212,7 +212,7 @@ class JournalVerifier:
         """Store the result of a completed verification so that it can be reported in metrics."""
         async with self._database.connection() as connection:
             await connection.execute(
-                statements.text("keep_verification"),
+                statements.text("save_verification"),
                 verification.ok,
                 verification.tally.events,
                 verification.unaccounted,

@@ -144,78 +144,80 @@ with event as materialized (
                 when d.tenant <> s.tenant or d.journal_day <> s.day then 'delivery_differs'
                 when n.tenant is distinct from d.tenant then 'delivery_without_endpoint'
                 when d.impossible then 'impossible_state'
-                when (d.status = 'void') <> s.void then 'void_mismatch' end as fault
+                when (d.status = 'void') <> s.void then 'void_mismatch' end as violation
     from (select * from delivery d0 where not d0.misplaced) d
     full join event_receipt s on s.id = d.receipt_id
     full join endpoint n on n.id = d.endpoint_id
 ), stored_delivery as materialized (
     select * from paired p where p.id is not null
 ), fan_out as materialized (
-    select o.receipt_id, count(*) as made, count(*) filter (where o.status = 'delivered') as delivered,
+    select o.receipt_id, count(*) as created, count(*) filter (where o.status = 'delivered') as delivered,
            count(*) filter (where o.status in ('pending', 'in_flight')) as waiting,
            count(*) filter (where o.status = 'dead') as dead, count(*) filter (where o.discarded) as discarded
     from stored_delivery o group by o.receipt_id
 ), whole as materialized (
-    select s.*, coalesce(f.made, 0) as made, coalesce(f.delivered, 0) as delivered, coalesce(f.waiting, 0) as waiting,
-           coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as given_up,
-           s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.made, 0) as complete,
-           case when s.outcome = 'no_subscribers' then s.expected else greatest(s.expected, 1) end as wanted,
+    select s.*, coalesce(f.created, 0) as created, coalesce(f.delivered, 0) as delivered,
+           coalesce(f.waiting, 0) as waiting,
+           coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as discarded_deliveries,
+           s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.created, 0) as complete,
+           case when s.outcome = 'no_subscribers' then s.expected else greatest(s.expected, 1) end as required,
            -- Count finished deliveries. An unrouted event counts its single dead letter instead.
            coalesce(f.delivered, 0) + case when s.expected = 0 then s.discarded else coalesce(f.discarded, 0) end as settled
     from event_receipt s full join fan_out f on f.receipt_id = s.id
 ), pruned as (
-    select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as lately, count(*) > 0 as ever
+    select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as is_recent, count(*) > 0 as has_pruned
     from pruned_ranges p where p.day = $3 and p.by_retention
 ), classified as materialized (
-    select w.id, w.made, w.expected, w.waiting, w.void, array[
+    select w.id, w.created, w.expected, w.waiting, w.void, array[
         not w.intact,
         not w.has_receipt,
-        not w.has_event and not p.ever,
-        not w.has_event and p.ever and (w.waiting > 0 or not p.lately),
+        not w.has_event and not p.has_pruned,
+        not w.has_event and p.has_pruned and (w.waiting > 0 or not p.is_recent),
         w.differs,
-        w.has_event and w.made < w.expected,
-        w.has_event and w.made > w.expected,
-        w.complete and (w.acked <> w.delivered or w.expected > 0 and w.discarded <> w.given_up),
-        w.complete and w.closed and case when w.outcome = 'expired' then w.waiting > 0 else w.settled < w.wanted end,
-        w.complete and not w.closed and w.settled >= w.wanted,
-        w.void and w.closed or w.complete and w.closed and w.outcome <> 'expired' and w.settled >= w.wanted
+        w.has_event and w.created < w.expected,
+        w.has_event and w.created > w.expected,
+        w.complete and (w.acked <> w.delivered or w.expected > 0 and w.discarded <> w.discarded_deliveries),
+        w.complete and w.closed and case when w.outcome = 'expired' then w.waiting > 0 else w.settled < w.required end,
+        w.complete and not w.closed and w.settled >= w.required,
+        w.void and w.closed or w.complete and w.closed and w.outcome <> 'expired' and w.settled >= w.required
             and w.outcome <> case when w.settled > w.delivered then 'closed_incomplete'::receipt_outcome
                                   when w.expected = 0 then 'no_subscribers'
                                   when w.redriven then 'delivered_after_redrive' else 'delivered' end,
-        w.complete and w.unrouted <> (w.expected = 0 and w.discarded = 0 and not w.closed)] as verdicts
+        w.complete and w.unrouted <> (w.expected = 0 and w.discarded = 0 and not w.closed)] as checks
     from whole w cross join pruned p where w.id is not null
-), fault as (
+), violation as (
     select k.kind, j.id, k.deliveries
     from classified j cross join lateral unnest(
-        j.verdicts,
+        j.checks,
         '{hash_mismatch,event_without_receipt,receipt_without_event,leftover_receipt,receipt_differs,missing_deliveries,
           surplus_deliveries,counters_differ,closed_but_owed,open_but_settled,wrong_outcome,unexplained_no_route}'::text[],
-        array[0, greatest(j.made, 1), greatest(j.made, j.expected), j.waiting, 0,
-              case when j.void then 0 else j.expected - j.made end, case when j.void then 0 else j.made - j.expected end,
+        array[0, greatest(j.created, 1), greatest(j.created, j.expected), j.waiting, 0,
+              case when j.void then 0 else j.expected - j.created end,
+              case when j.void then 0 else j.created - j.expected end,
               0, 0, 0, 0, 0]) as k (found, kind, deliveries)
-    where true = any (j.verdicts) and k.found
+    where true = any (j.checks) and k.found
     union all
-    select o.fault, o.id, 1 from stored_delivery o where o.fault <> 'delivery_without_receipt'
+    select o.violation, o.id, 1 from stored_delivery o where o.violation <> 'delivery_without_receipt'
     union all
-    select case when p.ever then 'leftover_delivery' else o.fault end, o.id,
-           case when not p.ever or o.status in ('pending', 'in_flight') then 1 else 0 end
+    select case when p.has_pruned then 'leftover_delivery' else o.violation end, o.id,
+           case when not p.has_pruned or o.status in ('pending', 'in_flight') then 1 else 0 end
     from stored_delivery o cross join pruned p
-    where o.fault = 'delivery_without_receipt'
-      and (not p.ever or not p.lately or o.status in ('pending', 'in_flight'))
+    where o.violation = 'delivery_without_receipt'
+      and (not p.has_pruned or not p.is_recent or o.status in ('pending', 'in_flight'))
     union all
     select 'misplaced_delivery', d.id, 1 from delivery d where d.misplaced
 )
 select f.kinds, f.ids, f.deliveries, t.*
 from (select coalesce(array_agg(g.kind), '{}') as kinds, coalesce(array_agg(g.id), '{}') as ids,
              coalesce(array_agg(g.deliveries), '{}') as deliveries
-      from fault g) f
+      from violation g) f
 cross join (
     select count(*) filter (where not w.void) as events, count(*) filter (where w.void) as void,
            coalesce(sum(w.expected) filter (where not w.void), 0) as matched,
            coalesce(sum(w.delivered) filter (where not w.void), 0)::bigint as delivered,
            coalesce(sum(w.waiting) filter (where not w.void), 0)::bigint as waiting,
            coalesce(sum(w.dead) filter (where not w.void), 0)::bigint as dead,
-           coalesce(sum(w.given_up) filter (where not w.void), 0)::bigint as discarded,
+           coalesce(sum(w.discarded_deliveries) filter (where not w.void), 0)::bigint as discarded,
            count(*) filter (where not w.void and w.expected = 0 and w.outcome is distinct from 'no_subscribers')
                as no_route
     from whole w where w.has_event
@@ -244,7 +246,7 @@ select (select l.tenant from last l) as last_tenant, (select l.source from last 
        (select l.key from last l) as last_key, array(select v.tenant from orphaned v) as tenants,
        array(select v.source from orphaned v) as sources, array(select v.key from orphaned v) as keys;
 
--- name: keep_verification
+-- name: save_verification
 -- parameters: ok, events, unaccounted, faults
 -- index: last_verification_pkey
 insert into last_verification (ok, events, unaccounted, faults) values ($1, $2, $3, $4)

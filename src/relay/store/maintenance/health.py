@@ -160,7 +160,7 @@ class QueueReporter:
         """Store the age of each tenant's oldest open receipt, as of the last measurement."""
         oldest = self._oldest_open
         await self._connection.execute(
-            statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds
+            statements.text("save_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds
         )
 
 
@@ -245,13 +245,13 @@ class HealthStore:
         """Record a heartbeat and return the database's current time."""
         async with self._database.connection() as connection:
             current_time: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
-            await connection.execute(statements.text("forget_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
+            await connection.execute(statements.text("prune_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
         return current_time
 
     async def present(self, kind: str) -> int:
         """Count the processes of this kind with a recent heartbeat."""
         async with self._database.connection() as connection:
-            count: int = await connection.fetchval(statements.text("count_present"), kind, PRESENT_SECONDS)
+            count: int = await connection.fetchval(statements.text("count_recent_heartbeats"), kind, PRESENT_SECONDS)
         return count
 
     async def heartbeats(self) -> tuple[Heartbeat, ...]:
@@ -338,7 +338,7 @@ async def _max_lag(connection: Connection, scan_size: int, timeout: float) -> fl
 
 
 async def _sample_lag(connection: Connection, after: UUID, scan_size: int, timeout: float | None = None) -> LagSample:
-    row = await connection.fetchrow(statements.text("measure_lateness"), after, scan_size, timeout=timeout)
+    row = await connection.fetchrow(statements.text("measure_lag"), after, scan_size, timeout=timeout)
     assert row is not None, "expected one row, got none"
     return LagSample(row["late"], row["last"])
 

@@ -20,12 +20,12 @@ select clock_timestamp();
 select (pg_current_wal_insert_lsn() - '0/0'::pg_lsn)::bigint as bytes,
        pg_snapshot_xmax(pg_current_snapshot())::text::bigint as transactions;
 
--- name: forget_heartbeats
+-- name: prune_heartbeats
 -- parameters: older than seconds
 -- index: heartbeats_pkey
 delete from heartbeats where reported_at < now() - $1 * interval '1 second';
 
--- name: count_present
+-- name: count_recent_heartbeats
 -- parameters: kind text, present seconds double precision
 -- index:
 select count(*) from heartbeats where kind = $1 and reported_at > now() - $2 * interval '1 second';
@@ -148,7 +148,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        days_ahead('journal') as journal_days_ahead, days_ahead('delivery_attempts') as attempt_days_ahead,
        (select v.unaccounted from last_verification v) as unaccounted;
 
--- name: measure_lateness
+-- name: measure_lag
 -- parameters: after endpoint uuid, max endpoints integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Return the longest lag in seconds of any delivery among the next endpoints after the given one. It is negative

@@ -84,7 +84,7 @@ select * from sweep_pruned_day($1, $2, $3, $4);
 -- parameters: day date, pruned_at
 -- index: old_days_pkey
 -- Do nothing if the day was pruned again in the meantime. Delete the record of a day that has no events left.
-with forgotten as (
+with deleted as (
     delete from old_days o where o.day = $1 and o.pruned_at = $2 and o.kept = 0
 )
 update old_days o set swept_at = now() where o.day = $1 and o.pruned_at = $2 and o.kept > 0;
@@ -107,7 +107,7 @@ select (select count(*) from partitions_of('delivery_attempts') p
 -- index: deliveries_pending or deliveries_to_pending, deliveries_leased
 -- Detach expired previous secrets, and all secrets of a removed endpoint with no backlog. If a revived event later
 -- adds a delivery for that endpoint, the reaper dead-letters it without sending.
-with over as materialized (
+with obsolete as materialized (
     select e.id, r.removed from endpoints e
     cross join lateral (
         select coalesce(e.removed_at < now() - $2::double precision * interval '1 second', false)
@@ -124,14 +124,14 @@ update endpoints e
 set previous_secret_id = null, previous_secret_expires_at = null,
     secret_id = case when not o.removed then e.secret_id end,
     config_secret_id = case when not o.removed then e.config_secret_id end
-from over o where e.id = o.id
+from obsolete o where e.id = o.id
 returning e.id;
 
 -- name: detach_source_secrets
 -- parameters: batch integer, grace seconds
 -- index:
 -- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.
-with over as materialized (
+with obsolete as materialized (
     select s.id from sources s
     where s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
        or ((s.secret_id is not null or s.previous_secret_id is not null)
@@ -142,10 +142,10 @@ with over as materialized (
 update sources s
 set previous_secret_id = null, previous_secret_sha256 = null, previous_secret_expires_at = null,
     secret_id = case when s.removed_at is null then s.secret_id end
-from over o where s.id = o.id
+from obsolete o where s.id = o.id
 returning s.id;
 
--- name: forget_secrets
+-- name: delete_unused_secrets
 -- parameters: batch integer, grace seconds
 -- index: secrets_pkey, endpoints_secret, endpoints_previous_secret, endpoints_config_secret, sources_secret_id, sources_previous_secret
 -- Delete unreferenced secrets. A secret is inserted in the same transaction as its reference and is never referenced

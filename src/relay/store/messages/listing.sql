@@ -8,7 +8,7 @@
 -- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel
 -- index: receipts_page, journal_pkey
 with seen as materialized (
-    select r.*, row_number() over () as place from (
+    select r.*, row_number() over () as scan_order from (
         (select r.id, r.type, r.journal_day, r.void_at from receipts r
          where $is_ascending::boolean and (r.tenant, r.id) > ($tenant, $low_id::uuid)
            and (r.tenant, r.id) < ($tenant, $high_id::uuid)
@@ -20,21 +20,22 @@ with seen as materialized (
          order by r.tenant desc, r.id desc limit $window)
     ) r
 )
-select (select s.id from seen s where s.place = $window::bigint) as reached,
-       array(select s.id from (select * from seen order by place offset 0) s
+select (select s.id from seen s where s.scan_order = $window::bigint) as reached,
+       array(select s.id from (select * from seen order by scan_order offset 0) s
              cross join lateral (
                  select j0.channels from journal j0 where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
              ) j
              where s.void_at is null and ($types::text[] is null or s.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
-             order by s.place limit $limit) as found;
+             order by s.scan_order limit $limit) as found;
 
 -- name: walk_endpoint_messages
 -- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, endpoint, statuses
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
--- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are omitted.
+-- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are
+-- omitted.
 with seen as materialized (
-    select d.*, row_number() over (order by case when $is_ascending::boolean then d.id end, d.id desc) as place
+    select d.*, row_number() over (order by case when $is_ascending::boolean then d.id end, d.id desc) as scan_order
     from unnest($statuses::text[]::delivery_status[]) as s (status)
     cross join lateral (
         (select d.id, d.receipt_id, d.journal_day from deliveries_to($endpoint::uuid, s.status) d
@@ -48,8 +49,9 @@ with seen as materialized (
          order by d.endpoint_id desc, d.id desc limit $window)
     ) d
 )
-select (select s.receipt_id from seen s where s.place = $window::bigint) as reached,
-       array(select s.receipt_id from (select * from seen where place <= $window::bigint order by place offset 0) s
+select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as reached,
+       array(select s.receipt_id
+             from (select * from seen where scan_order <= $window::bigint order by scan_order offset 0) s
              cross join lateral (
                  select j0.tenant, j0.type, j0.channels from journal j0
                  where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
@@ -60,7 +62,7 @@ select (select s.receipt_id from seen s where s.place = $window::bigint) as reac
              ) a
              where j.tenant = $tenant and ($types::text[] is null or j.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
-             order by s.place limit $limit) as found;
+             order by s.scan_order limit $limit) as found;
 
 -- name: read_messages
 -- parameters: tenant, receipts uuid[], max payload bytes (null: no payloads), endpoint or null

@@ -23,10 +23,10 @@ with recursive dispatchers as materialized (
     where kind = $5 and reported_at > now() - $6 * interval '1 second'
 ), endpoint_queue as (
     select $1::uuid as endpoint_id, 0 as capacity, false as suspect, false as is_unmarked, null::text as block_marker,
-           0 as visits, 0 as opens
+           0 as visits, 0 as ready_count
     union all
     select n.endpoint_id, coalesce(g.capacity, 0), coalesce(g.suspect, false), coalesce(g.is_unmarked, false),
-           g.block_marker, l.visits + 1, l.opens + case when g.capacity > 0 and not g.suspect then 1 else 0 end
+           g.block_marker, l.visits + 1, l.ready_count + case when g.capacity > 0 and not g.suspect then 1 else 0 end
     from endpoint_queue l
     cross join lateral (
         select d.endpoint_id, d.due_at from deliveries d
@@ -43,12 +43,12 @@ with recursive dispatchers as materialized (
                concat_ws(' ', s.opened_at, s.held_until, e.revision) as block_marker
         from endpoints e
         cross join lateral state_of(e.id) s
-        cross join lateral (select closed_by(e, s, $3, now()) as blocked_by) f
-        cross join lateral (select is_doubtful(s, $3, now()) as suspect) d
+        cross join lateral (select blocking_limit(e, s, $3, now()) as blocked_by) f
+        cross join lateral (select is_suspect(s, $3, now()) as suspect) d
         where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and e.transport <> 'pull'
         offset 0
     ) g on true
-    where l.visits < 512 and l.opens < 64
+    where l.visits < 512 and l.ready_count < 64
 )
 select l.endpoint_id, l.capacity, l.suspect, l.is_unmarked, l.block_marker, r.deliveries, r.claims
 from endpoint_queue l

@@ -5,10 +5,12 @@
 --
 -- Both return one row per leased delivery, and one row with null delivery columns for each other endpoint that has
 -- pending deliveries. `seconds` is the time until the endpoint should be visited again. `written_by` is the low 32 bits
--- of the id of the transaction that queued the delivery. It is valid on `timeline` and precedes `before_xid`.
+-- of the id of the transaction that appended the event, and `queued_by` of a later one that queued the delivery, if
+-- any. Both are valid on `timeline` and precede `before_xid`.
 --
--- In `endpoint_state`, `looked_from` is the due time from which claims read the queue (see scans.sql). `found_closed_at`
--- and `found_closed_reason` record that a limit blocks the endpoint, whereas a `closed` circuit breaker blocks nothing.
+-- In `endpoint_state`, `looked_from` is the due time from which claims read the queue (see scans.sql).
+-- `found_closed_at` and `found_closed_reason` record that a limit blocks the endpoint, whereas a `closed` circuit
+-- breaker blocks nothing.
 
 -- name: claim_unblocked
 -- parameters: endpoints, busy, windows, shares, token, lease_seconds, quorum
@@ -21,8 +23,8 @@ with locked as materialized (
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
         as r (endpoint_id, busy, window_size, share)
     cross join lateral (
-        select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as looked_from,
-               available_tokens(e, s, now()) as tokens, is_doubtful(s, false, now()) as is_suspect, e.max_in_flight,
+        select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as scan_from,
+               available_tokens(e, s, now()) as tokens, is_suspect(s, false, now()) as is_suspect, e.max_in_flight,
                e.revision, (e.previous_secret_expires_at > now()) is true as sign_with_previous,
                e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and s.breaker = 'closed'
                    and (s.held_until > now() or s.tokens < 1) is not true and s.found_closed_at is null
@@ -39,7 +41,7 @@ with locked as materialized (
     select l.*, p.*, date_part('epoch', (
                select d.due_at from deliveries d
                where d.status = 'pending' and d.endpoint_id = l.endpoint_id
-                 and d.due_at >= coalesce(p.first_due, l.looked_from)
+                 and d.due_at >= coalesce(p.first_due, l.scan_from)
                order by d.due_at offset p.rows limit 1
            ) - now()) as seconds
     from locked l
@@ -47,7 +49,7 @@ with locked as materialized (
         select array_agg(q.id) as ids, count(*) as rows, min(q.due_at) as first_due, max(q.due_at) as last_due
         from (
             select d.id, d.due_at from deliveries d
-            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at between l.looked_from and now()
+            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at between l.scan_from and now()
             order by d.due_at limit greatest(least(l.share, l.slots, floor(l.tokens + 1e-9)::integer), 0)
             for no key update skip locked
         ) q
@@ -64,9 +66,9 @@ with locked as materialized (
               d.generation_started_at, d.owed_by, d.internal_failures, d.cut_short_tries
 ), spent as (
     update endpoint_state s
-    set tokens = p.tokens - p.rows, tokens_at = looked_at(s.tokens_at, now()),
+    set tokens = p.tokens - p.rows, tokens_at = next_tokens_at(s.tokens_at, now()),
         full_at = case when p.rows >= p.slots then now() end,
-        looked_from = greatest(claimed_before(p.first_due, p.last_due), p.looked_from),
+        looked_from = greatest(claimed_before(p.first_due, p.last_due), p.scan_from),
         -- Refresh this now, so that recording a success needs no second write. A failed or throttled attempt clears it.
         answered_at = case when p.is_suspect then s.answered_at else now() end,
         -- A rarely used endpoint has few row versions to skip. Keeping its key avoids an index entry.
@@ -77,7 +79,8 @@ with locked as materialized (
 select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_full, p.revision, p.sign_with_previous,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid, j.*, (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
+       d.owed_by::xid as queued_by, j.*,
+       (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from picked p
 left join leased d on d.endpoint_id = p.endpoint_id
@@ -89,14 +92,14 @@ left join lateral event_to_send(current_date, d.receipt_id) j on true;
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
 with visited as (
-    -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_doubtful.
+    -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_suspect.
     select r.endpoint_id, v.*
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[]) as r (endpoint_id, busy, window_size)
     cross join lateral (
-        select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason,
-               is_doubtful(s, $use_breaker, now()) as is_suspect,
+        select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason as marked_block,
+               is_suspect(s, $use_breaker, now()) as is_suspect,
                least(e.max_in_flight, r.window_size) - r.busy as slots,
-               closed_by(e, s, $use_breaker, now()) as blocked_by,
+               blocking_limit(e, s, $use_breaker, now()) as blocked_by,
                claimable_at(e, s, d.due_at, $use_breaker) as claimable_at,
                e.removed_at is null and e.transport <> 'pull' as is_pushed
         from state_of(r.endpoint_id) s
@@ -112,7 +115,7 @@ with visited as (
     where v.is_pushed
 ), checked as (
     -- Apply this process's concurrency limits: one per endpoint, and one for all suspect endpoints together.
-    select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.found_closed_reason, v.is_suspect, v.claimable_at,
+    select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.marked_block, v.is_suspect, v.claimable_at,
            case when v.is_suspect then 1 else v.slots end as slots,
            case when v.blocked_by is not null then v.blocked_by
                 when v.slots <= 0 or v.is_suspect and $suspect_limit < count(*) filter (
@@ -131,7 +134,8 @@ with visited as (
     from checked c
     left join lateral (
         select e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
-               available_tokens(e, s, now()) as tokens, closed_by(e, s, $use_breaker, now()) is not null as is_blocked,
+               available_tokens(e, s, now()) as tokens,
+               blocking_limit(e, s, $use_breaker, now()) is not null as is_blocked,
                case when c.blocked_by <> coalesce(s.found_closed_reason, '') then e.name end as newly_blocked,
                case when $use_breaker and s.breaker <> 'closed' then
                    now() + (coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds) * interval '1 second'
@@ -139,12 +143,12 @@ with visited as (
                case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null then
                    blocks_until(e, s, c.due_at, now())
                end as past_blocks,
-               s.looked_from, s.redrive_from, s.redrive_before, s.redrive_turn
+               s.looked_from as scan_from, s.redrive_from, s.redrive_before, s.redrive_turn
         from endpoint_state s
         join endpoints e on e.id = c.endpoint_id
         where s.endpoint_id = c.endpoint_id and s.claimed_second >= c.claimed_second and c.due_at <= now()
           and (c.blocked_by is null
-               or c.blocked_by <> coalesce(c.found_closed_reason, '')
+               or c.blocked_by <> coalesce(c.marked_block, '')
                   and (c.blocked_by <> 'endpoint_concurrency' or c.endpoint_id = any ($stuck_endpoints::uuid[])))
         for no key update of s skip locked
     ) l on true
@@ -192,15 +196,15 @@ with visited as (
     -- Spend a rate limit token per delivery, start the circuit breaker's probe, or mark the block.
     update endpoint_state s
     set tokens = case when p.rows > 0 then p.tokens - p.rows else s.tokens end,
-        tokens_at = case when p.rows > 0 then looked_at(s.tokens_at, now()) else s.tokens_at end,
+        tokens_at = case when p.rows > 0 then next_tokens_at(s.tokens_at, now()) else s.tokens_at end,
         breaker = case when p.rows > 0 and p.probe_until is not null then 'half_open' else s.breaker end,
         probe_token = case when p.rows > 0 and p.probe_until is not null then $token else s.probe_token end,
         probe_until = case when p.rows > 0 and p.probe_until is not null then p.probe_until else s.probe_until end,
         full_at = case when p.rows = 0 then s.full_at when p.rows >= p.slots then now() end,
         -- Keep `looked_from` if it was rewound during this claim. A re-drive's deliveries are not taken in due order.
-        looked_from = case when p.rows = 0 or p.looked_from < p.seen_from then p.looked_from
-                           when p.redrive_from is null then greatest(p.all_before, p.looked_from)
-                           else greatest(least(p.all_before, p.due_at), p.looked_from) end,
+        looked_from = case when p.rows = 0 or p.scan_from < p.seen_from then p.scan_from
+                           when p.redrive_from is null then greatest(p.all_before, p.scan_from)
+                           else greatest(least(p.all_before, p.due_at), p.scan_from) end,
         redrive_from = case when p.redrive_from is null then null
                             when is_redriving(p.endpoint_id, p.redrive_from, p.redrive_before) then p.redrive_from end,
         redrive_turn = (s.redrive_turn + p.rows) % 10,
@@ -224,7 +228,8 @@ select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= 
        r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
-       d.owed_by::xid, j.*, (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
+       d.owed_by::xid as queued_by, j.*,
+       (select case when $quorum::boolean then wal_timeline() else 0 end) as timeline,
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from revisits r
 left join leased d on d.endpoint_id = r.endpoint_id

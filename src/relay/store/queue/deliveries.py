@@ -90,7 +90,9 @@ class Queue:
         """Return the ids of the deliveries whose leases are still valid, after waiting for concurrent updates."""
         async with self._claims.transaction() as connection:
             rows = await connection.fetch(
-                statements.text("lock_held"), [delivery for delivery, _ in leases], [token for _, token in leases]
+                statements.text("lock_leased_deliveries"),
+                [delivery for delivery, _ in leases],
+                [token for _, token in leases],
             )
         return {row[0] for row in rows}
 

@@ -38,7 +38,7 @@ with held as materialized (
     order by s.endpoint_id for no key update of s
 ), refunded as (
     update endpoint_state s
-    set tokens = l.available, tokens_at = looked_at(s.tokens_at, now()),
+    set tokens = l.available, tokens_at = next_tokens_at(s.tokens_at, now()),
         looked_from = least(s.looked_from, l.earliest),
         breaker = case when s.probe_token = any (l.tokens) then 'open'::breaker_status else s.breaker end,
         cooldown_until = case when s.probe_token = any (l.tokens) then now() else s.cooldown_until end,
@@ -60,7 +60,7 @@ from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
 returning (select e.name from endpoints e where e.id = d.endpoint_id) as consumer;
 
--- name: lock_held
+-- name: lock_leased_deliveries
 -- parameters: deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey
 -- Wait for any transaction that is canceling these deliveries, then return those that are still leased.

@@ -80,8 +80,8 @@ def _plain_successes(attempts: Sequence[AttemptRecord]) -> list[AttemptRecord]:
     If an endpoint has any other attempt, all its attempts are left out, because a circuit breaker depends on
     their order.
     """
-    troubled = {a.endpoint_id for a in attempts if not _is_first_success(a) or _affects_endpoint(a)}
-    plain = [a for a in attempts if a.endpoint_id not in troubled] if troubled else attempts
+    excluded = {a.endpoint_id for a in attempts if not _is_first_success(a) or _affects_endpoint(a)}
+    plain = [a for a in attempts if a.endpoint_id not in excluded] if excluded else attempts
     return sorted(plain, key=attrgetter("delivery_id"))
 
 
@@ -101,7 +101,7 @@ async def _record_successes(
 ) -> tuple[list[AttemptRecord], dict[UUID, ReceiptOutcome]]:
     """Return the attempts that were recorded, and the outcomes of the receipts that closed."""
     wait_ms, connect_ms, send_ms, first_byte_ms, total_ms = zip(*[a.phases for a in attempts], strict=True)
-    ((places, receipts, outcomes),) = await connection.fetch(
+    ((ordinals, receipts, outcomes),) = await connection.fetch(
         *statements.bind(
             "record_successes",
             deliveries=[a.delivery_id for a in attempts],
@@ -119,7 +119,7 @@ async def _record_successes(
         )
     )
     closed = {receipt: _OUTCOMES[outcome] for receipt, outcome in zip(receipts or (), outcomes or (), strict=True)}
-    return [attempts[place - 1] for place in places or ()], closed
+    return [attempts[ordinal - 1] for ordinal in ordinals or ()], closed
 
 
 async def _record_any(
@@ -158,35 +158,37 @@ async def _record_any(
             response_headers=[a.response_headers for a in attempts],
         )
     )
-    moves = [row for row in rows if row["delivery_id"] is None]
+    endpoint_changes = [row for row in rows if row["delivery_id"] is None]
     moved = {(row["delivery_id"], row["lease_token"]) for row in rows if row["moved"]}
-    settled = frozenset((row["delivery_id"], row["lease_token"]) for row in rows if row["moved"] is None)
+    preacked = frozenset((row["delivery_id"], row["lease_token"]) for row in rows if row["moved"] is None)
     outcomes = {
         row["delivery_id"]: ReceiptOutcome(row["outcome"])
         for row in rows
         if row["moved"] and row["outcome"] is not None
     }
     return RecordResult(
-        lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - settled,
+        lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - preacked,
         closed={a.receipt_id: outcomes[a.delivery_id] for a in attempts if a.delivery_id in outcomes},
-        acked_concurrently=settled,
-        breakers=tuple(_transition(row, policy) for row in moves if row["breaker"]),
-        blocked=frozenset(row["lane"] for row in moves if row["breaker"] in (None, BreakerState.OPEN)),
+        acked_concurrently=preacked,
+        breakers=tuple(_transition(row, policy) for row in endpoint_changes if row["breaker"]),
+        blocked=frozenset(
+            row["endpoint_id"] for row in endpoint_changes if row["breaker"] in (None, BreakerState.OPEN)
+        ),
     )
 
 
 def _transition(row: asyncpg.Record, policy: BreakerPolicy | None) -> BreakerTransition:
     state = BreakerState(row["breaker"])
     seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
-    return BreakerTransition(row["lane"], state, row["trips"], seconds)
+    return BreakerTransition(row["endpoint_id"], state, row["trips"], seconds)
 
 
 def _hold(attempt: AttemptRecord) -> float | None:
     """Return the seconds to pause the endpoint after this attempt: None for no pause, or infinity to disable it."""
-    notice = attempt.endpoint_feedback
-    if notice is None or not (notice.disable or notice.hold_seconds):
+    feedback = attempt.endpoint_feedback
+    if feedback is None or not (feedback.disable or feedback.hold_seconds):
         return None
-    return math.inf if notice.disable else notice.hold_seconds
+    return math.inf if feedback.disable else feedback.hold_seconds
 
 
 def _hold_reason(attempt: AttemptRecord) -> str | None:
@@ -196,5 +198,6 @@ def _hold_reason(attempt: AttemptRecord) -> str | None:
         response = "410 Gone" if attempt.status_code == 410 else attempt.reason
         return f"the endpoint returned {response or 'a permanent error'}"
     if attempt.endpoint_feedback.is_global_hold:
-        return "global"  # `teach_lanes` holds the whole transport, and stores the reason as `retry_after`.
+        # `apply_endpoint_feedback` holds the whole transport, and stores the reason as `retry_after`.
+        return "global"
     return DeferralReason.RETRY_AFTER if attempt.endpoint_feedback.hold_seconds else None

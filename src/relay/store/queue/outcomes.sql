@@ -18,7 +18,8 @@ select * from record_successes(
 --             threshold, cooldown_seconds, max_cooldown_seconds, response_headers
 -- index: deliveries_pkey, receipts_pkey, delivery_attempts_pkey, endpoint_state_pkey
 -- fenced: lease_token is compared in record_outcomes
-select * from record_outcomes(
+select delivery_id, lease_token, moved, outcome, lane as endpoint_id, breaker, trips
+from record_outcomes(
     o_delivery => $deliveries, o_token => $tokens, o_receipt => $receipts, o_claimed_at => $claimed_at,
     o_attempt => $attempts, o_generation => $generations, o_class => $outcome_classes, o_move => $transitions,
     o_delay => $delay_seconds, o_dead_reason => $dead_reasons, o_reason => $reasons, o_status_code => $status_codes,

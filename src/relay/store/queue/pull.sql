@@ -15,7 +15,7 @@ with due as materialized (
     for no key update skip locked
 ), sized as materialized (
     select d.id, j.type, j.event_id, j.content_type, j.payload, j.forwarded,
-           row_number() over queue as place, sum(octet_length(j.payload)) over queue as bytes
+           row_number() over queue as ordinal, sum(octet_length(j.payload)) over queue as bytes
     from due d
     left join lateral (
         select * from journal j0
@@ -27,7 +27,7 @@ with due as materialized (
     set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
         attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
         generation_started_at = coalesce(d.generation_started_at, now())
-    where d.id = any (array(select s.id from sized s where s.place = 1 or s.bytes <= $5::bigint))
+    where d.id = any (array(select s.id from sized s where s.ordinal = 1 or s.bytes <= $5::bigint))
       and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.attempts
 )
@@ -35,7 +35,7 @@ select l.id, l.receipt_id, l.attempts, s.event_id, s.type, s.content_type, s.pay
        (select h.pair ->> 1 from jsonb_array_elements(s.forwarded) as h (pair)
         where h.pair ->> 0 = 'relay-ordering-key' limit 1) as ordering_key
 from leased l join sized s on s.id = l.id
-order by s.place;
+order by s.ordinal;
 
 -- name: ready_endpoints
 -- parameters: endpoints uuid[]

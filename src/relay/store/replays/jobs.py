@@ -68,7 +68,7 @@ class ReplayStore:
                 )
             )
             assert row is not None, "an insert returns its row"
-            await connection.execute(statements.text("forget_replays"), tenant, endpoint_id, KEPT)
+            await connection.execute(statements.text("prune_replays"), tenant, endpoint_id, KEPT)
             if not spec.dry_run:
                 subject, details = ids.write(ids.REPLAY, replay_id), {"consumer": name, **asdict(spec)}
                 await audit.append(connection, author, tenant, AuditAction.REPLAY_CREATE, subject, details=details)

@@ -24,7 +24,7 @@ values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run,
          order by r.tenant desc, r.id desc limit 1))
 returning *;
 
--- name: forget_replays
+-- name: prune_replays
 -- parameters: tenant, endpoint, number to keep
 -- index: replays_of_endpoint
 delete from replays p

@@ -115,7 +115,7 @@ async def read_replication_status(
     """
     row = await connection.fetchrow(statements.text("read_replication_status"), lsn, check_session)
     assert row is not None, "expected one row, got none"
-    if row["log_to"] is None:
+    if row["target_lsn"] is None:
         raise CannotWrite("the database cannot write: it is a standby")
     return _status(row, connection.get_server_pid())
 
@@ -147,7 +147,7 @@ def _status(row: asyncpg.Record, session: int) -> ReplicationStatus:
     )
     listed = parse_standby_names(settings.standby_names)
     return ReplicationStatus(
-        lsn=row["log_to"],
+        lsn=row["target_lsn"],
         # A changed standby list can reach this session before it reaches the WAL senders.
         standbys=len(set(row["standbys"]).intersection(listed.names)),
         streaming=row["streaming"],

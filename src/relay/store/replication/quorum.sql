@@ -27,20 +27,23 @@ from schema_migrations limit 1 for key share;
 select synchronous_epoch();
 
 -- name: read_replication_status
--- parameters: log_to pg_lsn or null, whether this session's own commits wait boolean
+-- parameters: target_lsn pg_lsn or null, whether this session's own commits wait boolean
 -- index:
--- Return the replication settings and the listed standbys that have flushed up to `log_to`. A null argument means the
--- primary's flush position, which covers every transaction that the snapshot shows as ended. A standby returns a null
--- `log_to`. `releasing` counts only currently synchronous standbys, so for a FIRST list it counts only the first ones.
-with place as materialized (
-    select case when pg_is_in_recovery() then null else coalesce($1::pg_lsn, pg_current_wal_flush_lsn()) end as log_to
+-- Return the replication settings and the listed standbys that have flushed up to `target_lsn`. A null argument means
+-- the primary's flush position, which covers every transaction that the snapshot shows as ended. A standby returns a
+-- null `target_lsn`. `releasing` counts only currently synchronous standbys, so for a FIRST list it counts only the
+-- first ones.
+with target as materialized (
+    select case when pg_is_in_recovery() then null
+                else coalesce($1::pg_lsn, pg_current_wal_flush_lsn()) end as target_lsn
 )
-select p.log_to,
+select p.target_lsn,
        h.standbys, h.streaming,
        (select count(*) from pg_stat_replication s
-        where s.state = 'streaming' and s.sync_state in ('sync', 'quorum') and s.flush_lsn >= p.log_to) as releasing,
+        where s.state = 'streaming' and s.sync_state in ('sync', 'quorum')
+          and s.flush_lsn >= p.target_lsn) as releasing,
        pg_current_snapshot()::text as snapshot,
-       case when p.log_to is not null
+       case when p.target_lsn is not null
             then ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint end as timeline,
        current_setting('synchronous_standby_names') as standby_names,
        current_setting('fsync') as fsync,
@@ -52,9 +55,9 @@ select p.log_to,
              where s.setrole in (0, current_user::regrole)
                and s.setdatabase in (0, (select d.oid from pg_database d where d.datname = current_database()))
                and starts_with(c.setting, 'synchronous_commit=')) as levels
-from place p
+from target p
 cross join lateral (
-    select coalesce(array_agg(s.name) filter (where s.flushed >= p.log_to), '{}') as standbys, count(*) as streaming
+    select coalesce(array_agg(s.name) filter (where s.flushed >= p.target_lsn), '{}') as standbys, count(*) as streaming
     from listed_standbys s
 ) h;
 

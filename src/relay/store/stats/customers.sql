@@ -45,7 +45,7 @@ limit $4;
 -- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey, recent_attempts_shard
 -- The attempts are those that a customer's 24-hour chart shows.
 select c.tenant, t.name, t.uid, e.endpoints, e.failing, e.disabled, e.failing_since, a.attempts, a.failed
-from unnest($1::text[]) with ordinality as c (tenant, place)
+from unnest($1::text[]) with ordinality as c (tenant, ordinal)
 cross join lateral (select t0.name, t0.uid from tenants t0 where t0.id = c.tenant offset 0) t
 cross join lateral (
     select count(*) as endpoints, count(s.failing_since) as failing, max(s.failing_since) as failing_since,
@@ -67,4 +67,4 @@ cross join lateral (
         where e1.tenant = c.tenant
     ) a0
 ) a
-order by c.place;
+order by c.ordinal;

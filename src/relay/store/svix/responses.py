@@ -37,13 +37,13 @@ class ResponseStore:
             row = await connection.fetchrow(statements.text("read_request_key"), lease.tenant, lease.key)
         if row is None or row["status"] is None:
             raise RequestInProgress("a request with this idempotency key is in progress")
-        return StoredResponse(row["status"], row["answer"])
+        return StoredResponse(row["status"], row["body"])
 
     async def keep(self, lease: KeyLease, response: StoredResponse, seconds: float) -> None:
         """Store the response, unless another request has taken over the key."""
         async with self._database.connection() as connection:
             await connection.execute(
-                statements.text("keep_response"),
+                statements.text("save_svix_response"),
                 *(lease.tenant, lease.key, lease.token),
                 *(response.status, response.body, seconds),
             )

@@ -5,7 +5,7 @@
 -- index: request_keys_pkey
 delete from request_keys k where k.tenant = $1 and k.key = $2 and k.fingerprint = $3;
 
--- name: keep_response
+-- name: save_svix_response
 -- parameters: tenant, key, lease token, status, response body, seconds
 -- index: request_keys_pkey
 update request_keys k set status = $4, answer = $5, expires_at = now() + $6::double precision * interval '1 second'

@@ -1,14 +1,14 @@
 -- Return an endpoint's state after applying one attempt to its circuit breaker.
 --
--- `p_answered` is true for a success, false for a failure, and null for a result that says nothing about the endpoint.
+-- `p_responded` is true for a success, false for a failure, and null for a result that says nothing about the endpoint.
 -- A closed breaker opens after `p_threshold` consecutive failures, and ignores attempts that began before it last
 -- opened. An open breaker ignores all attempts. A half-open breaker reacts only to its probe: success closes it,
 -- failure reopens it, and null allows another probe immediately. The cooldown doubles with each consecutive trip, up to
 -- `p_max_cooldown` seconds.
 --
 -- This mirrors tests/support/models/circuit_breaker.py.
-create or replace function breaker_after(
-    s endpoint_state, p_token uuid, p_began timestamptz, p_answered boolean, p_threshold integer,
+create or replace function next_breaker_state(
+    s endpoint_state, p_token uuid, p_started_at timestamptz, p_responded boolean, p_threshold integer,
     p_cooldown double precision, p_max_cooldown double precision, p_now timestamptz
 ) returns endpoint_state language plpgsql immutable as $$
 begin
@@ -19,18 +19,18 @@ begin
         s.probe_token := null;
         s.probe_until := null;
         s.cooldown_until := p_now;
-        if p_answered is null then
+        if p_responded is null then
             s.breaker := 'open';
             return s;
-        elsif p_answered then
+        elsif p_responded then
             s.breaker := 'closed';
             s.failures := 0;
             s.trips := 0;
             return s;
         end if;
-    elsif s.breaker = 'open' or p_answered is null or p_began < s.opened_at then
+    elsif s.breaker = 'open' or p_responded is null or p_started_at < s.opened_at then
         return s;
-    elsif p_answered then
+    elsif p_responded then
         s.failures := 0;
         s.trips := 0;
         return s;

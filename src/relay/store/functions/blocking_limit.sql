@@ -2,8 +2,8 @@
 --
 -- The limits are checked in order: paused or disabled, a hold such as Retry-After, the circuit breaker (if `p_breaker`
 -- is set), and the rate limit. The concurrency limit is not checked here.
-create or replace function closed_by(e endpoints, s endpoint_state, p_breaker boolean, p_now timestamptz) returns text
-language sql stable as $$
+create or replace function blocking_limit(e endpoints, s endpoint_state, p_breaker boolean, p_now timestamptz)
+returns text language sql stable as $$
     select case
         when e.status <> 'active' then 'paused'
         when s.held_until > p_now then coalesce(s.held_reason, 'retry_after')

@@ -2,7 +2,7 @@
 --
 -- The result can be in the past, or null if the endpoint was never blocked. The breaker counts only if `p_breaker` is
 -- set.
-create or replace function opens_at(e endpoints, s endpoint_state, p_breaker boolean) returns timestamptz
+create or replace function unblocked_at(e endpoints, s endpoint_state, p_breaker boolean) returns timestamptz
 language sql stable as $$
     select greatest(
         s.held_until,

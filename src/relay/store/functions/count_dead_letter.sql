@@ -1,5 +1,5 @@
 -- Trigger: count a delivery toward the dead-letter inflow signal when its status becomes dead, unless it was erased.
-create or replace function note_dead_letter() returns trigger language plpgsql as $$ begin
+create or replace function count_dead_letter() returns trigger language plpgsql as $$ begin
     if new.dead_reason = 'erased' then
         return null;
     end if;

@@ -1,7 +1,0 @@
--- Return the limit that currently blocks an endpoint, including its concurrency limit, or null if none does.
---
--- Queries call this as a computed column: `e.lane_closed_by`.
-create or replace function lane_closed_by(e endpoints) returns text language sql stable as $$
-    select coalesce(closed_by(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end)
-    from endpoint_state s where s.endpoint_id = e.id
-$$;
