@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import errno
 import socket
 from dataclasses import replace
@@ -41,7 +42,7 @@ from relay.store.encryption.vault import Vault, new_key
 from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http.request import HttpDestination
 from tests.store.harness import single_connection
-from tests.support.claiming import claim_due
+from tests.support.claiming import claim_due, stall_claims
 from tests.support.deliveries import new_id
 from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.failing_inserts import reject_attempt_inserts
@@ -56,11 +57,22 @@ from tests.support.scripted_server import never_accepting
 pytestmark = REUSE_DATABASE
 
 
-async def test_shutdown_finishes_sends_and_releases_the_rest(harness: DispatchHarness, receiver: Receiver) -> None:
-    endpoint = await harness.endpoint(receiver.url("/slow?ms=300"), max_in_flight=50)
-    async with harness.dispatching(replace(TUNING, concurrency=2, drain_seconds=DEADLINE)) as running:
-        receipts = await harness.events(20, endpoint)
+async def test_shutdown_finishes_sends_and_releases_the_rest(
+    harness: DispatchHarness, receiver: Receiver, monkeypatch
+) -> None:
+    endpoint, other = [await harness.endpoint(receiver.url("/slow?ms=300")) for _ in range(2)]
+    async with harness.dispatching(replace(TUNING, drain_seconds=DEADLINE)) as running:
+        receipts = await harness.events(2, endpoint)
         await harness.until(lambda: any(each.count for each in harness.emitted(InFlightChanged)))
+
+        async def until_draining():
+            await running.stop.wait()
+            for _ in range(100):  # The cancellation takes some iterations of the event loop to reach the claimer.
+                await asyncio.sleep(0)
+
+        stalled = stall_claims(monkeypatch, until_draining)
+        receipts += await harness.events(18, other)
+        await asyncio.wait_for(stalled.wait(), DEADLINE)
         running.stop.set()
         await running.task
     assert harness.emitted(ProcessStopped)[0].abandoned == 0

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 from uuid import uuid4
 
-from relay.store.queue.claims import Claim
+from relay.store.queue.claims import Claim, ClaimStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import FIRST_ENDPOINT
@@ -29,4 +30,20 @@ async def seconds_to_next_due(queue: Queue) -> float | None:
 def claim_arguments(endpoints, batch: int, token) -> tuple:
     """Return the parameters of `claim_deliveries` for a process without limits of its own."""
     busy, windows = [0] * len(endpoints), [1_000_000] * len(endpoints)
-    return endpoints, busy, windows, [], 1_000_000, batch, token, 60.0, True, 10.0, 5.0, False
+    shares = [(batch + index) // len(endpoints) for index in range(len(endpoints))]
+    return endpoints, busy, windows, shares, [], token, 60.0, True, 10.0, 5.0, False
+
+
+def stall_claims(monkeypatch, until) -> asyncio.Event:
+    """Make claims await `until()` after leasing deliveries. Return an event that is set when one does."""
+    stalled, claim = asyncio.Event(), ClaimStore.claim
+
+    async def stalling(*arguments, **options):
+        result = await claim(*arguments, **options)
+        if result.deliveries:
+            stalled.set()
+            await until()
+        return result
+
+    monkeypatch.setattr(ClaimStore, "claim", stalling)
+    return stalled

@@ -106,8 +106,8 @@ class DispatchHarness:
         self.queue = Queue(database, database)
         self.recorder = EventRecorder()
 
-    async def endpoint(self, url: str, **config: Any) -> UUID:
-        """Create an endpoint in the default tenant, and mark it as having responded before.
+    async def endpoint(self, url: str, *, tenant: str = TENANT, **config: Any) -> UUID:
+        """Create an endpoint, and mark it as having responded before.
 
         It has no effective rate limit unless `config` sets one. `config` may also include `secret`.
         """
@@ -115,7 +115,7 @@ class DispatchHarness:
         rate = {"rate_per_second": 100_000, "burst": 100_000}
         fields = {"name": f"n-{os.urandom(4).hex()}", "url": url, **rate, **config}
         created = await self.endpoints.create(
-            TENANT, new_id(), EndpointConfig(**fields), secret_id=new_id(), secret=Secret(secret)
+            tenant, new_id(), EndpointConfig(**fields), secret_id=new_id(), secret=Secret(secret)
         )
         await self.execute("update endpoint_state set answered_at = now() where endpoint_id = $1", created.id)
         return created.id
@@ -124,16 +124,18 @@ class DispatchHarness:
         """Append one event for these endpoints, wake the dispatchers, and return the receipt id."""
         return (await self.events(1, *endpoints, payload=payload))[0]
 
-    async def events(self, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
+    async def events(self, count: int, *endpoints: UUID, payload: bytes = PAYLOAD, tenant: str = TENANT) -> list[UUID]:
         """Append several events in one transaction, wake the dispatchers, and return the receipt ids."""
-        receipts = await self.append(self.database, count, *endpoints, payload=payload)
+        receipts = await self.append(self.database, count, *endpoints, payload=payload, tenant=tenant)
         await WakeupSender(self.database).send(endpoints)
         return receipts
 
-    async def append(self, database: Database, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
+    async def append(
+        self, database: Database, count: int, *endpoints: UUID, payload: bytes = PAYLOAD, tenant: str = TENANT
+    ) -> list[UUID]:
         """Append events through the given pool, without waking the dispatchers."""
         snapshot = await self.endpoints.snapshot()
-        group = [_addition(endpoints, payload, snapshot.partitions[TENANT]) for _ in range(count)]
+        group = [_addition(endpoints, payload, tenant, snapshot.partitions[tenant]) for _ in range(count)]
         await Journal(database, key_retention_seconds=60).append(snapshot.versions, group)
         return [addition.envelope.receipt_id for addition in group]
 
@@ -318,14 +320,14 @@ def _sender(policy: EgressPolicy, limits: SendLimits, deliver: Any) -> HttpSende
     return HttpSender(policy=policy, limits=limits, clock=time.monotonic, on_results=deliver)
 
 
-def _addition(endpoints: tuple[UUID, ...], payload: bytes, partition: int) -> NewEvent:
+def _addition(endpoints: tuple[UUID, ...], payload: bytes, tenant: str, partition: int) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
         event_id=ids.write(ids.EVENT, receipt),
         type="order.paid",
         schema=None,
-        tenant=TENANT,
+        tenant=tenant,
         source="anonymous",
         received_at=real_runtime().now(),
         content_type="application/json",

@@ -43,7 +43,7 @@ from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import Process
-from relay.net import CaBundleNotFound, HttpSender, SendLimits
+from relay.net import CaBundleNotFound, HttpSender, ResolverLimits, SendLimits
 from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
@@ -258,6 +258,8 @@ def send_limits(settings: Settings) -> SendLimits:
         # With a lower limit, endpoints that share a host could time out waiting for each other. Each endpoint's
         # concurrency is already limited before its requests start.
         connections_per_host=settings.global_concurrency,
+        # A hanging lookup outlives its request by up to 15 seconds. One tenant's must not use up everyone's limit.
+        resolver=ResolverLimits(max_lookups=max(ResolverLimits().max_lookups, 16 * settings.global_concurrency)),
     )
 
 

@@ -34,10 +34,10 @@ from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySen
 from relay.dispatcher.pipeline.endpoint_cache import EndpointCache
 from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
+from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, MIN_BUDGET_PAYLOADS
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     Listener,
@@ -96,6 +96,8 @@ class DispatcherConfig:
     """Minimum time before the broker is used again after a failure."""
     expiry_wait_seconds: float = 3.0
     """How long the first claim waits for deliveries that expired while no dispatcher ran to be dead-lettered."""
+    payload_budget_bytes: int = MIN_BUDGET_BYTES
+    """Memory for large payloads, unless `max_payload_bytes` requires more."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
@@ -160,7 +162,10 @@ class Dispatcher:
         self._publisher_wakeup = Wakeup(runtime.monotonic)
         self._wakeup = Wakeup(runtime.monotonic, forward_to=self._publisher_wakeup)
         self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._wakeup)
-        self._in_flight = InFlightDeliveries(limit=config.concurrency, prefetch=config.claim.batch)
+        self._in_flight = InFlightDeliveries(
+            limit=config.concurrency,
+            budget_bytes=max(config.payload_budget_bytes, MIN_BUDGET_PAYLOADS * config.max_payload_bytes),
+        )
         self._sequencer = Sequencer(
             store=stores.ordering,
             claimer_wakeup=self._scan_requests,
@@ -182,7 +187,6 @@ class Dispatcher:
             in_flight=self._in_flight,
             recorder=self._recorder,
             wakeup=self._wakeup,
-            wakeup_capacity=max(1, config.claim.batch // 2),
             max_payload_bytes=config.max_payload_bytes,
             runtime=runtime,
             emit=emit,
@@ -285,6 +289,8 @@ class Dispatcher:
             self._claimer.announce(endpoints)
         else:
             self._scan_requests.notify()
+        if self._broker_loops is not None:
+            self._broker_loops.publisher.prioritize(endpoints)
         self._sequencer.notify()
         self._on_listener_alive()
 
@@ -312,18 +318,11 @@ class Dispatcher:
 
     async def _drain(self) -> int:
         """Finish or release every in-flight delivery. Return how many outcomes were not written in time."""
-        self._release_unsent()
         await _wait_up_to(self._config.drain_seconds, self._wait_for_sends())
         # Closing the sender aborts the remaining sends, and their deliveries are released.
         await self._sender.close(timeout=1.0)
-        self._release_unsent()
         await _wait_up_to(RECORD_GRACE_SECONDS, self._recorder.drain())
-        return self._recorder.unwritten + self._in_flight.held
-
-    def _release_unsent(self) -> None:
-        leases = [delivery.lease for delivery in self._in_flight.cancel_waiting()]
-        if leases:
-            self._recorder.release(leases, HandBackReason.DRAINING, 0.0)
+        return self._recorder.unwritten + self._in_flight.sending
 
     async def _wait_for_sends(self) -> None:
         while self._in_flight.sending:

@@ -208,7 +208,8 @@ CREATE TABLE public.endpoint_state (
     failing_since timestamp with time zone,
     failed_attempts integer,
     failed_delivery uuid,
-    failing_reported_at timestamp with time zone
+    failing_reported_at timestamp with time zone,
+    capacity_wait_at timestamp with time zone
 )
 WITH (fillfactor='50');
 
@@ -856,7 +857,7 @@ CREATE VIEW public.shown_deliveries AS
     (g.blocked_by IS NOT NULL) AS lane_held,
     g.blocked_by AS held_reason,
         CASE
-            WHEN (g.blocked_by <> 'endpoint_concurrency'::text) THEN public.unblocked_at(e.*, s.*, true)
+            WHEN (g.blocked_by <> ALL (ARRAY['endpoint_concurrency'::text, 'dispatcher_capacity'::text])) THEN public.unblocked_at(e.*, s.*, true)
             ELSE NULL::timestamp with time zone
         END AS held_until,
     (e.removed_at IS NOT NULL) AS endpoint_removed,
@@ -878,7 +879,9 @@ CREATE VIEW public.shown_deliveries AS
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
      CROSS JOIN LATERAL ( SELECT COALESCE(public.blocking_limit(e.*, s.*, true, now()),
                 CASE
-                    WHEN ((d.status = 'pending'::public.delivery_status) AND public.is_full(s.*)) THEN 'endpoint_concurrency'::text
+                    WHEN (d.status <> 'pending'::public.delivery_status) THEN NULL::text
+                    WHEN public.is_full(s.*) THEN 'endpoint_concurrency'::text
+                    WHEN ((d.due_at <= now()) AND (s.capacity_wait_at > COALESCE(s.tokens_at, '-infinity'::timestamp with time zone))) THEN 'dispatcher_capacity'::text
                     ELSE NULL::text
                 END) AS blocked_by) g)
   WHERE (d.status <> 'void'::public.delivery_status);

@@ -9,11 +9,13 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.broker.announced import AnnouncementTracker
+from relay.domain.delivery.shares import Holder, Standing
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.support.variants import slow_after
 
 ENDPOINT, OTHER, LAST = UUID(int=10), UUID(int=20), UUID(int=30)
+HEALTHY, FAILING = Holder("acct_a", Standing.RESPONSIVE), Holder("acct_a", Standing.FAILING)
 
 
 def rows(count: int, first: int = 1) -> tuple[ReadyDelivery, ...]:
@@ -29,7 +31,7 @@ def scan(*queues: ReadyQueue, after: UUID = FIRST_ENDPOINT, resume_after: UUID =
 
 
 def ready_queue(count: int, first: int = 1, *, endpoint: UUID = ENDPOINT, closings: str = "") -> ReadyQueue:
-    return ReadyQueue(endpoint, closings, rows(count, first))
+    return ReadyQueue(endpoint, closings, rows(count, first), HEALTHY)
 
 
 def test_ready_delivery_is_announced_once() -> None:
@@ -41,7 +43,7 @@ def test_ready_delivery_is_announced_once() -> None:
 def test_delivery_claimed_since_is_announced_again() -> None:
     tracker = AnnouncementTracker()
     tracker.select_new(scan(ready_queue(1)), 0.0)
-    again = ReadyQueue(ENDPOINT, "", ((UUID(int=1), datetime(2026, 1, 1, tzinfo=UTC)),))
+    again = ReadyQueue(ENDPOINT, "", ((UUID(int=1), datetime(2026, 1, 1, tzinfo=UTC)),), HEALTHY)
     assert tracker.select_new(scan(again), 1.0) == ids(1)
 
 
@@ -90,17 +92,21 @@ def test_endpoint_is_forgotten_when_scan_finds_it_empty(after: UUID, resume_afte
     assert tracker.size == remaining
 
 
+def of_tenant(number, queue):
+    return dataclasses.replace(queue, holder=Holder(f"acct_{number}", Standing.RESPONSIVE))
+
+
 def suspect_queues(number: int) -> list[ReadyQueue]:
     """Return queues of endpoints whose last request got no response, with one row each."""
     return [
-        dataclasses.replace(ready_queue(1, 100_000 + each, endpoint=UUID(int=100_000 + each)), is_suspect=True)
+        dataclasses.replace(ready_queue(1, 100_000 + each, endpoint=UUID(int=100_000 + each)), holder=FAILING)
         for each in range(number)
     ]
 
 
 def test_unclaimed_announcements_are_bounded() -> None:
     tracker = AnnouncementTracker(limit=10)
-    queues = [ready_queue(8, 100 * number, endpoint=UUID(int=number)) for number in range(1, 40)]
+    queues = [of_tenant(number, ready_queue(8, 100 * number, endpoint=UUID(int=number))) for number in range(1, 40)]
     for now in range(50):
         tracker.select_new(scan(*queues, *suspect_queues(20)), float(now))
     assert tracker.size == 10
@@ -110,9 +116,9 @@ def test_bound_holds_when_endpoints_become_suspect() -> None:
     tracker = AnnouncementTracker(limit=100)
     queues = [ready_queue(1, number, endpoint=UUID(int=number)) for number in range(1, 91)]
     tracker.select_new(scan(*queues), 0.0)
-    suspect = [dataclasses.replace(each, is_suspect=True) for each in queues]
-    assert len(tracker.select_new(scan(*suspect, ready_queue(500, 1_000, endpoint=UUID(int=1_000))), 1.0)) == 10
-    assert tracker.size == 100
+    suspect = [dataclasses.replace(each, holder=FAILING) for each in queues]
+    assert tracker.select_new(scan(*suspect, ready_queue(500, 1_000, endpoint=UUID(int=1_000))), 1.0)
+    assert tracker.size <= 100
 
 
 def test_deep_backlogs_do_not_starve_new_endpoint() -> None:
@@ -124,13 +130,13 @@ def test_deep_backlogs_do_not_starve_new_endpoint() -> None:
     assert tracker.select_new(scan(*deep, fresh), 60.0) == ids(1, 9_000)
 
 
-def test_suspect_endpoints_do_not_reduce_healthy_share() -> None:
-    tracker, alone = AnnouncementTracker(limit=1_000), AnnouncementTracker(limit=1_000)
-    suspect = suspect_queues(1_500)
-    for now in range(5):
-        tracker.select_new(scan(*suspect), float(now))
-    healthy = ready_queue(300, endpoint=LAST)
-    assert tracker.select_new(scan(*suspect, healthy), 6.0) == alone.select_new(scan(healthy), 6.0)
+@pytest.mark.parametrize("noisy", [FAILING, Holder("acct_noisy", Standing.RESPONSIVE)])
+def test_other_backlogs_leave_space_for_each_next_delivery(noisy) -> None:
+    tracker = AnnouncementTracker(limit=1_000)
+    queues = [dataclasses.replace(each, holder=noisy) for each in suspect_queues(1_500)]
+    tracker.select_new(scan(*queues), 0.0)
+    for number in range(1, 4):
+        assert tracker.select_new(scan(*queues, ready_queue(1, number, endpoint=LAST)), number) == ids(1, number)
 
 
 @pytest.mark.parametrize("is_suspect", [False, True], ids=["healthy", "suspect"])
@@ -142,7 +148,7 @@ def test_endpoints_take_turns_when_they_outnumber_slots(is_suspect: bool, count:
         queues = []
         for number, announced in counts.items():
             ready = ready_queue(count, 10_000 * number + announced, endpoint=UUID(int=number))
-            queues.append(dataclasses.replace(ready, is_suspect=is_suspect))
+            queues.append(dataclasses.replace(ready, holder=FAILING if is_suspect else HEALTHY))
         for delivery in tracker.select_new(scan(*queues), float(now)):
             counts[delivery.int // 10_000] += 1
     assert min(counts.values()) > 0

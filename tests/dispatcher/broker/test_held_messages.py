@@ -68,11 +68,12 @@ def test_message_is_not_redundant_after_its_ids_are_claimed() -> None:
     assert held.add([message("b", 1)]) == []
 
 
-def test_trim_drops_oldest_messages() -> None:
+def test_trim_gives_up_the_oldest_deliveries_but_none_before_its_first_claim() -> None:
     held = HeldMessages()
     held.add([message("a", 1, 2), message("b", 2, 3), message("c", 4)])
-    held.trim(3)
-    assert held.fresh() == ids(2, 3, 4)
+    assert held.trim(2) == ([], set())
+    held.settle(ids(1, 2, 3), dict.fromkeys(ids(1, 2, 3), ENDPOINT))
+    assert held.trim(2) == (["a"], {ENDPOINT})
     assert held.settle(ids(1, 2, 3, 4), {}) == ["b", "c"]
 
 

@@ -38,8 +38,8 @@ async def test_ids_are_not_dropped_before_their_first_claim() -> None:
     capacity = 3 * MAX_CLAIM_IDS + MAX_IDS_PER_MESSAGE
     consumer = BrokerConsumer(
         broker=AsyncMock(receive=receive),
-        claimer=AsyncMock(claim_announced=claim_announced, capacity=capacity, batch=300),
-        in_flight=InFlightDeliveries(limit=capacity, prefetch=0),
+        claimer=AsyncMock(claim_announced=claim_announced, capacity=capacity, has_work=False),
+        in_flight=InFlightDeliveries(limit=capacity),
         mode=SimpleNamespace(is_active=True),
         wakeup=Wakeup(time.monotonic),
         silence_seconds=3_600.0,

@@ -21,10 +21,8 @@ from tests.support.reused_database import REUSE_DATABASE
 
 pytestmark = REUSE_DATABASE
 
-CONCURRENCY, PREFETCH = 4, 4
-SMALL = replace(
-    TUNING, claim=ClaimConfig(batch=PREFETCH, lease_seconds=60.0, poll_seconds=0.05), concurrency=CONCURRENCY
-)
+CONCURRENCY, BATCH = 4, 4
+SMALL = replace(TUNING, claim=ClaimConfig(batch=BATCH, lease_seconds=60.0, poll_seconds=0.05), concurrency=CONCURRENCY)
 EVENTS = 24
 
 
@@ -67,7 +65,7 @@ async def test_claims_are_bounded_while_outcomes_cannot_be_written(
         receipts = await harness.events(EVENTS, endpoint)
         # The recorder doubles its delay each round, which leaves time for any excess claims to happen.
         await harness.until(lambda: recording.failed >= 4 and len(receiver.received()) >= CONCURRENCY)
-        assert len(receiver.received()) <= claimed(harness) <= CONCURRENCY + PREFETCH
+        assert len(receiver.received()) <= claimed(harness) <= CONCURRENCY + BATCH
         recording.fault = None
         await harness.until(lambda: closed(harness) == EVENTS)
     assert {(await harness.receipt(each)).outcome for each in receipts} == {ReceiptOutcome.DELIVERED}
@@ -127,5 +125,5 @@ async def test_successes_that_hold_up_claims_are_written_without_the_longer_paus
     async with harness.dispatching(SMALL):
         await harness.events(EVENTS, endpoint)
         await receiver.wait_for_async(EVENTS, DEADLINE)
-        await harness.until(lambda: closed(harness) >= EVENTS - CONCURRENCY - PREFETCH)
+        await harness.until(lambda: closed(harness) >= EVENTS - CONCURRENCY - BATCH)
     assert closed(harness) == EVENTS

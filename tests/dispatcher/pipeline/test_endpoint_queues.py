@@ -11,6 +11,7 @@ from relay.dispatcher.pipeline.endpoint_queues import (
     EndpointQueue,
     EndpointQueues,
 )
+from relay.domain.delivery.shares import Holder, Standing
 from tests.support.deliveries import new_id
 
 LIMIT = 40
@@ -19,7 +20,7 @@ CRM, ERP = new_id(), new_id()
 
 def window(queues: EndpointQueues, endpoint: UUID, now: float = 0.0) -> int:
     """Return the number of additional deliveries that a claim may take for the endpoint."""
-    allowance = queues.allowance([endpoint], now)
+    allowance = queues.allowance({endpoint: LIMIT}, now)
     return max(0, allowance.windows.get(endpoint, allowance.others) - allowance.busy.get(endpoint, 0))
 
 
@@ -84,45 +85,24 @@ def test_silent_endpoint_gets_no_more_slots() -> None:
     assert window(queues, CRM, now=1.0) == 0
 
 
-def test_suspect_endpoints_share_half_of_the_slots() -> None:
+def test_recent_results_override_the_standing_in_the_database() -> None:
+    queues, stored = EndpointQueues(LIMIT), {CRM: Holder("acct_a", Standing.UNTESTED)}
+    queues.identify(stored, 0.0)
+    for finish, standing in ((fail, Standing.FAILING), (succeed, Standing.RESPONSIVE)):
+        finish(queues, fill(queues, CRM))
+        queues.identify(stored, 0.5)
+        assert queues.directory.get(CRM).holder.standing is standing
+    queues.identify(stored, 5.0)
+    assert queues.directory.get(CRM).holder.standing is Standing.UNTESTED
+
+
+def test_idle_endpoint_leaves_the_directory() -> None:
     queues = EndpointQueues(LIMIT)
-    endpoints = [new_id() for _ in range(LIMIT)]
-    acquired = 0
-    while remaining := queues.suspect_slots(0.0):
-        for endpoint in endpoints[:remaining]:
-            queues.acquire(endpoint, 0.0)
-            acquired += 1
-        queues.mark_suspect(endpoints[:remaining])
-        del endpoints[:remaining]
-    assert acquired == LIMIT // 2
-
-
-def test_only_silent_endpoints_become_suspect() -> None:
-    queues = EndpointQueues(LIMIT)
-    hanging = fill(queues, CRM)
-    slow = fill(queues, ERP)
-    assert queues.suspect_slots(0.5) == LIMIT // 2
-    succeed(queues, slow[:1], now=1.0)
-    assert queues.suspect_slots(1.5) == LIMIT // 2 - len(hanging)
-
-
-def test_response_clears_suspect_state() -> None:
-    queues = EndpointQueues(LIMIT)
-    acquired = [queues.acquire(CRM, 0.0) for _ in range(2)]
-    queues.mark_suspect({CRM})
-    assert queues.suspect_slots(0.0) == LIMIT // 2 - 2
-    succeed(queues, acquired[:1])
-    assert queues.suspect_slots(0.0) == LIMIT // 2
-
-
-def test_failed_endpoint_gets_no_slot_while_suspect_share_is_used() -> None:
-    queues = EndpointQueues(LIMIT)
-    fail(queues, [queues.acquire(ERP, 0.0)])
-    queues.acquire(ERP, 0.0)
-    for endpoint in [new_id() for _ in range(LIMIT // 2)]:
-        queues.acquire(endpoint, 0.0)
-        queues.mark_suspect({endpoint})
-    assert window(queues, ERP) == 0
+    queues.identify({CRM: Holder("acct_a", Standing.RESPONSIVE)}, 0.0)
+    for now in (300.0, 600.0):
+        assert queues.directory.get(CRM) is not None
+        queues.identify({}, now)
+    assert queues.directory.get(CRM) is None
 
 
 def test_paused_queue_has_no_slots_until_resumed() -> None:
@@ -148,16 +128,16 @@ def test_idle_queues_are_bounded() -> None:
     endpoints = [new_id() for _ in range(MAX_IDLE_QUEUES + 10)]
     for endpoint in endpoints:
         succeed(queues, fill(queues, endpoint))
-    assert len(queues.allowance(endpoints, 0.0).windows) == MAX_IDLE_QUEUES
+    assert len(queues.allowance(dict.fromkeys(endpoints, 1), 0.0).windows) == MAX_IDLE_QUEUES
 
 
 def test_queue_is_stuck_after_staying_full() -> None:
     queues = EndpointQueues(LIMIT)
     acquired = fill(queues, CRM)
-    assert list(queues.allowance([CRM], 0.05).stuck) == []
-    assert list(queues.allowance([CRM], 0.1).stuck) == [CRM]
+    assert list(queues.allowance({CRM: 1}, 0.05).stuck) == []
+    assert list(queues.allowance({CRM: 1}, 0.1).stuck) == [CRM]
     queues.release(acquired[0])
-    assert list(queues.allowance([CRM], 0.2).stuck) == []
+    assert list(queues.allowance({CRM: 1}, 0.2).stuck) == []
 
 
 def test_delivery_claimed_before_block_is_not_sendable() -> None:

@@ -1,4 +1,4 @@
-"""Failing endpoints get a bounded share of a dispatcher, and healthy endpoints get the rest.
+"""Noisy tenants and failing endpoints get a bounded share of a dispatcher's slots and memory.
 
 Each test runs with and without a broker. With one, deliveries are enqueued only after the broker is active.
 """
@@ -16,11 +16,14 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher import ClaimConfig
+from relay.dispatcher.broker.consumer import ConsumerTuning
 from relay.dispatcher.pipeline.endpoint_queues import INITIAL_WINDOW
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
+from relay.services.receipts.views import waiting_for
 from tests.store import bulk
 from tests.support.dispatching import LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
+from tests.support.installation import eventually
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
@@ -42,6 +45,8 @@ and after a process stall it would also reset its endpoint to the initial window
 SLOTS = 16
 LEASE_SECONDS = HANGING_SECONDS + 60.0
 FEW = replace(TUNING, claim=replace(TUNING.claim, lease_seconds=LEASE_SECONDS), concurrency=SLOTS, drain_seconds=0.2)
+QUIET, LARGE = "acct_quiet", b'"%b"' % (b"x" * 60_000)
+EIGHT_PAYLOADS = replace(FEW, max_payload_bytes=len(LARGE), payload_budget_bytes=8 * len(LARGE))
 MANY = replace(
     TUNING,
     claim=ClaimConfig(batch=300, lease_seconds=LEASE_SECONDS, poll_seconds=0.5),
@@ -94,6 +99,72 @@ async def delivered(harness: DispatchHarness) -> Counter[UUID]:
     return Counter(row[0] for row in rows)
 
 
+async def quiet_endpoint(harness, receiver):
+    """Create a second tenant with an endpoint that has never had a request."""
+    await harness.execute("insert into tenants (id, name, partition) values ($1, 'quiet', 1)", QUIET)
+    endpoint = await harness.endpoint(receiver.url("/ok"), tenant=QUIET)
+    await harness.execute("update endpoint_state set answered_at = null where endpoint_id = $1", endpoint)
+    return endpoint
+
+
+async def until_waiting_for_capacity(harness, receipt):
+    async def is_shown():
+        return "dispatcher_capacity" in map(waiting_for, (await harness.receipt(receipt)).deliveries)
+
+    await eventually(is_shown, DEADLINE, "a delivery waits for the dispatcher's capacity")
+
+
+@pytest.mark.parametrize("has_broker", [False, True])
+async def test_quiet_tenant_is_served_while_a_noisy_one_holds_its_whole_share(harness, receiver, has_broker):
+    """The noisy tenant has more endpoints than one claim visits, and more deliveries than a consumer keeps."""
+    config = replace(FEW, consumer=ConsumerTuning(max_held=50))
+    async with ManualReceiver() as hanging:
+        noisy = [await harness.endpoint(hanging.url) for _ in range(70)]
+        quiet = await quiet_endpoint(harness, receiver)
+        async with dispatching(harness, MemoryStream() if has_broker else None, config, **HANGING):
+            receipts = await harness.events(2, *noisy)
+            held = await hanging.next_requests(SLOTS * 3 // 4, DEADLINE)
+            await harness.events(10, quiet, tenant=QUIET)
+            await until_closed(harness, 10)
+            await until_waiting_for_capacity(harness, receipts[-1])
+            assert (hanging.waiting, failed(harness)) == (0, 0)
+            await respond_to_all(hanging, held, 140)
+            await until_closed(harness, 12)
+
+
+async def respond_to_all(receiver, held, total):
+    for request in held:
+        request.respond()
+    for _ in range(total - len(held)):
+        (await receiver.next_request(DEADLINE)).respond()
+
+
+async def test_only_tenant_uses_every_slot_with_one_copy_of_a_payload(harness, stream):
+    async with ManualReceiver() as hanging:
+        endpoints = [await harness.endpoint(hanging.url) for _ in range(SLOTS + 2)]
+        async with dispatching(harness, stream, EIGHT_PAYLOADS, **HANGING):
+            await harness.event(*endpoints, payload=LARGE)
+            assert {each.body for each in await hanging.next_requests(SLOTS, DEADLINE)} == {LARGE}
+        assert hanging.waiting == 0
+
+
+async def test_large_payloads_wait_for_their_tenants_share_of_memory(harness, receiver, stream):
+    async with ManualReceiver() as hanging:
+        noisy = [await harness.endpoint(hanging.url) for _ in range(4)]
+        quiet = await quiet_endpoint(harness, receiver)
+        async with dispatching(harness, stream, EIGHT_PAYLOADS, **HANGING):
+            receipts = [each for endpoint in noisy for each in await harness.events(3, endpoint, payload=LARGE)]
+            held = await hanging.next_requests(6, DEADLINE)
+            await harness.events(3, quiet, tenant=QUIET, payload=LARGE)
+            await until_closed(harness, 3)
+            receipts.append(await harness.event(await harness.endpoint(hanging.url), payload=LARGE))
+            await until_waiting_for_capacity(harness, receipts[-1])
+            assert hanging.waiting == 0
+            await respond_to_all(hanging, held, len(receipts))
+            await until_closed(harness, 3 + len(receipts))
+    assert {(await harness.delivery(each)).attempts for each in receipts} == {1}
+
+
 async def test_healthy_endpoints_share_scarce_slots(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
@@ -125,13 +196,14 @@ async def test_hanging_endpoint_keeps_only_its_initial_window(
         assert hanging.waiting == 0
 
 
-async def test_suspect_endpoints_share_half_of_the_slots(
+async def test_failing_endpoints_leave_half_of_the_slots_even_to_a_new_endpoint(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
 ) -> None:
     async with ManualReceiver() as hanging:
         suspect = [await harness.endpoint(hanging.url, max_in_flight=64) for _ in range(SLOTS * 2)]
-        await harness.execute("update endpoint_state set answered_at = null")
+        await harness.execute("update endpoint_state set failures = 1")
         healthy = await harness.endpoint(receiver.url("/ok"), max_in_flight=64)
+        await harness.execute("update endpoint_state set answered_at = null")
         async with dispatching(harness, stream, FEW, **HANGING):
             await enqueue(harness, 200, *suspect)
             await hanging.next_requests(SLOTS // 2, DEADLINE)

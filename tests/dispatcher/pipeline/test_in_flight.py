@@ -12,10 +12,14 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
+from relay.domain.delivery.shares import Holder, Standing
+from relay.store.queue.claims import LargePayload
 from relay.transports.http import request as http
 from tests.support.deliveries import claimed, destination, new_id
 
-LIMIT, PREFETCH = 3, 2
+LIMIT, BUDGET, SIZE = 6, 1_000, 100
+HOLDERS = [Holder("acct_a", standing) for standing in Standing]
+RECEIPTS = [new_id() for _ in range(2)]
 ENDPOINTS = [new_id() for _ in range(3)]
 
 
@@ -30,68 +34,40 @@ def busy(in_flight: InFlightDeliveries) -> dict[UUID, int]:
     return {endpoint: count for endpoint in ENDPOINTS if (count := in_flight.queues.in_flight(endpoint))}
 
 
-def test_finishing_twice_frees_slot_once() -> None:
-    in_flight = InFlightDeliveries(limit=LIMIT, prefetch=PREFETCH)
-    first, second = make_delivery(endpoint_id=ENDPOINTS[0]), make_delivery(endpoint_id=ENDPOINTS[0])
-    in_flight.admit([first, second], 0.0)
-    for each in in_flight.pop_ready():
-        in_flight.start(each, 1.0)
-    in_flight.finish(first)
-    in_flight.finish(first)
-    assert (in_flight.sending, busy(in_flight)) == (1, {ENDPOINTS[0]: 1})
-
-
-def test_cancel_waiting_returns_unsent_deliveries_and_frees_slots() -> None:
-    in_flight = InFlightDeliveries(limit=1, prefetch=PREFETCH)
-    admitted = [make_delivery(endpoint_id=ENDPOINTS[0]) for _ in range(3)]
-    in_flight.admit(admitted, 0.0)
-    (started,) = in_flight.pop_ready()
-    in_flight.start(started, 1.0)
-    assert in_flight.cancel_waiting() == admitted[1:]
-    assert (in_flight.held, busy(in_flight)) == (1, {ENDPOINTS[0]: 1})
-
-
 class SlotMachine(RuleBasedStateMachine):
     """A state machine that checks the counts against the held deliveries after any sequence of operations."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.in_flight = InFlightDeliveries(limit=LIMIT, prefetch=PREFETCH)
-        self.waiting: list[InFlightDelivery] = []
-        self.started: list[InFlightDelivery] = []
+        self.in_flight = InFlightDeliveries(limit=LIMIT, budget_bytes=BUDGET)
+        self.held = []
 
-    @precondition(lambda self: self.in_flight.capacity > 0)
-    @rule(endpoint=st.sampled_from(ENDPOINTS))
-    def admit(self, endpoint: Any) -> None:
-        each = make_delivery(endpoint_id=endpoint)
-        self.in_flight.admit([each], 0.0)
-        self.waiting.append(each)
+    @precondition(lambda self: self.in_flight.slots.free())
+    @rule(endpoint=st.sampled_from(ENDPOINTS), holder=st.sampled_from(HOLDERS), receipt=st.sampled_from(RECEIPTS))
+    def admit(self, endpoint, holder, receipt) -> None:
+        (content,) = self.in_flight.payloads.select(
+            {endpoint: holder}, [LargePayload(endpoint, receipt, SIZE)]
+        ).values()
+        assert content is next(
+            (each.claimed.payload for each, _ in self.held if each.claimed.receipt_id == receipt), None
+        )
+        delivery = make_delivery(endpoint_id=endpoint, receipt_id=receipt, payload=content or bytes(SIZE))
+        self.in_flight.admit(delivery, holder, is_large=True)
+        self.held.append((delivery, holder))
 
-    @rule()
-    def start(self) -> None:
-        ready = self.in_flight.pop_ready()
-        assert ready == self.waiting[: len(ready)]
-        del self.waiting[: len(ready)]
-        for each in ready:
-            self.in_flight.start(each, 1.0)
-        self.started += ready
-
-    @precondition(lambda self: self.started)
-    @rule()
-    def finish(self) -> None:
-        self.in_flight.finish(self.started.pop())
-
-    @rule()
-    def cancel_waiting(self) -> None:
-        assert self.in_flight.cancel_waiting() == self.waiting
-        self.waiting = []
+    @precondition(lambda self: self.held)
+    @rule(index=st.sampled_from([0, -1]), times=st.integers(1, 2))
+    def finish(self, index, times) -> None:
+        delivery, _ = self.held.pop(index)
+        for _ in range(times):
+            self.in_flight.finish(delivery)
 
     @invariant()
     def counts_match(self) -> None:
-        held = self.waiting + self.started
-        assert self.in_flight.sending == len(self.started) <= LIMIT
-        assert self.in_flight.held == len(held)
-        assert busy(self.in_flight) == dict(Counter(each.claimed.endpoint_id for each in held))
+        assert self.in_flight.sending == len(self.held) == LIMIT - self.in_flight.slots.free()
+        assert busy(self.in_flight) == dict(Counter(each.claimed.endpoint_id for each, _ in self.held))
+        charges = {(each.claimed.receipt_id, holder) for each, holder in self.held}
+        assert self.in_flight.payloads.shares.free() == BUDGET - SIZE * len(charges)
 
 
 TestSlots = SlotMachine.TestCase

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from dataclasses import replace
 
@@ -15,18 +16,19 @@ from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeliveriesHandedBack,
     DeliveryMetBug,
-    LaneHeld,
     Loop,
     LoopSucceeded,
     ReceiptsClosed,
 )
 from relay.services.receipts.views import next_attempt_at, waiting_for
 from relay.store.db.database import Database
+from tests.support.claiming import stall_claims
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
 from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
+from tests.support.runtime import real_runtime
 from tests.support.variants import slow_after
 
 pytestmark = REUSE_DATABASE
@@ -70,42 +72,42 @@ async def test_delivery_behind_a_blocked_one_is_still_sent(harness: DispatchHarn
         assert throttling.waiting == 0
 
 
-async def test_delivery_claimed_before_429_is_released(harness: DispatchHarness) -> None:
-    async with ManualReceiver() as throttling, ManualReceiver() as other:
-        throttled, busy = await harness.endpoint(throttling.url), await harness.endpoint(other.url)
-        for endpoint in (throttled, busy):
-            await harness.event(endpoint)
-        waiting = await harness.event(throttled)
-        async with harness.dispatching(replace(TUNING, concurrency=1), retry=LONG_RETRY):
-            (await throttling.next_request(DEADLINE)).respond(429)
-            blocking = await other.next_request(DEADLINE)
-            await harness.until(lambda: bool(harness.emitted(LaneHeld)))
-            await harness.until(lambda: released(harness, HandBackReason.GATE) == 1)
-            blocking.respond(200)
-            await harness.until(lambda: closed(harness) == 1)
-        assert throttling.waiting == 0
+async def respond_during_claim(harness, monkeypatch, status, count):
+    """Return `status` to one request while a claim of `count` more is in progress. Return their receipts."""
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url)
+        await harness.event(endpoint)
+        # A slow clock keeps the endpoint from counting as silent, which would prevent the claim.
+        runtime = replace(real_runtime(), monotonic=lambda: time.monotonic() / 20)
+        async with harness.dispatching(retry=LONG_RETRY, runtime=runtime):
+            request = await gate.next_request(DEADLINE)
+            stalled = stall_claims(monkeypatch, lambda: harness.until(lambda: bool(harness.emitted(AttemptsRecorded))))
+            receipts = await harness.events(count, endpoint)
+            await asyncio.wait_for(stalled.wait(), DEADLINE)
+            request.respond(status)
+            await harness.until(lambda: released(harness, HandBackReason.GATE) == count)
+        assert gate.waiting == 0
+    return receipts
+
+
+async def test_delivery_claimed_before_429_is_released(harness: DispatchHarness, monkeypatch) -> None:
+    (waiting,) = await respond_during_claim(harness, monkeypatch, 429, 1)
     view = await harness.delivery(waiting)
     assert (view.status, view.attempts) == (DeliveryStatus.PENDING, 0)
     assert waiting_for(view) == "retry_after"
     assert next_attempt_at(view) == view.held_until
 
 
-async def test_deliveries_claimed_before_410_are_released_as_paused(harness: DispatchHarness) -> None:
-    async with ManualReceiver() as gate:
-        endpoint = await harness.endpoint(gate.url)
-        receipts = await harness.events(4, endpoint)
-        async with harness.dispatching(replace(TUNING, concurrency=1)):
-            (await gate.next_request(DEADLINE)).respond(410)
-            await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
-        assert gate.waiting == 0
+async def test_deliveries_claimed_before_410_are_released_as_paused(harness: DispatchHarness, monkeypatch) -> None:
+    receipts = await respond_during_claim(harness, monkeypatch, 410, 3)
     (event,) = harness.emitted(DeliveriesHandedBack)
     assert (event.count, event.reason, len(set(event.delivery_ids))) == (3, HandBackReason.GATE, 3), (
         "expected one statement"
     )
-    views = sorted([await harness.delivery(receipt) for receipt in receipts], key=lambda view: view.attempts)
-    assert [view.attempts for view in views] == [0, 0, 0, 1]
-    assert {waiting_for(view) for view in views[:3]} == {"paused"}
-    assert {next_attempt_at(view) for view in views[:3]} == {None}
+    views = [await harness.delivery(receipt) for receipt in receipts]
+    assert [view.attempts for view in views] == [0, 0, 0]
+    assert {waiting_for(view) for view in views} == {"paused"}
+    assert {next_attempt_at(view) for view in views} == {None}
 
 
 BLOCKERS = {

@@ -80,7 +80,16 @@ async def test_wakeup_lists_the_endpoints_since_the_last_one(wakeups: Dispatcher
         for endpoints in announcements:
             wakeups.notify(endpoints)
         await wakeups.finish(10.0)
-    assert clock.sent == [{a, b}, {c}, set()]
+    assert clock.sent == [{a, b}, {c}, {a, b}, set()]
+
+
+@pytest.mark.parametrize("fan_out", [200, 2_000])
+async def test_large_fan_out_does_not_hide_a_small_one(wakeups, clock, fan_out):
+    wakeups.notify([UUID(int=number) for number in range(fan_out)])
+    wakeups.notify([UUID(int=fan_out)])
+    await wakeups.finish(10.0)
+    named, scan = clock.sent
+    assert (UUID(int=fan_out) in named, scan) == (True, set())
 
 
 async def test_many_deliveries_lengthen_the_interval(wakeups: DispatcherNotifier, clock: Clock) -> None:

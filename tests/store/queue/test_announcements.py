@@ -9,6 +9,7 @@ from uuid import UUID
 import pytest
 import pytest_asyncio
 
+from relay.domain.delivery.shares import Standing
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
@@ -106,7 +107,14 @@ async def test_suspect_endpoint_has_one_ready_delivery(harness: Harness, leader:
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(3, endpoint)
     await harness.sql("update endpoint_state set answered_at = null")
-    assert [(each.is_suspect, len(each.rows)) for each in (await scan(leader)).queues] == [(True, 1)]
+    assert [(each.holder.standing, len(each.rows)) for each in (await scan(leader)).queues] == [(Standing.UNTESTED, 1)]
+
+
+async def test_named_endpoints_are_read_without_the_others(harness: Harness, leader: PublisherSession) -> None:
+    first, idle, other, last = sorted(await harness.add_endpoints(4))
+    await harness.enqueue(2, first, other, last)
+    queues = await leader.read([last, idle, first], max_per_endpoint=10)
+    assert [(each.endpoint_id, len(each.rows)) for each in queues] == [(last, 2), (first, 2)]
 
 
 async def test_ready_count_is_limited_by_tokens(harness: Harness, leader: PublisherSession) -> None:

@@ -16,6 +16,7 @@ from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.store.db.database import CommitMode, Database
 from relay.store.queue.claims import Claim
+from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, count_by_endpoint, event, new_id
@@ -292,13 +293,42 @@ async def test_claim_reports_what_it_left_at_each_endpoint(harness: Harness) -> 
     assert left[later] == (pytest.approx(3_600, abs=100), 1, None)
 
 
-@pytest.mark.parametrize(("batch", "shares"), [(12, [3, 3, 3, 3]), (10, [3, 3, 2, 2]), (2, [1, 1, 0, 0])])
-async def test_batch_is_shared_equally_among_unblocked_endpoints(harness: Harness, batch, shares) -> None:
-    blocked, *endpoints = await harness.add_endpoints(5)
-    await harness.enqueue(5, blocked, *endpoints)
-    await harness.endpoints.set_state(TENANT, blocked, EndpointState.PAUSED)
-    claim = await harness.queue.claims.claim([blocked, *endpoints], batch=batch, token=new_id(), lease_seconds=60)
-    assert [count_by_endpoint(claim.deliveries).get(each, 0) for each in endpoints] == shares
+@pytest.mark.parametrize("is_one_blocked", [False, True])
+async def test_each_endpoint_yields_its_share(harness: Harness, is_one_blocked: bool) -> None:
+    endpoints = await harness.add_endpoints(4)
+    await harness.enqueue(5, *endpoints)
+    if is_one_blocked:
+        await harness.sql("update endpoints set status = 'paused' where id = $1", endpoints[-1])
+    allowance = Allowance(shares=dict(zip(endpoints, [4, 0, 1, 2], strict=True)))
+    claim = await harness.queue.claims.claim(endpoints, batch=7, token=new_id(), lease_seconds=60, allowance=allowance)
+    counts = count_by_endpoint(claim.deliveries)
+    assert [counts.get(each, 0) for each in endpoints] == [4, 0, 1, 0 if is_one_blocked else 2]
+
+
+async def test_deliveries_share_one_copy_of_a_large_payload(harness: Harness) -> None:
+    endpoints, payload = await harness.add_endpoints(2), b"x" * 40_000
+    await harness.enqueue(1, *endpoints)
+    await harness.sql("update journal set payload = $1", payload)
+    first, second = (await harness.queue.claims.claim(endpoints, batch=2, token=new_id(), lease_seconds=60)).deliveries
+    assert first.payload == payload
+    assert first.payload is second.payload
+
+
+async def test_capacity_wait_replaces_a_full_window_until_the_next_claim(harness: Harness) -> None:
+    endpoints = await harness.add_endpoints(1, max_in_flight=2)
+    await harness.enqueue(4, *endpoints)
+
+    async def reasons():
+        return {
+            row[0] for row in await harness.sql("select held_reason from shown_deliveries where status = 'pending'")
+        }
+
+    await harness.queue.claims.claim(endpoints, batch=2, token=new_id(), lease_seconds=60)
+    assert await reasons() == {"endpoint_concurrency"}
+    await harness.queue.claims.mark_capacity_waits(endpoints)
+    assert await reasons() == {"dispatcher_capacity"}
+    await harness.queue.claims.claim(endpoints, batch=1, token=new_id(), lease_seconds=60)
+    assert await reasons() == {None}
 
 
 async def test_scan_pages_cover_every_endpoint_once(harness: Harness) -> None:

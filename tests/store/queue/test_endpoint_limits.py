@@ -408,16 +408,14 @@ async def test_sql_breaker_matches_domain_model(harness: Harness) -> None:
 # Suspect endpoints.
 
 
-async def test_suspect_endpoints_get_one_delivery_each_within_shared_limit(harness: Harness) -> None:
+async def test_suspect_endpoints_get_one_delivery_each(harness: Harness) -> None:
     suspect = [await add_endpoint_with_backlog(harness, backlog=10) for _ in range(5)]
     healthy = await add_endpoint_with_backlog(harness, backlog=10)
     await harness.sql("update endpoint_state set answered_at = null where endpoint_id = any ($1)", suspect)
-    claim = await claim_due(
-        harness.queue, batch=1_000, token=new_id(), lease_seconds=60.0, allowance=Allowance(suspect=3)
-    )
+    claim = await claim_due(harness.queue, batch=1_000, token=new_id(), lease_seconds=60.0)
     counts = count_by_endpoint(claim.deliveries)
     assert counts.pop(healthy) == 10
-    assert list(counts.values()) == [1, 1, 1]
+    assert list(counts.values()) == [1] * 5
     assert claim.suspect == set(counts)
 
 

@@ -3,8 +3,8 @@
 The state is kept only in memory, so a newly elected publisher starts with none. Every tracked delivery was pending at
 the last scan of its endpoint.
 
-At most `MAX_ANNOUNCED` deliveries are tracked. Healthy and unresponsive endpoints have separate shares ("pools") of
-this limit, and the endpoints in each pool take turns.
+At most `MAX_ANNOUNCED` deliveries are tracked. Tenants share this limit by the same rule as concurrency slots, and a
+tenant's endpoints take turns.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from uuid import UUID
 
 from relay.broker import MAX_IDS_PER_MESSAGE
+from relay.domain.delivery.shares import Holder, Shares, Standing
 from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
 from relay.store.queue.scans import FIRST_ENDPOINT
 
@@ -27,7 +28,7 @@ This bounds the size of the Redis stream and its pending list, so neither needs 
 @dataclass(frozen=True, slots=True)
 class _AnnouncedQueue:
     block_marker: str | None
-    is_suspect: bool
+    holder: Holder
     rows: Mapping[ReadyDelivery, float] = field(default_factory=dict)
 
 
@@ -37,15 +38,17 @@ class AnnouncementTracker:
     def __init__(self, limit: int = MAX_ANNOUNCED) -> None:
         self._limit = limit
         self._queues: dict[UUID, _AnnouncedQueue] = {}
-        # Unresponsive ("suspect") endpoints share a tenth of the limit, because their deliveries may stay unclaimed for
-        # a long time. Healthy endpoints share the rest.
-        self._suspect_limit = max(1, limit // 10)
-        self._sizes = {False: 0, True: 0}
-        self._starved = self._starved_last_round = frozenset[bool]()
+        self._shares = Shares(limit, few=max(1, limit // 100))
+        # The holders, or whole pools, in which an endpoint found no space.
+        self._starved: set[Holder | Standing] = set()
+        self._starved_last_round: set[Holder | Standing] = set()
 
     @property
     def size(self) -> int:
-        return sum(self._sizes.values())
+        return self._limit - self._shares.free()
+
+    def __contains__(self, endpoint: UUID) -> bool:
+        return endpoint in self._queues
 
     def select_new(self, scan: ReadyScan, now: float, *, stale_before: float | None = None) -> list[UUID]:
         """Return the delivery ids to publish to the broker after this scan, grouped by endpoint, and start tracking
@@ -54,12 +57,13 @@ class AnnouncementTracker:
         Ids that were published before the time `stale_before` and are still unclaimed are returned again.
         """
         if scan.after == FIRST_ENDPOINT:
-            self._starved_last_round, self._starved = self._starved, frozenset()
+            self._starved_last_round, self._starved = self._starved, set()
         self._forget_drained(scan)
-        fresh: list[UUID] = []
-        for queue in scan.queues:
-            fresh += self._select_from_queue(queue, now, stale_before)
-        return fresh
+        return self.select_from(scan.queues, now, stale_before)
+
+    def select_from(self, queues: Sequence[ReadyQueue], now: float, stale_before: float | None = None) -> list[UUID]:
+        """Like `select_new`, for endpoints that were read outside the order of the scan."""
+        return [delivery for queue in queues for delivery in self._select_from_queue(queue, now, stale_before)]
 
     def _select_from_queue(self, queue: ReadyQueue, now: float, stale_before: float | None) -> list[UUID]:
         known = self._pop(queue.endpoint_id)
@@ -71,35 +75,34 @@ class AnnouncementTracker:
             for row in queue.rows
             if row in announced and (stale_before is None or announced[row] >= stale_before)
         }
-        share = self._queue_limit(queue.is_suspect)
-        # While an endpoint is waiting for space in a full pool, the others in that pool get no new announcements until
-        # their current ones are claimed. This makes the endpoints take turns.
-        if known is not None and queue.is_suspect in self._starved | self._starved_last_round:
+        holder = queue.holder
+        share = self._queue_limit(holder)
+        # While an endpoint is waiting for space, those that it competes with get no new announcements until their
+        # current ones are claimed. This makes the endpoints take turns.
+        if known is not None and any(
+            each in self._starved or each in self._starved_last_round for each in (holder, holder.standing)
+        ):
             share = 0
         fresh = [row for row in queue.rows if row not in kept][: max(0, share - len(kept))]
         kept.update(dict.fromkeys(fresh, now))
         if kept:
-            self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, queue.is_suspect, kept)
-            self._sizes[queue.is_suspect] += len(kept)
+            self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, holder, kept)
+            self._shares.add(holder, len(kept))
         elif queue.rows and known is None:
-            self._starved |= {queue.is_suspect}
+            self._starved.add(holder if self._shares.free(holder.standing) else holder.standing)
         return [delivery for delivery, _ in fresh]
 
-    def _queue_limit(self, is_suspect: bool) -> int:
+    def _queue_limit(self, holder: Holder) -> int:
         """Return how many unclaimed delivery ids one endpoint may have in the broker, given what the others have."""
-        pool_size = self._suspect_limit if is_suspect else self._limit - self._suspect_limit
-        size = self._sizes[is_suspect]
-        # An endpoint that becomes unresponsive moves its announcements to the suspect pool, which can then exceed its
-        # size.
-        free = min(pool_size - size, self._limit - self.size)
-        # Half of the healthy pool is reserved for endpoints that have no announcement yet, so that slow endpoints with
+        headroom = self._shares.headroom(holder)
+        # Half of a tenant's share is kept for its endpoints that have no announcement yet, so that slow endpoints with
         # large backlogs cannot crowd them out. One endpoint may take up to half of the free space in the other half.
-        return min(free, 1 if is_suspect else max(1, (pool_size // 2 - size) // 2))
+        return min(headroom, max(1, (headroom - self._shares.held(holder)) // 4))
 
     def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
         known = self._queues.pop(endpoint, None)
         if known is not None:
-            self._sizes[known.is_suspect] -= len(known.rows)
+            self._shares.add(known.holder, -len(known.rows))
         return known
 
     def _forget_drained(self, scan: ReadyScan) -> None:

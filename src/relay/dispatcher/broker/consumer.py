@@ -6,7 +6,8 @@ have been committed.
 
 If an endpoint has no free concurrency slot in this process, its delivery ids stay in memory ("held") and the claim is
 retried when a send finishes. Reading continues in the meantime, so a busy endpoint does not delay the others.
-`Rebalancer` passes excess ids on to other dispatchers.
+`Rebalancer` passes excess ids on to other dispatchers. If too many remain, the oldest are acknowledged and the
+claimer keeps their endpoints instead. One tenant's backlog therefore never stops the process from reading another's.
 """
 
 from __future__ import annotations
@@ -123,14 +124,18 @@ class HeldMessages:
             [message for message, delivery_ids in self._messages.items() if left.isdisjoint(delivery_ids)]
         )
 
-    def trim(self, limit: int) -> None:
-        """Drop the oldest messages until at most `limit` deliveries remain."""
-        for message in list(self._messages):
-            if len(self._unclaimed) <= limit:
-                return
-            self._drop([message])
-            kept = {delivery for delivery_ids in self._messages.values() for delivery in delivery_ids}
-            self._unclaimed = {delivery: endpoint for delivery, endpoint in self._unclaimed.items() if delivery in kept}
+    def trim(self, limit: int) -> tuple[list[str], set[UUID]]:
+        """Give up the oldest deliveries that a claim has left over, until at most `limit` deliveries remain.
+
+        Return the ids of the messages that this finishes, and the endpoints of those deliveries.
+        """
+        if len(self) <= limit:
+            return [], set()
+        tried = {
+            each: endpoint for ids in self._messages.values() for each in ids if (endpoint := self._unclaimed.get(each))
+        }
+        excess = list(tried)[: len(self) - limit]
+        return self.settle(excess, {}), {tried[each] for each in excess}
 
     def pop_all(self) -> tuple[list[str], list[UUID]]:
         messages, deliveries = list(self._messages), list(self._unclaimed)
@@ -176,7 +181,6 @@ class BrokerConsumer:
         self._unknown_check_at = 0.0
         self._pause = PACE_SECONDS
         self._finished_count = 0
-        self._is_saturated = False
 
     async def run(self) -> None:
         """Claim until canceled. Raises `StoreUnavailable`, which does not affect deliveries in flight."""
@@ -241,7 +245,8 @@ class BrokerConsumer:
         self._last_message_at = self._reclaimed_at = self._runtime.monotonic()
         try:
             while self._mode.is_active:
-                await self._claimer.wait_for_capacity()
+                # A process without a free slot leaves the messages to the others, if there are any.
+                await self._claimer.wait_for_capacity(slots=int(self._rebalancer.is_enabled))
                 self._wakeup.reset()
                 await self._read()
                 requested_at = self._runtime.monotonic()
@@ -249,6 +254,8 @@ class BrokerConsumer:
                     await self._claim(requested, requested_at)
                 elif requested_at - self._last_message_at >= self._silence_seconds:
                     await self._poll_after_silence()
+                elif self._claimer.has_work:
+                    await self._claim((), requested_at)
         except BrokerUnavailable as error:
             self._mode.mark_unavailable(Loop.CLAIMER, str(error))
         finally:
@@ -260,15 +267,10 @@ class BrokerConsumer:
 
     async def _read(self) -> None:
         """Wait for a message, or until it is time to try claiming previously read deliveries again."""
-        # One read can return more ids than one claim tries. Reading on would push out ids that were never tried.
+        # One read can return more ids than one claim tries. Reading on would exceed `max_held`.
         if self._held.fresh():
             return
         now = self._runtime.monotonic()
-        # Beyond `max_held` deliveries, the oldest messages are dropped and must be reclaimed later. To avoid that, a
-        # process that is short of slots stops reading at half of `max_held`.
-        if self._is_saturated and not (self._receiving is not None and self._receiving.done()):
-            self._is_saturated, self._last_message_at = False, now
-            return
         # Free slots determine how many new messages are read, but not how many abandoned ones are reclaimed.
         if now - self._reclaimed_at >= self._tuning.reclaim_every_seconds:
             await self._reclaim(now)
@@ -276,38 +278,43 @@ class BrokerConsumer:
         await self._wait_for_work(receiving, now)
         if receiving.done():
             messages, self._receiving = receiving.result(), None
-            redundant = self._held.add(messages)
-            self._held.trim(self._tuning.max_held)
-            if redundant:
-                await self._broker.acknowledge(redundant)
+            await self._hold(messages)
             if messages:
                 self._last_message_at = self._runtime.monotonic()
             self._emit(LoopSucceeded(Loop.CLAIMER))
 
+    async def _hold(self, messages: Sequence[Message]) -> None:
+        redundant = self._held.add(messages)
+        finished, endpoints = self._held.trim(self._tuning.max_held)
+        if endpoints:
+            self._claimer.announce(endpoints)
+        if redundant or finished:
+            await self._broker.acknowledge(redundant + finished)
+
     async def _reclaim(self, now: float) -> None:
         stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
-        redundant = self._held.add(stalled)
+        await self._hold(stalled)
         is_full = len(self._held) >= self._tuning.max_held
-        self._held.trim(self._tuning.max_held)
-        if redundant:
-            await self._broker.acknowledge(redundant)
         if is_full or len(stalled) < RECLAIM_MESSAGES:  # Otherwise the next read reclaims more.
             self._reclaimed_at = now
 
     async def _wait_for_work(self, receiving: asyncio.Task[Sequence[Message]], now: float) -> None:
         if self._held.fresh():
             return
-        if not self._held:
+        if not self._held and not self._claimer.has_work:
             await asyncio.wait([receiving])
             return
-        queues = self._in_flight.queues
-        has_capacity = any(queues.has_capacity(endpoint) for _, endpoint in self._held.left_over())
-        retry_at = self._retry_at() if has_capacity else self._retry_all_at
+        retry_at = self._retry_at() if self._claimer.has_work or self._retriable() else self._retry_all_at
         wakeup_task = asyncio.ensure_future(self._wakeup.wait(max(retry_at - now, PACE_SECONDS)))
         try:
             await asyncio.wait([receiving, wakeup_task], return_when=asyncio.FIRST_COMPLETED)
         finally:
             await _cancel_and_wait(wakeup_task)
+
+    def _retriable(self) -> list[UUID]:
+        """Return the unclaimed deliveries whose endpoint has a free slot and is not already waiting for its turn."""
+        has_turn, has_capacity = self._claimer.has_turn, self._in_flight.queues.has_capacity
+        return [each for each, endpoint in self._held.left_over() if not has_turn(endpoint) and has_capacity(endpoint)]
 
     def _retry_at(self) -> float:
         """Return when to retry the unclaimed deliveries. The backoff is skipped if a send has finished."""
@@ -322,17 +329,13 @@ class BrokerConsumer:
             self._retry_all_at = now + self._tuning.retry_all_seconds
             requested += [delivery for delivery, _ in self._held.left_over()]
         elif now >= self._retry_at():
-            queues = self._in_flight.queues
-            requested += [delivery for delivery, endpoint in self._held.left_over() if queues.has_capacity(endpoint)]
+            requested += self._retriable()
         return requested[:MAX_CLAIM_IDS]
 
     async def _claim(self, requested: Sequence[UUID], requested_at: float) -> None:
-        limit = self._claimer.batch
         self._requested_at, self._finished_count = requested_at, self._in_flight.finished_count
         claim, left_over = await self._claimer.claim_announced(requested)
         done = self._held.settle(requested, left_over)
-        # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
-        self._is_saturated = 2 * len(self._held) >= self._tuning.max_held and 2 * len(claim.deliveries) >= limit
         self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.retry_all_seconds)
         if surplus := self._rebalancer.select_surplus(self._held.left_over(), requested_at):
             # Announce the surplus before forgetting it. If announcing fails, its messages can still be reclaimed.
@@ -340,7 +343,7 @@ class BrokerConsumer:
             done += self._held.settle(surplus, {})
         if done:
             await self._broker.acknowledge(done)
-        if not claim.deliveries and not left_over:
+        if requested and not claim.deliveries and not left_over:
             await self._check_unknown_ids(requested, requested_at)
         await self._claimer.pace(requested_at, claim)
 
@@ -358,8 +361,7 @@ class BrokerConsumer:
         If there is work, keep polling until a message arrives.
         """
         requested_at = self._runtime.monotonic()
-        claim = await self._claimer.poll()
-        if not claim.deliveries and not self._in_flight.held:
+        if not (await self._claimer.poll()).deliveries and not self._in_flight.sending:
             self._last_message_at = requested_at
             return
         receiving = self._receive()

@@ -9,7 +9,7 @@ the sweep interval plus the time that messages wait in the broker.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -19,7 +19,7 @@ from relay.dispatcher.broker.mode import PACE_SECONDS, BrokerMode
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.store.queue.announcements import PublisherElection, PublisherSession
+from relay.store.queue.announcements import MAX_OPEN_ENDPOINTS, PublisherElection, PublisherSession
 from relay.store.queue.scans import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
@@ -95,11 +95,25 @@ class BrokerPublisher:
     def _reset(self) -> None:
         self._announced = AnnouncementTracker(self._config.max_announced)
         self._after = FIRST_ENDPOINT
+        self._has_several_pages = False
+        self._prioritized: dict[UUID, int] = {}
         self._announced_in_round = 0
         self._scan_seconds = 0.0
         self._pause = PACE_SECONDS
         self._backlog_checked_at = self._runtime.monotonic()
         self._stale_before: float | None = None
+
+    def prioritize(self, endpoints: Sequence[UUID]) -> None:
+        """Report new deliveries, so that they need not wait for the scan to pass other endpoints' backlogs."""
+        if self._has_several_pages and len(self._prioritized) < self._config.max_announced:
+            self._prioritized |= {each: len(endpoints) for each in endpoints if each not in self._announced}
+
+    async def _select_prioritized(self, session: PublisherSession) -> list[UUID]:
+        """Return the ids to publish for one page of endpoints, smallest fan-outs first. The scan finds the rest."""
+        sizes, self._prioritized = self._prioritized, {}
+        endpoints = sorted(sizes, key=sizes.__getitem__)[:MAX_OPEN_ENDPOINTS]
+        queues = await session.read(endpoints, max_per_endpoint=MAX_PER_ENDPOINT) if endpoints else ()
+        return self._announced.select_from(queues, self._runtime.monotonic())
 
     async def run(self) -> None:
         """Try to become leader, and publish delivery ids while leading, until canceled. Raises `StoreUnavailable`."""
@@ -171,12 +185,14 @@ class BrokerPublisher:
         """Scan the next page of endpoints and publish the ids of their newly due deliveries. Return whether any were
         found.
         """
+        fresh = await self._select_prioritized(session)
         scan = await session.scan(after=self._after, max_per_endpoint=MAX_PER_ENDPOINT)
         self._scan_seconds += self._runtime.monotonic() - now
         if scan.is_unmarked:
             await self._mark_blocked(self._after)
-        fresh = self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
+        fresh += self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
         self._after = scan.resume_after
+        self._has_several_pages = scan.after != scan.resume_after
         if fresh:
             try:
                 await self._broker.announce(split_into_messages(fresh))

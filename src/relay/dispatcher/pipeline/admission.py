@@ -1,4 +1,4 @@
-"""Check whether claimed deliveries may be sent, and queue them for sending if so.
+"""Check whether claimed deliveries may be sent, and send them if so.
 
 A delivery may be sent if its event is stored on enough database replicas and its endpoint's configuration can be
 loaded. The leases of all other claimed deliveries are released, even if an exception occurs.
@@ -6,7 +6,8 @@ loaded. The leases of all other claimed deliveries are released, even if an exce
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from uuid import UUID
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint, EndpointCache
 from relay.dispatcher.pipeline.executor import Executor
@@ -16,6 +17,7 @@ from relay.dispatcher.pipeline.recorder import Recorder
 from relay.domain.delivery.internal_failure import EVENT_MISSING
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.delivery.shares import Holder
 from relay.domain.runtime import Runtime
 from relay.store.queue.claims import Claim
 
@@ -47,8 +49,8 @@ class Admission:
         self._runtime = runtime
         self._timeline: int | None = None
 
-    async def admit(self, claim: Claim, requested_at: float) -> None:
-        """Queue the claimed deliveries that may be sent, release the rest, and start sending.
+    async def admit(self, claim: Claim, holders: Mapping[UUID, Holder], requested_at: float) -> None:
+        """Send the claimed deliveries that may be sent, and release the rest.
 
         `requested_at` is the monotonic time at which the claim was requested.
         """
@@ -64,7 +66,7 @@ class Admission:
             self._release(claim.deliveries, HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
             raise
         except BaseException:
-            self.release_claim(claim)
+            self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
             raise
         admitted: list[InFlightDelivery] = []
         for delivery in sendable:
@@ -81,13 +83,17 @@ class Admission:
                 )
             else:
                 self._executor.failures.add(delivery, endpoint, endpoint.reason, endpoint.error)
-        self._executor.in_flight.admit(admitted, claimed_at)
+        for each in admitted:
+            is_large = each.claimed.id in claim.large
+            self._executor.in_flight.admit(each, holders[each.claimed.endpoint_id], is_large=is_large)
         self._executor.in_flight.queues.mark_suspect(claim.suspect)
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
-        self._executor.send_ready()
+        self._executor.send(admitted)
 
-    def dead_letter_missing(self, claim: Claim) -> None:
-        """Dead-letter the claimed deliveries whose event is not in the journal."""
+    def settle_unread(self, claim: Claim) -> None:
+        """Dead-letter the claimed deliveries whose event is not in the journal, and release those over the budget."""
+        if claim.over_budget:
+            self._recorder.release(claim.over_budget, HandBackReason.MEMORY, 0.0)
         if claim.missing_events:
             self._recorder.dead_letter_unsent(claim.missing_events, DeadReason.EVENT_MISSING, EVENT_MISSING)
 
@@ -101,7 +107,7 @@ class Admission:
     def release_claim(self, claim: Claim) -> None:
         """Release all deliveries in a claim without sending them, because the process is stopping."""
         self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
-        self.dead_letter_missing(claim)
+        self.settle_unread(claim)
 
     def _release(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:
         leases = [(delivery.id, delivery.lease_token) for delivery in deliveries]

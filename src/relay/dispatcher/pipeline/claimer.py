@@ -8,8 +8,10 @@ claims are spaced further apart, so that each takes more deliveries.
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
+from functools import partial
 from uuid import UUID
 
 from relay.dispatcher.pipeline.admission import UNAVAILABLE_DELAY_SECONDS, Admission
@@ -17,6 +19,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.rotation import CONTENDED_SECONDS, Rotation
 from relay.dispatcher.pipeline.scanner import NARROW_SECONDS, SLOW_SECONDS, Scanner
+from relay.dispatcher.pipeline.turns import Plan
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain import ids
 from relay.domain.delivery.outcome import HandBackReason
@@ -38,6 +41,12 @@ from relay.store.queue.scans import SCAN_SIZE
 
 LARGE_CLAIM = 32
 """A claim of this many deliveries is worth its fixed cost, so the next one needs no pause if deliveries remain."""
+
+CLAIM_TO_SCAN_RATIO, MAX_PAGE_PAUSE_SECONDS = 9, 0.1
+"""While endpoints wait for a turn, a scan pauses after each page for this multiple of its duration, up to a maximum."""
+
+DELAYED_SECONDS = 0.5
+"""How long an endpoint waits for capacity before its deliveries show it, and the interval between such writes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +90,8 @@ class Claimer:
         self._config = config
         self._runtime = runtime
         self._emit = emit
-        self._rotation = Rotation(in_flight.queues, horizon_seconds=2 * config.poll_seconds)
+        self._rotation = Rotation(in_flight, horizon_seconds=2 * config.poll_seconds)
+        self._scan_paused_until = self._delays_marked_at = self._identify_at = 0.0
         self._scanner = Scanner(
             queue.scans,
             runtime.monotonic,
@@ -92,7 +102,7 @@ class Claimer:
 
     def announce(self, endpoints: Collection[UUID]) -> None:
         """Report that these endpoints have new deliveries."""
-        self._rotation.add(endpoints)
+        self._rotation.add(endpoints, self._runtime.monotonic())
         self._wakeup.notify()
 
     async def run(self, should_continue: Callable[[], bool] = lambda: True) -> None:
@@ -106,30 +116,45 @@ class Claimer:
             self._wakeup.reset()
             if self._is_page_due():
                 await self._scan()
+            plan = await self._plan(MAX_ENDPOINTS_PER_CLAIM)
             started = self._runtime.monotonic()
-            if endpoints := self._rotation.take(min(MAX_ENDPOINTS_PER_CLAIM, self.batch), started):
-                is_behind = self._rotation.has_ready
-                claim = await self._take_turns(endpoints)
-                paused_until = started + (
-                    0 if is_behind or self._is_large(claim) else pause_after(len(claim.deliveries))
-                )
-            else:
-                next_at = min(self._rotation.next_timer, self._scanner.next_page_at, self._scan_requests.scheduled_at)
-                await self._wakeup.wait(next_at - started)
+            if plan.shares:
+                is_behind = len(plan.shares) >= LARGE_CLAIM and bool(self._rotation.turns)
+                # Keeping the claim in a variable would keep its payloads in memory.
+                paused_until = started + self._pause_after(await self._take_turns(plan), is_behind=is_behind)
+            elif not (self._rotation.unidentified() or self._rotation.turns.can_take):
+                await self._wait_for_work(started)
 
     async def poll(self) -> Claim:
         """Scan the next page of the queue, and run one claim."""
         await self._scan()
-        return await self._take_turns(self._rotation.take(SCAN_SIZE, self._runtime.monotonic()))
+        return await self._take_turns(await self._plan(SCAN_SIZE))
 
     async def claim_announced(self, announced: Sequence[UUID]) -> tuple[Claim, dict[UUID, UUID]]:
-        """Claim from the endpoints of deliveries that were read from the broker.
+        """Give a turn to the endpoints of deliveries that were read from the broker, and run one claim.
 
         Also return the announced deliveries that are still due and worth retrying soon, mapped to their endpoints.
         """
-        due = await self._queue.scans.locate(announced)
-        claim = await self._claim(list(due), self._in_flight.queues.allowance(due, self._runtime.monotonic()))
-        return claim, claim.left_over(due)
+        due = await self._queue.scans.locate(announced) if announced else {}
+        now = self._runtime.monotonic()
+        self._rotation.add(due, now)
+        if due and now >= self._identify_at:
+            # Without scans, nothing else would reveal a second tenant or other dispatchers' results.
+            self._identify_at = now + self._config.poll_seconds
+            await self._identify(list(due))
+        plan = await self._plan(SCAN_SIZE)
+        claim = await self._take_turns(plan, retried_by_caller=due)
+        waiting = {each: endpoint for endpoint in due if endpoint not in plan.shares for each in due[endpoint]}
+        return claim, claim.left_over(due) | waiting
+
+    @property
+    def has_work(self) -> bool:
+        """Whether any endpoint is waiting for a claim, now or later."""
+        return self._rotation.is_active or self._rotation.next_timer < math.inf
+
+    def has_turn(self, endpoint: UUID) -> bool:
+        """Return whether the endpoint will be visited as soon as its tenant's share allows."""
+        return endpoint in self._rotation.turns
 
     async def count_unknown(self, announced: Sequence[UUID]) -> int:
         """Count the given delivery ids that do not exist in this database."""
@@ -141,62 +166,109 @@ class Claimer:
         Nothing is claimed. Only the next page of endpoints with an id greater than `after` is checked.
         """
         page = await self._queue.scans.page(after)
-        self._emit_blocked(await self._lease(page.due, Allowance(others=0)))
+        self._emit_blocked(await self._lease(Plan(dict.fromkeys(page.due, 0)), Allowance(others=0)))
 
     def _is_page_due(self) -> bool:
         if self._scan_requests.take() or self._rotation.has_overflowed:
             self._rotation.has_overflowed = False
             self._scanner.request()
-        return self._rotation.wants_page and self._scanner.next_page_at <= self._runtime.monotonic()
+        return self._next_page_at() <= self._runtime.monotonic()
+
+    def _next_page_at(self) -> float:
+        # The scan does not wait for the endpoints that it found, because other tenants' may be on later pages.
+        if not self._rotation.wants_page:
+            return math.inf
+        return max(self._scanner.next_page_at, self._scan_paused_until if self._rotation.turns else 0.0)
+
+    async def _wait_for_work(self, now: float) -> None:
+        next_at = min(self._rotation.next_timer, self._next_page_at(), self._scan_requests.scheduled_at)
+        if self._rotation.turns:
+            await self._wakeup.wait(min(next_at - now, DELAYED_SECONDS))
+            self._emit(PermitsAwaited(self._runtime.monotonic() - now))
+        else:
+            await self._wakeup.wait(next_at - now)
 
     async def _scan(self) -> None:
+        started = self._runtime.monotonic()
         page = await self._scanner.next_page()
-        self._rotation.add_page(page.due_in, self._runtime.monotonic())
+        now = self._runtime.monotonic()
+        self._scan_paused_until = now + min(CLAIM_TO_SCAN_RATIO * (now - started), MAX_PAGE_PAUSE_SECONDS)
+        self._rotation.add_page(page, now)
         self._emit(LoopSucceeded(Loop.CLAIMER))
         await self._admission.refresh_quorum()
 
-    async def _take_turns(self, endpoints: list[UUID]) -> Claim:
-        allowance = self._in_flight.queues.allowance(endpoints, self._runtime.monotonic())
-        claim = await self._claim(endpoints, allowance)
-        self._rotation.put_back(claim.remainders, allowance.busy, self._runtime.monotonic(), contended=claim.contended)
+    async def _identify(self, endpoints: list[UUID]) -> None:
+        ownership = await self._queue.scans.identify(endpoints)
+        self._rotation.identify(endpoints, ownership, self._runtime.monotonic())
+
+    async def _plan(self, visits: int) -> Plan:
+        await self._mark_delays()
+        if endpoints := self._rotation.unidentified():
+            await self._identify(endpoints)
+        return self._rotation.take(visits, self.batch, self._runtime.monotonic())
+
+    async def _mark_delays(self) -> None:
+        now = self._runtime.monotonic()
+        if now - self._delays_marked_at >= DELAYED_SECONDS:
+            self._delays_marked_at = now
+            if endpoints := self._rotation.pop_delayed(now - DELAYED_SECONDS):
+                await self._queue.claims.mark_capacity_waits(endpoints)
+
+    async def _take_turns(self, plan: Plan, *, retried_by_caller: Collection[UUID] = ()) -> Claim:
+        allowance = self._in_flight.queues.allowance(plan.shares, self._runtime.monotonic())
+        claim = await self._claim(plan, allowance)
+        self._note_payload_sizes(plan, claim)
+        remainders = {each: left for each, left in claim.remainders.items() if each not in retried_by_caller}
+        self._rotation.put_back(remainders, allowance.busy, self._runtime.monotonic(), contended=claim.contended)
         return claim
 
-    async def _claim(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+    def _note_payload_sizes(self, plan: Plan, claim: Claim) -> None:
+        """Expect each endpoint's next payloads to be like these, so that claims rarely exceed the byte budget."""
+        if not plan.has_large_payloads and not claim.large:
+            return
+        sizes = {each.endpoint_id: 0 for each in claim.deliveries}
+        for endpoint, _, size in claim.large.values():
+            sizes[endpoint] = max(size, sizes.get(endpoint, 0))
+        for endpoint, size in sizes.items():
+            self._in_flight.queues.directory.set_payload_size(endpoint, size)
+
+    async def _claim(self, plan: Plan, allowance: Allowance) -> Claim:
         """Claim one batch of deliveries and start sending them."""
         requested_at = self._runtime.monotonic()
-        claim = await self._shielded_lease(endpoints, allowance) if endpoints else Claim()
+        claim = await self._shielded_lease(plan, allowance) if plan.shares else Claim()
         duration = self._runtime.monotonic() - requested_at
-        self._admission.dead_letter_missing(claim)
+        self._admission.settle_unread(claim)
         self._emit_blocked(claim)
         if claim.deliveries:
             self._emit(
                 DeliveriesClaimed(len(claim.deliveries), len({each.endpoint_id for each in claim.deliveries}), duration)
             )
-            await self._admission.admit(claim, requested_at)
+            await self._admission.admit(claim, plan.holders, requested_at)
         elif claim.remainders:
             await self._admission.refresh_quorum()
         self._emit(LoopSucceeded(Loop.CLAIMER, len(claim.deliveries)))
         return claim
 
-    async def _shielded_lease(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+    async def _shielded_lease(self, plan: Plan, allowance: Allowance) -> Claim:
         """Lease deliveries. If the caller is canceled, finish the claim and release its leases."""
-        task = asyncio.ensure_future(self._lease(endpoints, allowance))
+        task = asyncio.ensure_future(self._lease(plan, allowance))
         try:
             return await asyncio.shield(task)
         except asyncio.CancelledError:
             self._admission.release_claim(await task)
             raise
 
-    async def _lease(self, endpoints: list[UUID], allowance: Allowance) -> Claim:
+    async def _lease(self, plan: Plan, allowance: Allowance) -> Claim:
         runtime = self._runtime
         try:
             return await self._queue.claims.claim(
-                endpoints,
+                list(plan.shares),
                 batch=self.batch,
                 token=ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES)),
                 lease_seconds=self._config.lease_seconds,
                 allowance=allowance,
                 quorum=self._admission.needs_quorum,
+                select_payloads=partial(self._in_flight.payloads.select, plan.holders),
             )
         except ClaimInterrupted as error:
             self._recorder.release(error.leases, HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
@@ -208,9 +280,12 @@ class Claimer:
         if claim.deferrals:
             self._emit(DeferralsRecorded(claim.deferrals))
 
-    def _is_large(self, claim: Claim) -> bool:
+    def _pause_after(self, claim: Claim, *, is_behind: bool) -> float:
         is_unfinished = any(each.seconds <= 0 for each in claim.remainders.values())
-        return is_unfinished and len(claim.deliveries) >= min(LARGE_CLAIM, self._config.batch)
+        is_large = len(claim.deliveries) >= min(LARGE_CLAIM, self._config.batch)
+        if is_behind or (is_large and (is_unfinished or self._rotation.turns)):
+            return 0.0
+        return pause_after(len(claim.deliveries))
 
     async def pace(self, requested_at: float, claim: Claim) -> None:
         """Wait for the minimum interval after a claim of announced deliveries."""
@@ -223,21 +298,19 @@ class Claimer:
 
     @property
     def capacity(self) -> int:
-        """How many more deliveries this process may claim. A delivery occupies a slot until its outcome is stored."""
-        return self._in_flight.capacity - self._recorder.unwritten
+        """How many more outcomes this process can buffer: one per slot, and one batch that is being written."""
+        return self._in_flight.slots.free() + self._config.batch - self._recorder.unwritten
 
     @property
     def batch(self) -> int:
         return max(1, min(self._config.batch, self.capacity))
 
-    async def wait_for_capacity(self) -> None:
-        """Wait until this process has enough free slots to claim half a batch of deliveries."""
-        required = max(1, self._config.batch // 2)
-        if self.capacity >= required:
-            return
-        started = self._runtime.monotonic()
-        while self.capacity < required:
+    async def wait_for_capacity(self, *, slots: int = 0) -> None:
+        """Wait until this process can buffer the outcomes of half a batch, and has `slots` free slots."""
+        while self.capacity < max(1, self._config.batch // 2) or self._in_flight.slots.free() < slots:
+            started = self._runtime.monotonic()
             self._recorder.hurry()
             self._wakeup.reset()
+            await self._mark_delays()
             await self._wakeup.wait(self._config.poll_seconds)
-        self._emit(PermitsAwaited(self._runtime.monotonic() - started))
+            self._emit(PermitsAwaited(self._runtime.monotonic() - started))

@@ -3,24 +3,26 @@
 As in TCP slow start, the limit starts small, grows with each response and shrinks with each failure. It cannot exceed
 the endpoint's `max_in_flight` or half of the process's slots.
 
-An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Suspect endpoints
-share half of the slots. The other half stays available to healthy endpoints, no matter how many endpoints hang.
+An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
+the endpoint's standing in the `Directory`.
 """
 
 from __future__ import annotations
 
 import math
 from collections import OrderedDict
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from uuid import UUID
 
+from relay.dispatcher.pipeline.directory import Directory, Profile
+from relay.domain.delivery.shares import Holder, Standing
 from relay.store.queue.limits import Allowance
 
 INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
-"""An endpoint with deliveries in flight counts as unresponsive after this long without a result."""
+"""An endpoint with deliveries in flight gets no more slots after this long without a result."""
 
 STUCK_SECONDS = 0.1
 """Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
@@ -60,12 +62,21 @@ class EndpointQueues:
     """The endpoint queues of a process that allows `limit` concurrent sends. Times are monotonic seconds."""
 
     def __init__(self, limit: int) -> None:
-        self._suspect_limit = max(1, limit // 2)
+        self.directory = Directory()
         self._max_window = max(INITIAL_WINDOW, limit // 2)
         self._active: dict[UUID, EndpointQueue] = {}
         self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._paused: set[UUID] = set()
         self._blocked_at: dict[UUID, float] = {}
+
+    def identify(self, holders: Mapping[UUID, Holder], now: float) -> None:
+        """Store holders from the database, except for endpoints whose latest results may not have been written yet."""
+        self._forget_idle(now)
+        for endpoint, holder in holders.items():
+            if (known := self.directory.get(endpoint)) is None:
+                self.directory.put(endpoint, Profile(holder))
+            elif known.holder != holder and endpoint not in self._active and endpoint not in self._idle:
+                self.directory.set_standing(endpoint, holder.standing)
 
     def acquire(self, endpoint: UUID, now: float) -> EndpointQueue:
         """Take one of the endpoint's concurrency slots."""
@@ -103,6 +114,7 @@ class EndpointQueues:
         If the response is complete and the endpoint had reached its concurrency limit, raise the limit by one.
         """
         queue.suspect = False
+        self.directory.set_standing(queue.endpoint, Standing.RESPONSIVE)
         queue.last_activity_at = now
         if is_complete and queue.limited and queue.window < self._max_window:
             queue.window += 1
@@ -110,12 +122,14 @@ class EndpointQueues:
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:
         """Record that the endpoint is rate limiting Relay, and lower its concurrency limit to one."""
         queue.suspect = True
+        self.directory.set_standing(queue.endpoint, Standing.FAILING)
         queue.last_activity_at = now
         queue.window = 1
 
     def on_failure(self, queue: EndpointQueue, now: float) -> None:
         """Record an attempt that got no response, and halve the endpoint's concurrency limit."""
         queue.suspect = True
+        self.directory.set_standing(queue.endpoint, Standing.FAILING)
         queue.last_activity_at = now
         queue.window = max(1, queue.window // 2)
 
@@ -154,40 +168,33 @@ class EndpointQueues:
         queue = self._active.get(endpoint)
         return 0 if queue is None else queue.in_flight
 
-    def suspect_slots(self, now: float) -> int:
-        """Return the number of free slots among those that unresponsive endpoints share."""
-        used = sum([each.in_flight for each in self._active.values() if each.suspect or _is_silent(each, now)])
-        return max(0, self._suspect_limit - used)
+    def free_slots(self, endpoint: UUID, now: float) -> int:
+        """Return how many more deliveries the endpoint's concurrency limit allows."""
+        queue = self._active.get(endpoint) or self._idle.get(endpoint)
+        return INITIAL_WINDOW if queue is None else max(0, _window(queue, now) - queue.in_flight)
 
-    def allowance(self, endpoints: Collection[UUID], now: float) -> Allowance:
-        """Return how many more deliveries this process may claim for the given endpoints."""
+    def allowance(self, shares: Mapping[UUID, int], now: float) -> Allowance:
+        """Return the limits for a claim that gives each endpoint a share of its batch."""
         self._forget_idle(now)
-        suspect_slots = self.suspect_slots(now)
-        queues = [queue for each in endpoints if (queue := self._active.get(each) or self._idle.get(each))]
-        windows = {each.endpoint: _window(each, now, suspect_slots) for each in queues}
+        queues = [queue for each in shares if (queue := self._active.get(each) or self._idle.get(each))]
+        windows = {each.endpoint: _window(each, now) for each in queues}
         return Allowance(
             busy={each.endpoint: each.in_flight for each in queues},
             windows=windows | dict.fromkeys(self._paused, 0),
             others=INITIAL_WINDOW,
-            suspect=suspect_slots,
+            shares=shares,
             stuck=[each.endpoint for each in queues if _is_stuck(each, now) and each.endpoint not in self._paused],
         )
 
     def _forget_idle(self, now: float) -> None:
+        self.directory.expire(now)
         while self._idle and now - next(iter(self._idle.values())).last_activity_at >= IDLE_SECONDS:
             self._idle.popitem(last=False)
 
 
-def _window(queue: EndpointQueue, now: float, suspect_slots: int) -> int:
-    """Return the endpoint's concurrency limit for the next claim. An unresponsive endpoint may get no new slots.
-
-    `suspect_slots` is the number of free slots among those that unresponsive endpoints share.
-    """
-    # An endpoint gets no new slots if it has had no result for `SILENT_SECONDS`, or if its last attempt failed and
-    # unresponsive endpoints have used up their share.
-    if _is_silent(queue, now) or (queue.suspect and not suspect_slots):
-        return min(queue.window, queue.in_flight)
-    return queue.window
+def _window(queue: EndpointQueue, now: float) -> int:
+    """Return the endpoint's concurrency limit for the next claim."""
+    return min(queue.window, queue.in_flight) if _is_silent(queue, now) else queue.window
 
 
 def _is_silent(queue: EndpointQueue, now: float) -> bool:

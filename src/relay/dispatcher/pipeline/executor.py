@@ -42,7 +42,6 @@ class Executor:
         in_flight: InFlightDeliveries,
         recorder: Recorder,
         wakeup: Wakeup,
-        wakeup_capacity: int,
         max_payload_bytes: int,
         runtime: Runtime,
         emit: Listener,
@@ -50,21 +49,14 @@ class Executor:
         self.in_flight = in_flight
         self._recorder = recorder
         self._wakeup = wakeup
-        self._wakeup_capacity = wakeup_capacity
         self._max_payload_bytes = max_payload_bytes
         self._runtime = runtime
         self._emit = emit
         self.failures = InternalFailures(recorder=recorder, runtime=runtime, emit=emit)
         self.sender: DeliverySender | None = None
 
-    def send_ready(self) -> None:
-        """Submit waiting deliveries to the sender, up to the process's concurrency limit."""
-        assert self.sender is not None, "the sender must be set before deliveries are claimed"
-        # Loop, because an unsendable delivery leaves its slot to the next one.
-        while ready := self.in_flight.pop_ready():
-            self._send(ready)
-
-    def _send(self, ready: list[InFlightDelivery]) -> None:
+    def send(self, ready: Sequence[InFlightDelivery]) -> None:
+        """Submit admitted deliveries to the sender."""
         entropy = self._runtime.entropy(TRACE_ENTROPY_BYTES * len(ready))
         requests: list[tuple[InFlightDelivery, OutboundRequest]] = []
         for index, delivery in enumerate(ready):
@@ -88,7 +80,7 @@ class Executor:
         timestamp = int(_database_time(delivery, now).timestamp())
         request = delivery.endpoint.prepared.request(delivery.claimed, timestamp=timestamp, entropy=entropy)
         delivery.trace_entropy = entropy
-        self.in_flight.start(delivery, now)
+        delivery.started_at = now
         return request
 
     def _submit(self, requests: list[tuple[InFlightDelivery, OutboundRequest]]) -> None:
@@ -106,7 +98,7 @@ class Executor:
         self.failures.add(delivery.claimed, delivery.endpoint, cause, error)
 
     def on_results(self, results: Sequence[CompletedSend]) -> None:
-        """Classify the results, pass them to the recorder, and send the deliveries that were waiting for slots."""
+        """Classify the results, pass them to the recorder, and wake the claimer to refill their slots."""
         now = self._runtime.monotonic()
         for delivery, result in results:
             if delivery.is_finished:
@@ -117,9 +109,7 @@ class Executor:
             except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
                 self._discard_result(delivery, error, now)
         self._emit(InFlightChanged(self.in_flight.sending))
-        self.send_ready()
-        if self.in_flight.capacity >= self._wakeup_capacity:
-            self._wakeup.notify()
+        self._wakeup.notify()
 
     def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: float) -> None:
         """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""

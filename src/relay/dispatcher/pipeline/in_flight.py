@@ -1,23 +1,25 @@
 """Track this process's deliveries and their concurrency slots, from claim to response.
 
-A delivery takes one of its endpoint's slots when it is admitted, and one of the process's slots when its send starts.
-`finish` frees both and is idempotent. Nothing else changes the slot counts, so they always match the tracked
-deliveries.
+A process claims only what it can send at once, so no delivery waits here. `admit` takes a slot of the endpoint, a slot
+of the process and memory for a large payload. `finish` frees them all and is idempotent.
 """
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Collection, Iterable
 from uuid import UUID
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQueues
+from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, Payloads
 from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.shares import Holder, Shares
+
+FEW_SLOTS = 8
+"""A tenant can use the reserved slots until it holds this many."""
 
 
 class InFlightDelivery:
-    """A claimed delivery that is waiting to be sent or is being sent. Times are monotonic seconds.
+    """A claimed delivery that is being sent. Times are monotonic seconds.
 
     `requested_at` and `claimed_at` are the start and end of the claim query. `lease_ends_at` is the earliest time at
     which the lease can expire. `started_at` and `trace_entropy` are set when the send starts.
@@ -63,64 +65,37 @@ class InFlightDelivery:
 
 
 class InFlightDeliveries:
-    """The deliveries that one process has claimed and has not finished sending.
+    """The deliveries that one process is sending: up to `limit`, with `budget_bytes` for their large payloads."""
 
-    Up to `limit` can be sent concurrently, and `prefetch` more can be claimed and waiting.
-    """
-
-    def __init__(self, *, limit: int, prefetch: int) -> None:
-        self._limit = limit
-        self._prefetch = prefetch
-        self._waiting: deque[InFlightDelivery] = deque()
-        self._sending: set[InFlightDelivery] = set()
+    def __init__(self, *, limit: int, budget_bytes: int = MIN_BUDGET_BYTES) -> None:
+        self._sending: dict[InFlightDelivery, tuple[Holder, bool]] = {}
         self.finished_count = 0
         self.queues = EndpointQueues(limit)
+        self.slots = Shares(limit, few=FEW_SLOTS)
+        self.payloads = Payloads(budget_bytes)
 
     @property
     def sending(self) -> int:
         return len(self._sending)
 
-    @property
-    def held(self) -> int:
-        """The number of deliveries that are waiting or being sent."""
-        return len(self._sending) + len(self._waiting)
-
-    @property
-    def capacity(self) -> int:
-        return self._limit + self._prefetch - self.held
-
-    def admit(self, deliveries: Iterable[InFlightDelivery], now: float) -> None:
-        """Add claimed deliveries. Each takes one of its endpoint's slots."""
-        for delivery in deliveries:
-            delivery.queue = self.queues.acquire(delivery.claimed.endpoint_id, now)
-            self._waiting.append(delivery)
-
-    def pop_ready(self) -> list[InFlightDelivery]:
-        """Remove and return the deliveries that can be sent now, oldest first. Pass each to `start` or `finish`."""
-        count = min(len(self._waiting), self._limit - len(self._sending))
-        return [self._waiting.popleft() for _ in range(count)]
-
-    def start(self, delivery: InFlightDelivery, now: float) -> None:
-        """Mark the delivery as being sent. It takes one of the process's slots."""
-        delivery.started_at = now
-        self._sending.add(delivery)
+    def admit(self, delivery: InFlightDelivery, holder: Holder, *, is_large: bool) -> None:
+        """Add a claimed delivery, and charge it to the holder."""
+        claimed = delivery.claimed
+        delivery.queue = self.queues.acquire(claimed.endpoint_id, delivery.claimed_at)
+        self._sending[delivery] = holder, is_large
+        self.slots.add(holder, 1)
+        if is_large:
+            self.payloads.acquire(holder, claimed.receipt_id, claimed.payload)
 
     def finish(self, delivery: InFlightDelivery) -> None:
-        """Free the delivery's slots."""
+        """Free the delivery's slots and memory."""
         if delivery.is_finished:
             return
+        assert delivery.queue is not None, "a delivery must be admitted before it finishes"
         delivery.is_finished = True
         self.finished_count += 1
-        self._sending.discard(delivery)
-        if delivery.queue is not None:
-            self.queues.release(delivery.queue)
-
-    def cancel_waiting(self, endpoints: Collection[UUID] | None = None) -> list[InFlightDelivery]:
-        """Cancel and return the deliveries that are waiting to be sent to `endpoints` (by default, all endpoints)."""
-        canceled = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
-        self._waiting = deque(
-            each for each in self._waiting if endpoints is not None and each.claimed.endpoint_id not in endpoints
-        )
-        for delivery in canceled:
-            self.finish(delivery)
-        return canceled
+        self.queues.release(delivery.queue)
+        holder, is_large = self._sending.pop(delivery)
+        self.slots.add(holder, -1)
+        if is_large:
+            self.payloads.release(holder, delivery.claimed.receipt_id)

@@ -285,7 +285,7 @@ class Recorder:
         self._on_recorded()
         failed = [outcome for outcome in batch if outcome.record.outcome_class is not OutcomeClass.SUCCESS]
         if failed or recorded.blocked:
-            self._release_blocked(failed, recorded)
+            self._mark_blocked(failed, recorded)
         self._emit_attempts(batch, recorded, self._runtime.monotonic() - started)
         if failed or recorded.breakers:
             self._emit_failures_and_changes(batch, recorded)
@@ -296,12 +296,10 @@ class Recorder:
             if _blocks_endpoint(outcome):
                 self._in_flight.queues.resume(outcome.record.endpoint_id)
 
-    def _release_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
-        """Release the unsent deliveries of endpoints that these outcomes blocked, such as by a circuit breaker."""
+    def _mark_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
+        """Stop a claim in progress from sending to the endpoints that these outcomes blocked."""
         blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if _blocks_endpoint(each))
         self._in_flight.queues.mark_blocked(blocked, self._runtime.monotonic())
-        if blocked and (canceled := self._in_flight.cancel_waiting(blocked)):
-            self.release([delivery.lease for delivery in canceled], HandBackReason.GATE, 0.0)
 
     def _emit_attempts(self, batch: list[PendingOutcome], recorded: RecordResult, seconds: float) -> None:
         emit = self._emit

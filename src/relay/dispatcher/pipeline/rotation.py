@@ -1,6 +1,6 @@
-"""Choose the endpoints that each claim visits.
+"""Track when each endpoint is worth a claim.
 
-Endpoints with due deliveries take turns in arrival order. An endpoint that still has deliveries after its turn goes to
+An endpoint with due deliveries waits in `Turns`. One that still has deliveries after its turn goes to
 the back, or waits for a concurrency slot or a later time. The rotation is only a hint: its sizes are bounded, and the
 next scan of the queue finds any endpoint that was dropped.
 """
@@ -13,16 +13,17 @@ from collections.abc import Iterable, Mapping
 from itertools import islice
 from uuid import UUID
 
-from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
+from relay.dispatcher.pipeline.turns import Plan, Turns
 from relay.domain.delivery.outcome import DeferralReason
 from relay.store.queue.claims import Remainder
-from relay.store.queue.scans import SCAN_SIZE
-
-MAX_READY = 4 * SCAN_SIZE
-"""Announced endpoints are dropped while this many are waiting for their turn."""
+from relay.store.queue.scans import SCAN_SIZE, Ownership, ScanPage
 
 MAX_WAITING = 100_000
-"""The limit on endpoints that wait for a later time, and on those that wait for a slot for suspect endpoints."""
+"""The limit on endpoints that wait for a later time, to be identified, or for a turn.
+
+A tenant that has no endpoint waiting for a turn can exceed it, up to twice the number.
+"""
 
 RETRY_SECONDS = 0.010
 """Minimum time before revisiting an endpoint that yielded nothing, for example because its next delivery is locked."""
@@ -38,62 +39,75 @@ class Rotation:
     endpoint is dropped.
     """
 
-    def __init__(self, queues: EndpointQueues, *, horizon_seconds: float) -> None:
-        self._queues = queues
+    def __init__(self, in_flight: InFlightDeliveries, *, horizon_seconds: float, limit: int = MAX_WAITING) -> None:
+        self._in_flight = in_flight
+        self._queues = in_flight.queues
         self._horizon_seconds = horizon_seconds
-        # Dictionaries serve as ordered sets.
-        self._ready: dict[UUID, None] = {}
-        self._suspects: dict[UUID, None] = {}
+        self._limit = limit
+        self.turns = Turns(in_flight)
+        # This dictionary serves as an ordered set.
+        self._unidentified: dict[UUID, None] = {}
         # Maps each endpoint at its concurrency limit to the number of deliveries in flight at that limit.
         self._full: dict[UUID, int] = {}
         self._timers: list[tuple[float, UUID]] = []
         self._scheduled: dict[UUID, float] = {}
-        self._turns_until_scan = 0
         self.has_overflowed = False
-
-    @property
-    def has_ready(self) -> bool:
-        return bool(self._ready)
 
     @property
     def is_active(self) -> bool:
         """Whether any endpoint is waiting for its turn or for a slot."""
-        return bool(self._ready or self._full or self._suspects)
+        return bool(self.turns or self._full or self._unidentified)
 
     @property
     def wants_page(self) -> bool:
-        """Whether every endpoint on the last scanned page has had its turn."""
-        return self._turns_until_scan <= 0
+        """Whether there is space for another page of a scan."""
+        return len(self.turns) < self._limit
 
     @property
     def next_timer(self) -> float:
         return self._timers[0][0] if self._timers else math.inf
 
-    def add(self, endpoints: Iterable[UUID], *, limit: int = MAX_READY) -> None:
-        """Give each endpoint a turn, unless it is already waiting for one."""
+    def unidentified(self) -> list[UUID]:
+        """Return the next endpoints that need `identify` before they get a turn."""
+        return list(islice(self._unidentified, SCAN_SIZE))
+
+    def identify(self, endpoints: Iterable[UUID], ownership: Ownership, now: float) -> None:
+        """Give the endpoints a turn, or forget those that `ownership` does not list."""
+        if ownership.holders:
+            for shares in (self._in_flight.slots, self._in_flight.payloads.shares):
+                shares.has_several_tenants = ownership.has_several_tenants
+        self._queues.identify(ownership.holders, now)
         for endpoint in endpoints:
-            if len(self._ready) < limit:
-                self._ready[endpoint] = None
-            elif endpoint not in self._ready:
+            self._unidentified.pop(endpoint, None)
+        self.add(ownership.holders, now, extra=SCAN_SIZE)
+
+    def add(self, endpoints: Iterable[UUID], now: float, *, extra: int = 0) -> None:
+        """Give each endpoint a turn, unless it is already waiting for one. `extra` raises the size limit."""
+        turns, limit = self.turns, self._limit + extra
+        for endpoint in endpoints:
+            profile = self._queues.directory.get(endpoint)
+            if profile is None and len(self._unidentified) < limit:
+                self._unidentified[endpoint] = None
+            elif profile and (len(turns) < limit or (len(turns) < 2 * limit and not turns.has_line(profile))):
+                turns.add(endpoint, profile, now)
+            elif endpoint not in turns:
                 self.has_overflowed = True
 
-    def add_page(self, due_in: Mapping[UUID, float], now: float) -> None:
-        """Add the result of a scan. No due endpoint is dropped, so that none can starve."""
-        for endpoint, seconds in due_in.items():
-            if seconds <= 0:
-                self._ready[endpoint] = None
-            elif seconds <= self._horizon_seconds:
+    def add_page(self, page: ScanPage, now: float) -> None:
+        """Add the result of a scan. If `wants_page` is true, no due endpoint is dropped, so that none can starve."""
+        self.identify((), page.ownership, now)
+        for endpoint, seconds in page.due_in.items():
+            if 0 < seconds <= self._horizon_seconds:
                 self._schedule(endpoint, now + seconds)
-        self._turns_until_scan = len(self._ready)
 
-    def take(self, count: int, now: float) -> list[UUID]:
-        """Remove and return the next endpoints to visit."""
-        self._end_waits(count, now)
-        endpoints = list(islice(self._ready, count))
-        for endpoint in endpoints:
-            del self._ready[endpoint]
-        self._turns_until_scan -= len(endpoints)
-        return endpoints
+    def take(self, visits: int, batch: int, now: float) -> Plan:
+        """Plan a claim of up to `batch` deliveries from up to `visits` endpoints."""
+        self._end_waits(now)
+        return self.turns.take(visits, batch, now)
+
+    def pop_delayed(self, before: float) -> list[UUID]:
+        """Return endpoints that only this process's capacity has delayed since `before`, once per wait."""
+        return [each for each in self.turns.pop_delayed(before, 2 * SCAN_SIZE) if each not in self._full]
 
     def put_back(
         self, remainders: Mapping[UUID, Remainder], busy: Mapping[UUID, int], now: float, *, contended: bool
@@ -103,39 +117,28 @@ class Rotation:
             if seconds > 0:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
-            elif blocked_by is DeferralReason.ENDPOINT_CONCURRENCY:
-                self._wait_for_slot(endpoint, busy.get(endpoint, 0) + claimed)
+            elif blocked_by is DeferralReason.ENDPOINT_CONCURRENCY and (limit := busy.get(endpoint, 0) + claimed):
+                self._full[endpoint] = limit
             elif claimed:
-                # The lower limit leaves room for announced endpoints, and keeps the scan moving.
-                self.add([endpoint], limit=SCAN_SIZE)
+                # The lower limit keeps the scan moving.
+                self.add([endpoint], now, extra=-self._limit // 2)
             else:
                 self._schedule(endpoint, now + (CONTENDED_SECONDS if contended else RETRY_SECONDS))
 
     def _schedule(self, endpoint: UUID, at: float) -> None:
         """Give the endpoint a turn at the given time, unless it has one by then."""
-        if at < self._scheduled.get(endpoint, math.inf) and len(self._timers) < MAX_WAITING:
+        if at < self._scheduled.get(endpoint, math.inf) and len(self._timers) < self._limit:
             self._scheduled[endpoint] = at
             heapq.heappush(self._timers, (at, endpoint))
 
-    def _wait_for_slot(self, endpoint: UUID, in_flight: int) -> None:
-        if in_flight:
-            self._full[endpoint] = in_flight
-        elif len(self._suspects) < MAX_WAITING:
-            self._suspects[endpoint] = None
-
-    def _end_waits(self, count: int, now: float) -> None:
+    def _end_waits(self, now: float) -> None:
         while self.next_timer <= now:
             at, endpoint = heapq.heappop(self._timers)
             if self._scheduled.get(endpoint) == at:
                 del self._scheduled[endpoint]
-                self.add([endpoint])
+                self.add([endpoint], now)
         if self._full:
             freed = [each for each, limit in self._full.items() if self._queues.in_flight(each) < limit]
             for endpoint in freed:
                 del self._full[endpoint]
-            self.add(freed)
-        if self._suspects and len(self._ready) < count:
-            admitted = list(islice(self._suspects, min(count, self._queues.suspect_slots(now))))
-            for endpoint in admitted:
-                del self._suspects[endpoint]
-            self.add(admitted)
+            self.add(freed, now)

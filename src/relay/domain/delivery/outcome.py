@@ -103,6 +103,8 @@ class HandBackReason(StrEnum):
     """The dispatcher's lease on the delivery has too little time left to cover the request's timeout."""
     DRAINING = "draining"
     """The process is shutting down."""
+    MEMORY = "memory"
+    """The delivery's payload does not fit in its tenant's share of the dispatcher's memory."""
 
 
 @dataclass(frozen=True, slots=True)

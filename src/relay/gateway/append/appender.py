@@ -402,8 +402,9 @@ class Appender:
     def _finish(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         new = [member for member, each in zip(group.members, appended, strict=True) if each.result in _STORED]
         # Wake the dispatchers before responding, so that they work in the meantime.
-        if endpoints := [endpoint for member in new for _, endpoint in member.event.fan_out]:
-            self._wakeups.notify(endpoints)
+        for member in new:
+            if fan_out := member.event.fan_out:
+                self._wakeups.notify([endpoint for _, endpoint in fan_out])
         closed = 0
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):

@@ -2,6 +2,9 @@
 
 Notifications are sent after the append, one at a time. Under load they are spaced apart, like the claims that they
 cause. A failed notification only delays deliveries until the next poll.
+
+If the endpoints do not fit in one notification, it lists those of the smallest fan-outs, and a second one requests a
+scan. A quiet tenant's event therefore does not wait for the scan of another tenant's large fan-out.
 """
 
 from __future__ import annotations
@@ -18,6 +21,8 @@ from relay.store.queue.wakeups import MAX_ENDPOINTS, WakeupSender
 
 logger = logging.getLogger(__name__)
 
+MAX_PENDING_ENDPOINTS = 50 * MAX_ENDPOINTS
+
 
 class DispatcherNotifier:
     """Sends this process's wakeup notifications to the dispatchers."""
@@ -27,17 +32,18 @@ class DispatcherNotifier:
         self._runtime = runtime
         self._not_before = 0.0
         self._pending = 0
-        # None means that the pending deliveries may be for any endpoint.
-        self._endpoints: set[UUID] | None = set()
+        # Maps each endpoint to the size of its event's fan-out.
+        self._endpoints: dict[UUID, int] = {}
+        self._needs_scan = False
         self._sending: asyncio.Task[None] | None = None
 
     def notify(self, endpoints: Sequence[UUID] = ()) -> None:
-        """Announce new deliveries, given the endpoint of each. Without endpoints, dispatchers scan the whole queue."""
+        """Announce an event's deliveries, given their endpoints. Without any, dispatchers scan the whole queue."""
         self._pending += len(endpoints) or 1
-        if self._endpoints is not None and endpoints and len(self._endpoints) <= MAX_ENDPOINTS:
-            self._endpoints.update(endpoints)
+        if 0 < len(endpoints) <= MAX_ENDPOINTS and len(self._endpoints) < MAX_PENDING_ENDPOINTS:
+            self._endpoints |= dict.fromkeys(endpoints, len(endpoints))
         else:
-            self._endpoints = None
+            self._needs_scan = True
         if self._sending is None:
             self._sending = asyncio.create_task(self._send(), name="wake-ups")
 
@@ -47,8 +53,12 @@ class DispatcherNotifier:
                 if (remaining := self._not_before - self._runtime.monotonic()) > 0:
                     await self._runtime.sleep(remaining)
                 self._not_before = self._runtime.monotonic() + pause_after(self._pending)
-                endpoints, self._endpoints, self._pending = self._endpoints, set(), 0
-                await self._sender.send(endpoints or ())
+                sizes, needs_scan = self._endpoints, self._needs_scan
+                self._endpoints, self._needs_scan, self._pending = {}, False, 0
+                if sizes:
+                    await self._sender.send(sorted(sizes, key=sizes.__getitem__)[:MAX_ENDPOINTS])
+                if needs_scan or len(sizes) > MAX_ENDPOINTS:
+                    await self._sender.send(())
         except (StoreUnavailable, WriteRejected) as error:  # A write is rejected if the NOTIFY queue is full.
             logger.warning("wakeup_not_sent", extra={"fields": {"detail": str(error)}})
         finally:

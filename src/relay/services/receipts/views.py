@@ -28,6 +28,7 @@ from relay.services.receipts.models import (
 from relay.store.history.receipts import AttemptView, AwaitedEvent, DeliveryEvent, DeliveryView, ReceiptView
 from relay.web import timestamps
 
+WAITS_FOR_CAPACITY = "dispatcher_capacity"
 WAITS_FOR_RETRY = "retry"
 WAITS_FOR_ACK = "ack"
 WAITS_FOR_ORDER = "order"
@@ -118,7 +119,7 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
     """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE or view.awaited:
         return None
-    if view.held_reason == DeferralReason.ENDPOINT_CONCURRENCY and view.held_until is None:
+    if view.held_reason in (DeferralReason.ENDPOINT_CONCURRENCY, WAITS_FOR_CAPACITY):
         return None
     return max(view.due_at, view.held_until or view.due_at)
 

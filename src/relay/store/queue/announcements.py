@@ -6,17 +6,20 @@ At most one process holds the publishing lock. A stalled or unreachable holder l
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
+import asyncpg
+
+from relay.domain.delivery.shares import Holder, Standing
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection
 from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
-from relay.store.queue.scans import FIRST_ENDPOINT, scan_page
+from relay.store.queue.scans import FIRST_ENDPOINT, holder_of, scan_page
 
 PUBLISHING_LOCK = 0x52454C50
 
@@ -43,13 +46,13 @@ class ReadyQueue:
     Attributes:
         block_marker: An opaque value that changes each time the endpoint becomes blocked.
         rows: The deliveries. Empty if the endpoint is blocked, for example by a circuit breaker.
-        is_suspect: Whether the endpoint did not respond to its last request or has not responded recently.
+        holder: The endpoint's tenant and standing. It is meaningful only if there are rows.
     """
 
     endpoint_id: UUID
     block_marker: str | None
     rows: tuple[ReadyDelivery, ...]
-    is_suspect: bool = False
+    holder: Holder
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,30 +81,34 @@ class PublisherSession:
 
         The limit for each endpoint is `max_per_endpoint` times the number of running dispatchers.
         """
-        rows = await self._connection.fetch(
-            statements.text("find_ready"),
-            after,
-            max_per_endpoint,
-            self._limits.breaker is not None,
-            MAX_PER_ENDPOINT,
-            DISPATCHER,
-            PRESENT_SECONDS,
-        )
-        open_count = sum(row["capacity"] > 0 and not row["suspect"] for row in rows)
+        rows = await self._find_ready(after, max_per_endpoint, None)
+        open_count = sum(row["capacity"] > 0 and row["standing"] == Standing.RESPONSIVE for row in rows)
         is_truncated = len(rows) >= MAX_ENDPOINTS or open_count >= MAX_OPEN_ENDPOINTS
         return ReadyScan(
             after=after,
-            queues=tuple(
-                ReadyQueue(
-                    row["endpoint_id"],
-                    row["block_marker"],
-                    tuple(zip(row["deliveries"] or (), row["claims"] or (), strict=True)),
-                    row["suspect"],
-                )
-                for row in rows
-            ),
+            queues=tuple(map(_ready_queue, rows)),
             resume_after=rows[-1]["endpoint_id"] if is_truncated else FIRST_ENDPOINT,
             is_unmarked=any(row["is_unmarked"] for row in rows),
+        )
+
+    async def read(self, endpoints: Sequence[UUID], *, max_per_endpoint: int) -> Sequence[ReadyQueue]:
+        """Like `scan`, for up to `MAX_OPEN_ENDPOINTS` given endpoints."""
+        cursors = [UUID(int=max(each.int - 1, 0)) for each in sorted(endpoints)]
+        rows = await self._find_ready(FIRST_ENDPOINT, max_per_endpoint, cursors)
+        found = {row["endpoint_id"]: row for row in rows}
+        return [_ready_queue(found[each]) for each in endpoints if each in found]
+
+    async def _find_ready(self, after: UUID, limit: int, cursors: list[UUID] | None) -> list[asyncpg.Record]:
+        use_breaker = self._limits.breaker is not None
+        return await self._connection.fetch(
+            statements.text("find_ready"),
+            after,
+            limit,
+            use_breaker,
+            MAX_PER_ENDPOINT,
+            DISPATCHER,
+            PRESENT_SECONDS,
+            cursors,
         )
 
     async def seconds_to_next_due(self) -> float | None:
@@ -111,6 +118,11 @@ class PublisherSession:
         """
         page = await scan_page(self._connection, self._limits, FIRST_ENDPOINT)
         return min(page.due_in.values(), default=None)
+
+
+def _ready_queue(row: asyncpg.Record) -> ReadyQueue:
+    deliveries = tuple(zip(row["deliveries"] or (), row["claims"] or (), strict=True))
+    return ReadyQueue(row["endpoint_id"], row["block_marker"], deliveries, holder_of(row))
 
 
 class PublisherElection:

@@ -9,12 +9,12 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 
 -- name: find_ready
 -- parameters: after_endpoint uuid, max per dispatcher integer, breaker boolean, max per endpoint integer,
---             kind text, present seconds double precision
+--             kind text, present seconds double precision, cursors uuid[]
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Scan the endpoints with pending deliveries after the given one, up to 512 in total and 64 that are unblocked and
--- responsive. Nothing is locked.
+-- responsive. With ascending `cursors`, visit only the first such endpoint after each. Nothing is locked.
 --
--- Return each unblocked endpoint's next deliveries in claim order. An unresponsive (`suspect`) endpoint returns one. Other
+-- Return each unblocked endpoint's next deliveries in claim order. A suspect endpoint returns one. Other
 -- endpoints are limited by their rate limit tokens and by twice their concurrency limit per running dispatcher.
 -- `block_marker` changes whenever the endpoint has been blocked, however briefly. `is_unmarked` flags a block that no
 -- claim has recorded yet.
@@ -22,35 +22,36 @@ with recursive dispatchers as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'
 ), endpoint_queue as (
-    select $1::uuid as endpoint_id, 0 as capacity, false as suspect, false as is_unmarked, null::text as block_marker,
-           0 as visits, 0 as ready_count
+    select $1::uuid as endpoint_id, 0 as capacity, 0 as standing, false as is_unmarked, null::text as block_marker,
+           ''::text as tenant, 0 as visits, 0 as ready_count
     union all
-    select n.endpoint_id, coalesce(g.capacity, 0), coalesce(g.suspect, false), coalesce(g.is_unmarked, false),
-           g.block_marker, l.visits + 1, l.ready_count + case when g.capacity > 0 and not g.suspect then 1 else 0 end
+    select n.endpoint_id, coalesce(g.capacity, 0), coalesce(g.standing, 0), coalesce(g.is_unmarked, false),
+           g.block_marker, coalesce(g.tenant, ''), l.visits + 1,
+           l.ready_count + case when g.capacity > 0 and g.standing = 0 then 1 else 0 end
     from endpoint_queue l
     cross join lateral (
         select d.endpoint_id, d.due_at from deliveries d
-        where d.status = 'pending' and d.endpoint_id > l.endpoint_id
+        where d.status = 'pending' and d.endpoint_id > coalesce(($7::uuid[])[l.visits + 1], l.endpoint_id)
         order by d.endpoint_id, d.due_at limit 1
     ) n
     left join lateral (
         select case when f.blocked_by is not null then 0
-                    when d.suspect then 1
+                    when d.standing > 0 then 1
                     else least(floor(available_tokens(e, s, now()) + 1e-9), $4,
                                (select size from dispatchers) * least(2 * e.max_in_flight, $2))
-               end::integer as capacity, d.suspect,
+               end::integer as capacity, d.standing, e.tenant,
                f.blocked_by is not null and f.blocked_by is distinct from s.found_closed_reason as is_unmarked,
                concat_ws(' ', s.opened_at, s.held_until, e.revision) as block_marker
         from endpoints e
         cross join lateral state_of(e.id) s
         cross join lateral (select blocking_limit(e, s, $3, now()) as blocked_by) f
-        cross join lateral (select is_suspect(s, $3, now()) as suspect) d
+        cross join lateral (select standing_of(s, $3) as standing) d
         where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and e.transport <> 'pull'
         offset 0
     ) g on true
-    where l.visits < 512 and l.ready_count < 64
+    where l.visits < coalesce(cardinality($7), 512) and l.ready_count < 64
 )
-select l.endpoint_id, l.capacity, l.suspect, l.is_unmarked, l.block_marker, r.deliveries, r.claims
+select l.endpoint_id, l.capacity, l.tenant, l.standing, l.is_unmarked, l.block_marker, r.deliveries, r.claims
 from endpoint_queue l
 cross join lateral (
     select array_agg(q.id order by q.step, q.due_at, q.id) as deliveries,

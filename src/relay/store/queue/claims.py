@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import NamedTuple
@@ -42,6 +42,18 @@ class ClaimInterrupted(StoreUnavailable):
         self.leases = leases
 
 
+class LargePayload(NamedTuple):
+    """The payload of a leased delivery, which was too large to be returned with the lease."""
+
+    endpoint_id: UUID
+    receipt_id: UUID
+    size: int
+
+
+SelectPayloads = Callable[[Sequence[LargePayload]], Mapping[LargePayload, bytes | None]]
+"""Returns the payloads that the caller has memory for, each with its content if the caller already has that."""
+
+
 class Remainder(NamedTuple):
     """The pending deliveries that a claim left at one endpoint.
 
@@ -68,6 +80,8 @@ class Claim:
         deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
         missing_events: The (delivery id, lease token) pairs of claimed deliveries whose event is not in the journal.
             They are not in `deliveries`.
+        large: The large payloads, by delivery id.
+        over_budget: The leases of deliveries whose payload was not selected. The caller must release them.
         written_by: The low 32 bits of the transaction id that queued each delivery.
         event_ages: The seconds since each delivery's event was appended.
         before_xid: An upper bound on the transaction ids in `written_by`.
@@ -81,6 +95,8 @@ class Claim:
     suspect: set[UUID] = field(default_factory=set)
     deferrals: int = 0
     missing_events: tuple[tuple[UUID, UUID], ...] = ()
+    large: dict[UUID, LargePayload] = field(default_factory=dict)
+    over_budget: list[tuple[UUID, UUID]] = field(default_factory=list)
     written_by: list[int] = field(default_factory=list)
     event_ages: list[float] = field(default_factory=list)
     before_xid: int = 0
@@ -89,14 +105,14 @@ class Claim:
     def left_over(self, due: Mapping[UUID, Sequence[UUID]]) -> dict[UUID, UUID]:
         """Map the deliveries that were not claimed, but are worth retrying soon, to their endpoints.
 
-        `due` lists the deliveries of interest for each endpoint that the claim visited.
+        `due` lists the deliveries of interest for each endpoint.
         """
         claimed = {each.id for each in self.deliveries}
         return {
             delivery: endpoint
             for endpoint, remainder in self.remainders.items()
             if remainder.blocked_by in _BRIEF_BLOCKS
-            for delivery in due[endpoint]
+            for delivery in due.get(endpoint, ())
             if delivery not in claimed
         }
 
@@ -110,6 +126,13 @@ class _LeaseRequest(NamedTuple):
     lease_seconds: float
     allowance: Allowance
     quorum: bool
+
+    def shares(self) -> list[int]:
+        """Return the most deliveries to lease from each endpoint."""
+        if shares := self.allowance.shares:
+            return [shares[each] for each in self.endpoints]
+        count = len(self.endpoints)
+        return [(self.batch + index) // count for index in reversed(range(count))]
 
     def concurrency(self) -> tuple[list[int], list[int]]:
         """Return each endpoint's deliveries in flight in this process, and its concurrency limit."""
@@ -136,8 +159,9 @@ class ClaimStore:
         lease_seconds: float,
         allowance: Allowance = FULL_ALLOWANCE,
         quorum: bool = False,
+        select_payloads: SelectPayloads = dict.fromkeys,
     ) -> Claim:
-        """Lease up to `batch` due deliveries, shared equally among the given distinct endpoints.
+        """Lease up to `batch` due deliveries from the given distinct endpoints.
 
         Each endpoint spends one rate limit token per delivery. An endpoint whose circuit breaker has cooled down, or
         whose probe is overdue, yields one delivery as a probe. A blocked endpoint is marked once with the limit that
@@ -146,6 +170,7 @@ class ClaimStore:
         Args:
             allowance: This process's limits, which apply in addition to each endpoint's own.
             quorum: Also read the server's timeline, which a quorum check needs.
+            select_payloads: Chooses the large payloads to read. An event's deliveries share one copy.
 
         Raises:
             ClaimInterrupted: The database failed after the leases were committed.
@@ -157,17 +182,41 @@ class ClaimStore:
         leased = sorted([row for row in rows if row["id"] is not None], key=itemgetter("id"))
         try:
             events = await self._events(leased)
+            large = {
+                row["id"]: LargePayload(row["endpoint_id"], row["receipt_id"], event["payload_bytes"])
+                for row, event in zip(leased, events, strict=True)
+                if event is not None and event["payload"] is None
+            }
+            payloads = await self._payloads(leased, select_payloads(list(large.values()))) if large else {}
         except StoreUnavailable as error:
             raise ClaimInterrupted(str(error), [(row["id"], token) for row in leased]) from error
-        claim = Claim()
+        claim = Claim(large=large)
         # Each endpoint's columns are repeated in all of its rows.
         for row in {row["endpoint_id"]: row for row in rows}.values():
             _add_endpoint(claim, row)
         for row, event in zip(leased, events, strict=True):
-            _add_delivery(claim, row, event, token)
+            _add_delivery(claim, row, event, payloads, token)
         if leased:
             claim.before_xid, claim.numbering = rows[0]["before_xid"], XidEpoch(rows[0]["timeline"], session)
         return claim
+
+    async def mark_capacity_waits(self, endpoints: Sequence[UUID]) -> None:
+        """Show the endpoints' due deliveries as waiting for a dispatcher's capacity, until their next claim."""
+        async with self._database.connection() as connection:
+            await connection.execute(statements.text("mark_capacity_waits"), endpoints)
+
+    async def _payloads(
+        self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
+    ) -> Mapping[LargePayload, bytes | None]:
+        """Read the selected payloads that have no content yet. It stays None if the event has just been erased."""
+        unread = {each.receipt_id for each, content in selected.items() if content is None}
+        if not unread:
+            return selected
+        days = {row["receipt_id"]: row["journal_day"] for row in leased if row["receipt_id"] in unread}
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("read_claimed_payloads"), list(days.values()), list(days))
+        read = {row["receipt_id"]: row["payload"] for row in rows}
+        return {each: content or read.get(each.receipt_id) for each, content in selected.items()}
 
     async def _events(self, leased: Sequence[asyncpg.Record]) -> Sequence[asyncpg.Record | None]:
         """Return a row with the event columns for each leased delivery, or None if its event is not in the journal."""
@@ -182,10 +231,8 @@ class ClaimStore:
 
 async def _lease_unblocked(connection: Connection, request: _LeaseRequest) -> list[asyncpg.Record]:
     """Run the cheap statement for the common case. Return no rows if any endpoint needs `_lease_any`."""
-    count = len(request.endpoints)
-    if request.allowance.stuck or request.allowance.suspect < count:
+    if request.allowance.stuck:
         return []
-    shares = [(request.batch + index) // count for index in reversed(range(count))]
     busy, windows = request.concurrency()
     return await connection.fetch(
         *statements.bind(
@@ -193,7 +240,7 @@ async def _lease_unblocked(connection: Connection, request: _LeaseRequest) -> li
             endpoints=request.endpoints,
             busy=busy,
             windows=windows,
-            shares=shares,
+            shares=request.shares(),
             token=request.token,
             lease_seconds=request.lease_seconds,
             quorum=request.quorum,
@@ -211,8 +258,7 @@ async def _lease_any(connection: Connection, request: _LeaseRequest, limits: Que
             busy=busy,
             windows=windows,
             stuck_endpoints=request.allowance.stuck,
-            suspect_limit=request.allowance.suspect,
-            batch=request.batch,
+            shares=request.shares(),
             token=request.token,
             lease_seconds=request.lease_seconds,
             use_breaker=limits.breaker is not None,
@@ -239,16 +285,28 @@ def _add_endpoint(claim: Claim, row: asyncpg.Record) -> None:
         claim.remainders[endpoint] = Remainder(row["seconds"], row["rows"], blocked_by)
 
 
-def _add_delivery(claim: Claim, row: asyncpg.Record, event: asyncpg.Record | None, token: UUID) -> None:
-    if event is None:
+def _add_delivery(
+    claim: Claim,
+    row: asyncpg.Record,
+    event: asyncpg.Record | None,
+    payloads: Mapping[LargePayload, bytes | None],
+    token: UUID,
+) -> None:
+    payload = None if event is None else event["payload"]
+    if payload is None and (large := claim.large.get(row["id"])):
+        if large not in payloads:
+            claim.over_budget.append((row["id"], token))
+            return
+        payload = payloads[large]
+    if event is None or payload is None:
         claim.missing_events += ((row["id"], token),)
         return
-    claim.deliveries.append(_claimed(row, event, token))
+    claim.deliveries.append(_claimed(row, event, payload, token))
     claim.written_by.append(row["queued_by"] or event["written_by"])
     claim.event_ages.append(event["event_age"])
 
 
-def _claimed(row: asyncpg.Record, event: asyncpg.Record, token: UUID) -> ClaimedDelivery:
+def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: UUID) -> ClaimedDelivery:
     # This runs for every delivery. In a microbenchmark it takes 0.6 µs, against 1.4 µs with keyword arguments.
     forwarded = event["forwarded"]
     return ClaimedDelivery(
@@ -268,7 +326,7 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, token: UUID) -> Claimed
         event["received_at"],
         JournalPosition(event["partition"], event["number"]),
         event["content_type"],
-        event["payload"],
+        payload,
         event["payload_sha256"],
         _PAIRS.decode(forwarded) if forwarded else (),
         event["hops"],

@@ -84,17 +84,18 @@ select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_f
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from picked p
 left join leased d on d.endpoint_id = p.endpoint_id
-left join lateral event_to_send(current_date, d.receipt_id) j on true;
+left join lateral event_to_claim(current_date, d.receipt_id) j on true;
 
 -- name: claim_deliveries
--- parameters: endpoints, busy, windows, stuck_endpoints, suspect_limit, batch, token, lease_seconds, use_breaker,
+-- parameters: endpoints, busy, windows, shares, stuck_endpoints, token, lease_seconds, use_breaker,
 --             timeout_seconds, probe_grace_seconds, quorum
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
 with visited as (
     -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_suspect.
-    select r.endpoint_id, v.*
-    from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[]) as r (endpoint_id, busy, window_size)
+    select r.endpoint_id, r.max_rows, v.*
+    from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
+        as r (endpoint_id, busy, window_size, max_rows)
     cross join lateral (
         select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason as marked_block,
                is_suspect(s, $use_breaker, now()) as is_suspect,
@@ -114,14 +115,10 @@ with visited as (
     ) v
     where v.is_pushed
 ), checked as (
-    -- Apply this process's concurrency limits: one per endpoint, and one for all suspect endpoints together.
+    -- Apply this process's concurrency limit for each endpoint.
     select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.marked_block, v.is_suspect, v.claimable_at,
-           case when v.is_suspect then 1 else v.slots end as slots,
-           case when v.blocked_by is not null then v.blocked_by
-                when v.slots <= 0 or v.is_suspect and $suspect_limit < count(*) filter (
-                    where v.is_suspect and v.slots > 0 and v.blocked_by is null and v.due_at <= now()
-                ) over (rows unbounded preceding) then 'endpoint_concurrency'
-           end as blocked_by
+           case when v.is_suspect then 1 else v.slots end as slots, v.max_rows,
+           coalesce(v.blocked_by, case when v.slots <= 0 then 'endpoint_concurrency' end) as blocked_by
     from visited v
 ), locked as (
     -- Lock the endpoints to claim from, and those whose block is not marked yet, and read their state again.
@@ -129,8 +126,8 @@ with visited as (
     select c.endpoint_id, c.due_at, c.seen_from, c.claimed_second, c.is_suspect, c.claimable_at, c.slots, c.blocked_by, l.*,
            c.due_at <= now() and c.blocked_by is null and l.tokens is null as is_contended,
            case when c.blocked_by is not null or l.is_blocked is not false then 0
-                when l.probe_until is not null then 1
-                else least(c.slots, floor(l.tokens + 1e-9)) end::integer as capacity
+                when l.probe_until is not null then least(c.max_rows, 1)
+                else least(c.max_rows, c.slots, floor(l.tokens + 1e-9)) end::integer as share
     from checked c
     left join lateral (
         select e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
@@ -152,21 +149,11 @@ with visited as (
                   and (c.blocked_by <> 'endpoint_concurrency' or c.endpoint_id = any ($stuck_endpoints::uuid[])))
         for no key update of s skip locked
     ) l on true
-), shares as (
-    -- Divide the batch equally. The first endpoints get the remainder.
-    select l.*, case when l.capacity = 0 then 0 else least(
-               l.capacity,
-               ($batch + count(*) filter (where l.capacity > 0) over ()
-                       - count(*) filter (where l.capacity > 0) over earlier)
-                   / count(*) filter (where l.capacity > 0) over ())
-           end::integer as share
-    from locked l
-    window earlier as (rows unbounded preceding)
 ), picked as materialized (
     -- Take each share in due order, except that bulk re-drives yield to other deliveries: see claim_order.
     select h.*, p.*,
            case when h.past_blocks is null or p.rows = 0 then 0 else record_deferrals(p.ids, h.past_blocks) end as deferrals
-    from shares h
+    from locked h
     cross join lateral (
         select array_agg(q.id) as ids, count(*)::integer as rows,
                claimed_before(min(q.due_at), max(q.due_at)) as all_before
@@ -233,7 +220,7 @@ select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= 
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from revisits r
 left join leased d on d.endpoint_id = r.endpoint_id
-left join lateral event_to_send(current_date, d.receipt_id) j on true;
+left join lateral event_to_claim(current_date, d.receipt_id) j on true;
 
 -- name: read_claimed_events
 -- parameters: journal_day date[], receipts uuid[]
@@ -241,4 +228,33 @@ left join lateral event_to_send(current_date, d.receipt_id) j on true;
 -- Read the events that a claim did not find in today's partition.
 select r.receipt_id, j.*
 from unnest($1::date[], $2::uuid[]) as r (day, receipt_id)
+cross join lateral event_to_claim(r.day, r.receipt_id) j;
+
+-- name: read_claimed_payloads
+-- parameters: journal_day date[], receipts uuid[]
+-- index: journal_pkey
+-- Read the payloads that were too large to be returned with a claim.
+select r.receipt_id, j.payload
+from unnest($1::date[], $2::uuid[]) as r (day, receipt_id)
 cross join lateral event_to_send(r.day, r.receipt_id) j;
+
+-- name: mark_capacity_waits
+-- parameters: endpoints uuid[]
+-- index: endpoint_state_pkey, deliveries_pending
+-- Record that these endpoints wait for a dispatcher's capacity and not for their own concurrency limit. The next claim
+-- ends the wait, because it advances `tokens_at`.
+with locked as materialized (
+    select s.endpoint_id
+    from unnest($1::uuid[]) as w (endpoint_id)
+    cross join lateral (
+        select s0.endpoint_id from endpoint_state s0
+        where s0.endpoint_id = w.endpoint_id and now() >= (
+            select d.due_at from deliveries d
+            where d.status = 'pending' and d.endpoint_id = w.endpoint_id
+              and d.due_at >= coalesce(s0.looked_from, '-infinity')
+            order by d.due_at limit 1)
+        for no key update skip locked
+    ) s
+)
+update endpoint_state s set capacity_wait_at = now(), full_at = null
+where s.endpoint_id = any (array(select l.endpoint_id from locked l));

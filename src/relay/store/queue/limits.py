@@ -19,14 +19,14 @@ class Allowance:
         busy: The number of deliveries in flight to each endpoint that has any.
         windows: The concurrency limits of endpoints. The process may claim this number minus `busy`.
         others: The limit for each endpoint that is not in `windows`.
-        suspect: The combined limit for all unresponsive endpoints.
+        shares: Each endpoint's part of the batch. If empty, the parts are equal.
         stuck: Endpoints that have been at their concurrency limit long enough to record the delay as a deferral.
     """
 
     busy: Mapping[UUID, int] = field(default_factory=dict)
     windows: Mapping[UUID, int] = field(default_factory=dict)
     others: int = UNBOUNDED
-    suspect: int = UNBOUNDED
+    shares: Mapping[UUID, int] = field(default_factory=dict)
     stuck: Sequence[UUID] = ()
 
 

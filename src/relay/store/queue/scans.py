@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from uuid import UUID
 
 import asyncpg
 
+from relay.domain.delivery.shares import Holder, Standing
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.queue.limits import QueueLimits
@@ -20,6 +22,14 @@ SCAN_SIZE = 512
 
 
 @dataclass(frozen=True, slots=True)
+class Ownership:
+    """The holders of some endpoints. If there are any, `has_several_tenants` describes the whole installation."""
+
+    holders: Mapping[UUID, Holder] = field(default_factory=dict)
+    has_several_tenants: bool = True
+
+
+@dataclass(frozen=True, slots=True)
 class ScanPage:
     """One page of a scan of the queue.
 
@@ -27,10 +37,12 @@ class ScanPage:
         due_in: The seconds until a claim should visit each endpoint, in id order. Zero or less means now. This accounts
             for rate limits, holds and circuit breakers, but not for concurrency limits.
         resume_after: The cursor for the next page, or `FIRST_ENDPOINT` if this is the last.
+        ownership: The holders of the endpoints that are due now.
     """
 
     due_in: Mapping[UUID, float]
     resume_after: UUID
+    ownership: Ownership = field(default_factory=Ownership)
 
     @property
     def due(self) -> list[UUID]:
@@ -54,6 +66,14 @@ class ScanStore:
         async with self._database.connection() as connection:
             return await scan_page(connection, self._limits, after, narrow=narrow)
 
+    async def identify(self, endpoints: Sequence[UUID]) -> Ownership:
+        """Return the holders of those endpoints that exist."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(
+                statements.text("identify_endpoints"), endpoints, self._limits.breaker is not None
+            )
+        return _ownership(rows)
+
     async def locate(self, deliveries: Sequence[UUID]) -> dict[UUID, list[UUID]]:
         """Return those of the deliveries that are due, grouped by endpoint. The endpoints are in random order."""
         async with self._database.connection() as connection:
@@ -66,10 +86,20 @@ async def scan_page(connection: Connection, limits: QueueLimits, after: UUID, *,
     statement = statements.text("scan_queue_narrowly" if narrow else "scan_queue")
     rows = await connection.fetch(statement, after, SCAN_SIZE, limits.breaker is not None)
     await _rewind(connection, rows)
+    claimable = [row for row in rows if row["seconds"] is not None]
     return ScanPage(
-        {endpoint: seconds for endpoint, seconds, _ in rows if seconds is not None},
+        {row["endpoint_id"]: row["seconds"] for row in claimable},
         rows[-1]["endpoint_id"] if len(rows) == SCAN_SIZE else FIRST_ENDPOINT,
+        _ownership([row for row in claimable if row["seconds"] <= 0]),
     )
+
+
+def holder_of(row: asyncpg.Record) -> Holder:
+    return Holder(sys.intern(row["tenant"]), Standing(row["standing"]))
+
+
+def _ownership(rows: Sequence[asyncpg.Record]) -> Ownership:
+    return Ownership({row["endpoint_id"]: holder_of(row) for row in rows}, not rows or rows[0]["has_several_tenants"])
 
 
 async def _rewind(connection: Connection, rows: Sequence[asyncpg.Record]) -> None:

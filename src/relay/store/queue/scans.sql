@@ -19,10 +19,11 @@ with recursive pending as (
     ) n
     where p.visits < $2
 )
-select p.endpoint_id, extract(epoch from q.claimable_at - now())::double precision as seconds, q.missed_from
+select p.endpoint_id, extract(epoch from q.claimable_at - now())::double precision as seconds, q.missed_from,
+       q.tenant, q.standing, (select has_several_tenants()) as has_several_tenants
 from pending p
 left join lateral (
-    select claimable_at(e, s, p.due_at, $3) as claimable_at,
+    select claimable_at(e, s, p.due_at, $3) as claimable_at, e.tenant, standing_of(s, $3) as standing,
            case when p.due_at < s.looked_from then p.due_at end as missed_from
     from endpoints e cross join lateral state_of(e.id) s
     where e.id = p.endpoint_id offset 0
@@ -36,7 +37,8 @@ order by p.visits;
 -- Like `scan_queue`, but return the next endpoints with or without deliveries, and read each queue from `looked_from`.
 -- This stays fast while an old snapshot prevents vacuuming, but does not find missed deliveries.
 select e.id as endpoint_id, extract(epoch from claimable_at(e, s, d.due_at, $3) - now())::double precision as seconds,
-       null::timestamptz as missed_from
+       null::timestamptz as missed_from, e.tenant, standing_of(s, $3) as standing,
+       (select has_several_tenants()) as has_several_tenants
 from endpoints e
 cross join lateral state_of(e.id) s
 left join lateral (
@@ -46,6 +48,16 @@ left join lateral (
 ) d on true
 where e.id > $1
 order by e.id limit $2;
+
+-- name: identify_endpoints
+-- parameters: endpoints uuid[], breaker boolean
+-- index: endpoints_pkey, endpoint_state_pkey
+-- Return each endpoint's tenant and standing.
+select a.id as endpoint_id, e.tenant, standing_of(s, $2) as standing,
+       (select has_several_tenants()) as has_several_tenants
+from unnest($1::uuid[]) as a (id)
+cross join lateral (select e0.tenant from endpoints e0 where e0.id = a.id offset 0) e
+cross join lateral state_of(a.id) s;
 
 -- name: locate_deliveries
 -- parameters: deliveries uuid[]

@@ -16,6 +16,7 @@ LIMIT_DESCRIPTIONS = {
     "retry_after": "the endpoint asked Relay to slow down",
     "order": "another event with the same ordering key must finish first",
     "endpoint_concurrency": "the concurrency limit (max_in_flight) is reached",
+    "dispatcher_capacity": "other requests are using this tenant's share of the dispatcher",
 }
 
 

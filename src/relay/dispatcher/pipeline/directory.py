@@ -1,0 +1,46 @@
+"""Remember what the scheduler must know about an endpoint before it claims from it."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain.delivery.shares import Holder, Standing
+
+GENERATION_SECONDS, GENERATION_SIZE = 300.0, 50_000
+"""A generation ends at either limit. An endpoint is forgotten after a whole generation without an update."""
+
+
+class Profile(NamedTuple):
+    """An endpoint's holder, and the expected size of its next payloads: a power of two, or zero if they are small."""
+
+    holder: Holder
+    payload_bytes: int = 0
+
+
+class Directory:
+    """The profiles of recently seen endpoints."""
+
+    def __init__(self) -> None:
+        self._current: dict[UUID, Profile] = {}
+        self._previous: dict[UUID, Profile] = {}
+        self._started_at = 0.0
+
+    def get(self, endpoint: UUID) -> Profile | None:
+        return self._current.get(endpoint) or self._previous.get(endpoint)
+
+    def put(self, endpoint: UUID, profile: Profile) -> None:
+        self._current[endpoint] = profile
+
+    def set_standing(self, endpoint: UUID, standing: Standing) -> None:
+        known = self.get(endpoint)
+        if known is not None and known.holder.standing is not standing:
+            self.put(endpoint, Profile(Holder(known.holder.tenant, standing), known.payload_bytes))
+
+    def set_payload_size(self, endpoint: UUID, size: int) -> None:
+        if (known := self.get(endpoint)) is not None:
+            self.put(endpoint, Profile(known.holder, size and 1 << (size - 1).bit_length()))
+
+    def expire(self, now: float) -> None:
+        if now - self._started_at >= GENERATION_SECONDS or len(self._current) >= GENERATION_SIZE:
+            self._previous, self._current, self._started_at = self._current, {}, now

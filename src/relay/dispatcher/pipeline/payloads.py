@@ -1,0 +1,63 @@
+"""Hold one copy of each large payload, within a budget that tenants share.
+
+Small payloads arrive with the claim and are not counted here, because the concurrency limit bounds their memory.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from uuid import UUID
+
+from relay.domain.delivery.shares import Holder, Shares
+from relay.store.queue.claims import LargePayload
+
+MIN_BUDGET_BYTES = 64 << 20
+
+MIN_BUDGET_PAYLOADS = 8
+"""The budget fits at least this many payloads of the maximum size, so that one of them cannot empty the reserve."""
+
+
+class Payloads:
+    """The large payloads of the deliveries in flight, by receipt id. They can exceed the budget by one payload.
+
+    Each holder that uses a payload is charged for it once.
+    """
+
+    def __init__(self, budget_bytes: int) -> None:
+        self.shares = Shares(budget_bytes, few=max(1, budget_bytes // 32))
+        self._held: dict[UUID, tuple[bytes, Counter[Holder]]] = {}
+
+    def select(
+        self, holders: Mapping[UUID, Holder], wanted: Sequence[LargePayload]
+    ) -> dict[LargePayload, bytes | None]:
+        """Return the wanted payloads that fit the budget, with the content of those that are already in memory."""
+        selected: dict[LargePayload, bytes | None] = {}
+        planned: dict[tuple[Holder, UUID], int] = {}
+        for each in wanted:
+            holder = holders[each.endpoint_id]
+            content, users = self._held.get(each.receipt_id, (None, ()))
+            if holder not in users and (holder, each.receipt_id) not in planned:
+                if not self.shares.headroom(holder):
+                    continue
+                planned[holder, each.receipt_id] = each.size
+                self.shares.add(holder, each.size)
+            selected[each] = content
+        for (holder, _), size in planned.items():
+            self.shares.add(holder, -size)
+        return selected
+
+    def acquire(self, holder: Holder, receipt: UUID, content: bytes) -> None:
+        _, users = self._held.setdefault(receipt, (content, Counter()))
+        if holder not in users:
+            self.shares.add(holder, len(content))
+        users[holder] += 1
+
+    def release(self, holder: Holder, receipt: UUID) -> None:
+        content, users = self._held[receipt]
+        users[holder] -= 1
+        if not users[holder]:
+            del users[holder]
+            self.shares.add(holder, -len(content))
+        if not users:
+            del self._held[receipt]

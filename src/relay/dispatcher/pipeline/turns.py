@@ -1,0 +1,172 @@
+"""Divide a claim between tenants first, and between each tenant's endpoints second.
+
+The tenants that hold the fewest slots go first, and ties go to the one that has waited longest. A tenant's endpoints
+take turns in arrival order. A tenant that has used up its share keeps its place and costs no query.
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from itertools import count, islice
+from uuid import UUID
+
+from relay.dispatcher.pipeline.directory import Profile
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
+from relay.domain.delivery.shares import Holder, Standing
+
+CLAIM_BYTES = 16 << 20
+"""The large payloads to plan for one claim. Other tenants wait while they are read and signed."""
+
+
+@dataclass(slots=True)
+class Plan:
+    """The endpoints that a claim visits, with the most deliveries to take from each and the holder to charge."""
+
+    shares: dict[UUID, int] = field(default_factory=dict)
+    holders: dict[UUID, Holder] = field(default_factory=dict)
+    has_large_payloads: bool = False
+
+
+@dataclass(slots=True)
+class _Line:
+    """The waiting endpoints that have one profile. `ticket` orders lines by their last turn."""
+
+    profile: Profile
+    ticket: int
+    endpoints: OrderedDict[UUID, None] = field(default_factory=OrderedDict)
+
+
+class Turns:
+    """The endpoints that have due deliveries and wait for a claim."""
+
+    def __init__(self, in_flight: InFlightDeliveries) -> None:
+        self._queues = in_flight.queues
+        self._slots = in_flight.slots
+        self._bytes = in_flight.payloads.shares
+        # Lines are grouped by the pools that they need, so that any number of them can be skipped when one is empty.
+        self._lines: dict[tuple[Standing, bool], OrderedDict[Profile, _Line]] = {
+            (standing, is_large): OrderedDict() for standing in Standing for is_large in (False, True)
+        }
+        self._line_of: dict[UUID, _Line] = {}
+        self._unreported: OrderedDict[UUID, float] = OrderedDict()
+        self._tickets = count()
+
+    def __len__(self) -> int:
+        return len(self._line_of)
+
+    def __contains__(self, endpoint: UUID) -> bool:
+        return endpoint in self._line_of
+
+    def has_line(self, profile: Profile) -> bool:
+        return profile in self._lines_like(profile)
+
+    @property
+    def can_take(self) -> bool:
+        return bool(self._line_of) and next(self._eligible(1), None) is not None
+
+    def add(self, endpoint: UUID, profile: Profile, now: float) -> None:
+        """Give the endpoint a turn. If it already has one, it keeps its place unless its profile has changed."""
+        if (line := self._line_of.get(endpoint)) is not None:
+            if line.profile == profile:
+                return
+            self._remove(endpoint)
+        lines = self._lines_like(profile)
+        if (line := lines.get(profile)) is None:
+            line = lines[profile] = _Line(profile, next(self._tickets))
+        line.endpoints[endpoint] = None
+        self._line_of[endpoint] = line
+        self._unreported[endpoint] = now
+
+    def take(self, visits: int, batch: int, now: float) -> Plan:
+        """Plan a claim of up to `batch` deliveries from up to `visits` endpoints, and remove those endpoints."""
+        plan = Plan()
+        if not self._line_of:
+            return plan
+        batch = min(batch, self._slots.free())
+        visits, bytes_left = min(visits, batch), CLAIM_BYTES
+        lines = list(self._eligible(visits))
+        lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
+        del lines[visits:]
+        planned: list[tuple[Profile, int]] = []
+        for index, line in enumerate(lines):
+            profile, lines_left = line.profile, len(lines) - index
+            share = min(self._headroom(profile), _divide_up(batch, lines_left))
+            if profile.payload_bytes:
+                plan.has_large_payloads = True
+                share = min(share, _divide_up(bytes_left, profile.payload_bytes))
+            if share > 0:
+                taken = self._take_from(line, plan, (visits - len(plan.shares)) // lines_left, share, now)
+                batch, bytes_left = batch - taken, bytes_left - taken * profile.payload_bytes
+                # Later lines must see these slots as taken, although the claim may find fewer deliveries.
+                self._charge(profile, taken)
+                planned.append((profile, taken))
+        for profile, taken in planned:
+            self._charge(profile, -taken)
+        return plan
+
+    def pop_delayed(self, before: float, limit: int) -> list[UUID]:
+        """Return endpoints that have waited since `before` although they are below their own limit, once per wait."""
+        delayed = [each for each, since in islice(self._unreported.items(), limit) if since <= before]
+        for endpoint in delayed:
+            del self._unreported[endpoint]
+        return [each for each in delayed if self._queues.has_capacity(each)]
+
+    def _eligible(self, enough: int) -> Iterator[_Line]:
+        """Yield lines that may claim. In each group, stop after `enough` that hold nothing, because those go first."""
+        for (standing, is_large), lines in self._lines.items():
+            if not lines or not self._slots.free(standing) or (is_large and not self._bytes.free(standing)):
+                continue
+            found = 0
+            for profile, line in lines.items():
+                if not self._slots.held(profile.holder):
+                    yield line
+                    found += 1
+                    if found >= enough:
+                        break
+                elif self._headroom(profile):
+                    yield line
+
+    def _take_from(self, line: _Line, plan: Plan, visits: int, share: int, now: float) -> int:
+        """Divide `share` between the line's first endpoints, and return how much of it they can use."""
+        profile, left = line.profile, share
+        line.ticket = next(self._tickets)
+        self._lines_like(profile).move_to_end(profile)
+        endpoints = list(islice(line.endpoints, min(visits, share)))
+        for index, endpoint in enumerate(endpoints):
+            self._remove(endpoint)
+            current = self._queues.directory.get(endpoint) or profile
+            self._queues.directory.put(endpoint, current)
+            if current != profile:
+                self.add(endpoint, current, now)
+                continue
+            most = _divide_up(left, len(endpoints) - index) if profile.holder.standing is Standing.RESPONSIVE else 1
+            plan.shares[endpoint] = granted = min(most, self._queues.free_slots(endpoint, now))
+            plan.holders[endpoint] = profile.holder
+            left -= granted
+        return share - left
+
+    def _headroom(self, profile: Profile) -> int:
+        holder, size = profile
+        slots = self._slots.headroom(holder)
+        return min(slots, _divide_up(self._bytes.headroom(holder), size)) if size else slots
+
+    def _charge(self, profile: Profile, deliveries: int) -> None:
+        self._slots.add(profile.holder, deliveries)
+        if profile.payload_bytes:
+            self._bytes.add(profile.holder, deliveries * profile.payload_bytes)
+
+    def _lines_like(self, profile: Profile) -> OrderedDict[Profile, _Line]:
+        return self._lines[profile.holder.standing, profile.payload_bytes > 0]
+
+    def _remove(self, endpoint: UUID) -> None:
+        line = self._line_of.pop(endpoint)
+        self._unreported.pop(endpoint, None)
+        del line.endpoints[endpoint]
+        if not line.endpoints:
+            del self._lines_like(line.profile)[line.profile]
+
+
+def _divide_up(total: int, parts: int) -> int:
+    return -(-total // parts)
