@@ -41,3 +41,14 @@ def test_reporting_to_exited_parent_does_not_raise() -> None:
     parent_end.close()
     worker.report(Ready())
     worker.close()
+
+
+def test_heartbeats_are_dropped_while_the_parent_does_not_read():
+    parent_end, worker_end = socket.socketpair()
+    worker_end.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1024)
+    worker = ControlSocket(worker_end.detach())
+    with parent_end:
+        for _ in range(20_000):
+            worker.heartbeat()
+        assert 0 < len(parent_end.recv(20_000)) < 20_000
+    worker.close()

@@ -54,6 +54,6 @@ sys.exit(main(Role.DISPATCHER, body, sys.argv[1:]))
             [sys.executable, "-c", program, *args], pass_fds=descriptors, env={}, capture_output=True, check=False
         )
         assert (done.returncode, done.stderr) == (1, b"")
-        failure = decode(parent_end.recv(4096))
+        failure = decode(parent_end.recv(4096).splitlines()[-1])
     assert isinstance(failure, StartupFailure)
     assert "No module named 'missing_part'" in failure.reason

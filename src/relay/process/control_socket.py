@@ -1,7 +1,8 @@
 """The socket pair that connects a parent process to one worker.
 
-The worker sends one report, `Ready` or `StartupFailure`. After that, each side detects the other's exit because the
-kernel closes the socket. If the parent exits, the worker shuts down within its stop timeout.
+The worker sends one report, `Ready` or `StartupFailure`. Its event loop also sends empty lines as heartbeats. Each
+side detects the other's exit because the kernel closes the socket. If the parent exits, the worker shuts down within
+its stop timeout.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ def encode(report: StartupReport) -> bytes:
 
 
 def decode(line: bytes) -> StartupReport | None:
-    """Decode a report. Return None if the worker died before finishing the line."""
+    """Decode a report. Return None for a heartbeat, or if the worker died before finishing the line."""
     try:
         fields = json.loads(line)
         return Ready() if fields["ready"] else StartupFailure(str(fields["reason"]))
@@ -55,6 +56,11 @@ class ControlSocket:
         """Send a report. If the parent has exited, the report is dropped and `watch` detects the exit."""
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             self._socket.sendall(encode(report))
+
+    def heartbeat(self) -> None:
+        """Send a heartbeat, unless the parent has exited, or is suspended and has let the socket fill up."""
+        with contextlib.suppress(BlockingIOError, BrokenPipeError, ConnectionResetError):
+            self._socket.send(b"\n", socket.MSG_DONTWAIT)
 
     def close(self) -> None:
         self._socket.close()

@@ -29,6 +29,7 @@ from relay.process.control_socket import ControlSocket, Ready, StartupFailure
 from relay.process.errors import CannotRun, import_error_message
 from relay.process.metrics_dir import lock_directory
 from relay.process.roles import EXIT_CRASHED, Role, ShutdownTimeouts, shutdown_timeouts
+from relay.process.watchdog import HEARTBEAT_SECONDS
 from relay.settings import Settings, SettingsError, read
 
 MAX_OPEN_FILES = 65_536
@@ -94,6 +95,7 @@ async def _run_worker(
     loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, shutdown.begin)
     control_socket.watch(lambda: _on_parent_exit(loop, shutdown, limits, log_writer))
+    _send_heartbeats(loop, control_socket)
     await body(
         WorkerContext(
             settings=settings,
@@ -138,6 +140,11 @@ def ready(control_socket: ControlSocket) -> None:
     gc.freeze()
     gc.set_threshold(GC_THRESHOLD)
     control_socket.report(Ready())
+
+
+def _send_heartbeats(loop: asyncio.AbstractEventLoop, control_socket: ControlSocket) -> None:
+    loop.call_later(HEARTBEAT_SECONDS, _send_heartbeats, loop, control_socket)
+    control_socket.heartbeat()
 
 
 def _on_parent_exit(

@@ -1,8 +1,8 @@
 """Start, restart and stop the worker processes of one gateway or dispatcher.
 
 Workers share a listening socket that the parent binds. Each worker has a slot number, which its replacement reuses. A
-worker that exits while the pool is running is restarted within `MAX_RESTART_SECONDS`. All workers have exited by the
-time `stop` returns.
+worker that exits while the pool is running is restarted within `MAX_RESTART_SECONDS`. A frozen worker is killed and
+restarted too. All workers have exited by the time `stop` returns.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from relay.process.control_socket import Ready, StartupFailure, decode
 from relay.process.errors import CannotRun
 from relay.process.prefork import ForkedWorker, ForkedWorkers
 from relay.process.roles import START_TIMEOUT_SECONDS, Role, ShutdownTimeouts
+from relay.process.watchdog import FROZEN_SECONDS, Watchdog
 
 MIN_RESTART_SECONDS = 0.2
 MAX_RESTART_SECONDS = 10.0
@@ -65,6 +66,7 @@ class WorkerSpec:
     metrics_dir: Path | None = None
     on_exit: OnWorkerExit = _no_cleanup
     forked: ForkedWorkers = field(default_factory=ForkedWorkers)
+    frozen_seconds: float = FROZEN_SECONDS
 
     def arguments(self, slot: int) -> list[str]:
         """Return a worker's arguments, except for its file descriptors."""
@@ -236,11 +238,20 @@ class WorkerPool:
         self._alive[slot] = process
         if self._stopping.is_set():
             _signal(process, signal.SIGTERM)
+        watchdog = Watchdog(START_TIMEOUT_SECONDS, asyncio.sleep)  # noqa: TID251 - the parent has no `Runtime`
+        watching = asyncio.create_task(self._kill_if_frozen(slot, process, watchdog))
         try:
-            start_error = await self._read_reports(parent_end, ready)
+            start_error = await self._read_reports(parent_end, ready, watchdog)
             return _WorkerExit(await process.wait(), start_error)
         finally:
+            watching.cancel()
             del self._alive[slot]
+
+    async def _kill_if_frozen(self, slot: int, process: _Process, watchdog: Watchdog) -> None:
+        await watchdog.expired()
+        if not self._stopping.is_set():  # A shutdown has its own timeout.
+            _signal(process, signal.SIGKILL)
+            self._warn(f"The {self._name(slot)} is frozen. Killing it.")
 
     async def _start_worker(self, slot: int) -> tuple[_Process, socket.socket]:
         """Return the new worker and the parent's end of its control socket. May raise `OSError`."""
@@ -268,12 +279,15 @@ class WorkerPool:
             start_new_session=True,
         )
 
-    async def _read_reports(self, parent_end: socket.socket, ready: asyncio.Future[None]) -> str | None:
+    async def _read_reports(
+        self, parent_end: socket.socket, ready: asyncio.Future[None], watchdog: Watchdog
+    ) -> str | None:
         """Read the worker's reports until it exits. Return the reason it could not start, if any."""
         reader, writer = await asyncio.open_connection(sock=parent_end)
         start_error = None
         try:
             while line := await reader.readline():
+                watchdog.reset(self._spec.frozen_seconds)
                 match decode(line):
                     case Ready() if not ready.done():
                         ready.set_result(None)

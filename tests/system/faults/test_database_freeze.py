@@ -15,8 +15,18 @@ from pathlib import Path
 import httpx
 import pytest
 
+from relay.process.watchdog import FROZEN_SECONDS
 from relay.tools.embedded.server import EmbeddedServer
-from tests.support.installation import Installation, Service, add_endpoint, api, children, eventually, kill
+from tests.support.installation import (
+    Installation,
+    Service,
+    add_endpoint,
+    api,
+    children,
+    eventually,
+    kill,
+    wait_for_new_worker,
+)
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
 from tests.system.conftest import managed
@@ -109,3 +119,37 @@ async def wait_until_ready(gateway: Service) -> None:
             return (await asyncio.to_thread(client.get, "/readyz")).status_code == 200
 
     await eventually(is_ready, DEADLINE, "the gateway is ready again")
+
+
+async def test_only_a_frozen_worker_is_replaced(installation, server, receiver):
+    """Its neighbors wait for the database, or are suspended together with their parent, for just as long."""
+    assert installation.run("migrate").returncode == 0
+    gateway, waiting, suspended, stuck = installation.gateway(), *(installation.dispatcher() for _ in range(3))
+    kept = {service: service.worker() for service in (gateway, waiting, suspended)}
+    victim = stuck.worker()
+    add_endpoint(gateway, receiver.url("/ok"))
+    async with httpx.AsyncClient(base_url=gateway.url, timeout=DEADLINE) as client:
+        async with frozen(server):
+            for pid in (suspended.pid, kept[suspended]):
+                kill(pid, signal.SIGSTOP)
+            try:
+                assert (await post(client, 0)).status_code == 503
+                kill(victim, signal.SIGSTOP)
+
+                async def is_killed():
+                    return victim not in stuck.workers().values()
+
+                await eventually(is_killed, FROZEN_SECONDS + DEADLINE, "the frozen worker is killed")
+                kill(suspended.pid, signal.SIGCONT)  # The parent wakes up some seconds before its worker.
+                assert (await post(client, 0)).status_code == 503
+            finally:
+                for pid in (suspended.pid, kept[suspended]):
+                    kill(pid, signal.SIGCONT)
+
+        async def is_accepted():
+            return (await post(client, 0)).status_code == 202
+
+        await eventually(is_accepted, DEADLINE, "the event is accepted")
+    await installation.wait_until_delivered(1, DEADLINE)
+    await wait_for_new_worker(stuck, victim)
+    assert {service: service.worker() for service in kept} == kept
