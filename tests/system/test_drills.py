@@ -242,7 +242,7 @@ async def test_full_disk(
         posting = asyncio.create_task(drill.post(EVENTS, kilobytes=100))
         await drill.wait_for_alert()
         status, checks = await drill.readiness()
-        assert (status, checks["database"] != "ok") == (503, True)
+        assert (status, "disk" in checks["database"]) == (503, True)
         disk.empty()
         await posting
         await drill.assert_recovered()

@@ -16,7 +16,7 @@ from relay.api.v1 import ROUTERS
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.signed_requests import fingerprint
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.services.context import UNAVAILABLE, require_quorum
+from relay.services.context import require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.authenticator import HEADERS, Authenticated
@@ -25,6 +25,7 @@ from relay.web.auth.certificates import get_peer
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.middleware import ErrorMiddleware
+from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
 
 _PERMISSIONS = [
@@ -99,8 +100,8 @@ class AuthMiddleware:
             if scope["method"] not in READ_METHODS:
                 await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))
             return authenticated
-        except StoreUnavailable:
-            raise ProblemError(UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error)) from None
 
 
 def _headers(scope: AsgiScope) -> dict[bytes, bytes]:

@@ -41,6 +41,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope
 from relay.web.bodies import BodyReader, Disconnected, RequestBody
 from relay.web.middleware import ErrorMiddleware
+from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError, reject
 from relay.web.queries import check_query_names
 
@@ -73,7 +74,6 @@ _ALREADY_SUBMITTED = (
     "cannot be shown again. Check the audit log under Settings to see whether the first submission succeeded. "
     "To try again, reload the page."
 )
-_DATABASE_UNAVAILABLE = "The database did not respond. Try again shortly."
 
 
 class DuplicateSubmission(Exception):
@@ -375,7 +375,7 @@ async def show_rejection(request: Request, error: Exception) -> Response:
 
 async def show_database_unavailable(request: Request, error: Exception) -> Response:
     logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
-    return error_page(request, None, 503, "Database unavailable", _DATABASE_UNAVAILABLE)
+    return error_page(request, None, 503, "Database unavailable", outage_problem(error).detail)
 
 
 async def show_csrf_failure(request: Request, _: Exception) -> Response:

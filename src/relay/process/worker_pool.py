@@ -238,7 +238,7 @@ class WorkerPool:
         self._alive[slot] = process
         if self._stopping.is_set():
             _signal(process, signal.SIGTERM)
-        watchdog = Watchdog(START_TIMEOUT_SECONDS, asyncio.sleep)  # noqa: TID251 - the parent has no `Runtime`
+        watchdog = Watchdog(START_TIMEOUT_SECONDS, asyncio.sleep)
         watching = asyncio.create_task(self._kill_if_frozen(slot, process, watchdog))
         try:
             start_error = await self._read_reports(parent_end, ready, watchdog)

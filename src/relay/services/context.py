@@ -33,6 +33,7 @@ from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
+from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 P = ParamSpec("P")
@@ -40,7 +41,6 @@ R = TypeVar("R")
 
 logger = logging.getLogger(__name__)
 
-UNAVAILABLE = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Try again shortly.")
 _NO_QUORUM = Problem(
     ErrorCode.JOURNAL_QUORUM,
     "Relay cannot accept changes because too few database replicas are available. Try again shortly.",
@@ -199,7 +199,7 @@ def store_errors() -> Iterator[None]:
         yield
     except StoreUnavailable as error:
         logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
-        raise ProblemError(UNAVAILABLE) from None
+        raise ProblemError(outage_problem(error)) from None
 
 
 @dataclass(frozen=True, slots=True)

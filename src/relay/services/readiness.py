@@ -13,7 +13,7 @@ from functools import partial
 from pydantic import BaseModel, Field
 
 from relay.domain.runtime import Runtime
-from relay.store.db.errors import CannotWrite, StoreUnavailable
+from relay.store.db.errors import CannotWrite, DiskFull, StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.barrier import NO_CONFIRMATION, Barrier
@@ -200,8 +200,10 @@ async def _checked(check: Awaitable[str], seconds: float) -> str:
             return await check
     except TimeoutError:
         return f"the database did not respond within {seconds:g} s"
+    except DiskFull:
+        return "the database cannot write: its disk is full"
     except CannotWrite:
-        return "the database cannot write: its disk is full, or it is a standby"
+        return "the database cannot write: it is read-only or a standby"
     except StoreUnavailable:
         return "the database does not respond"
 

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from starlette.types import Receive, Scope, Send
 
 from relay.domain.telemetry.events import RejectReason, RequestRefused
-from relay.services.context import UNAVAILABLE, Client
+from relay.services.context import Client
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
 from relay.svix import idempotency
@@ -24,6 +24,7 @@ from relay.web.auth import origin
 from relay.web.auth.authenticator import AUTHORIZATION, TENANT
 from relay.web.auth.caller import Caller, require_permission
 from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
+from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
 from relay.web.responses import HttpResponse
 
@@ -64,8 +65,8 @@ class SvixApi:
             response = failure.response
         except ProblemError as failure:
             response = self._problem_response(failure.problem)
-        except StoreUnavailable:
-            response = self._problem_response(UNAVAILABLE)
+        except StoreUnavailable as failure:
+            response = self._problem_response(outage_problem(failure))
         except Disconnected:
             return
         except Exception:

@@ -229,7 +229,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.DATABASE_UNAVAILABLE: ErrorKind(
         503,
         "Database unavailable",
-        "The database did not respond. Try again with the same `Idempotency-Key`.",
+        "The database did not respond, is read-only or has a full disk. Try again with the same `Idempotency-Key`.",
         _F.DATABASE_UNAVAILABLE,
     ),
     ErrorCode.OVERLOADED: ErrorKind(

@@ -23,9 +23,11 @@ from relay.console.pages.receipts.view import durability, redrive_button
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.services.context import UNAVAILABLE, Client
+from relay.services.context import Client
+from relay.store.db.errors import StoreUnavailable
 from relay.ui import payloads
 from relay.web.auth.caller import ANONYMOUS
+from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
 from relay.web.story.limits import describe_limit
 from tests.api.harness import DEADLINE, Harness
@@ -635,7 +637,7 @@ async def test_every_poll_fails_during_database_outage(
     accepted = await pending_event(harness.relay)
 
     async def unavailable(*_: Any) -> Any:
-        raise ProblemError(UNAVAILABLE)
+        raise ProblemError(outage_problem(StoreUnavailable()))
 
     monkeypatch.setattr(loader, "get_receipt", unavailable)
     poller = poller_for(harness, accepted)

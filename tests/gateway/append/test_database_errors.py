@@ -290,3 +290,15 @@ async def test_read_only_database_is_counted_separately(harness: Harness, databa
     assert (reply.status, reply.code) == (503, "database_unavailable")
     assert standby.recorder.of_type(JournalCouldNotWrite) == [JournalCouldNotWrite()]
     assert standby.recorder.of_type(RequestFailed) == [RequestFailed(IngestFailureReason.DATABASE_UNAVAILABLE)]
+
+
+async def test_full_disk_is_reported_as_one(harness):
+    async with harness.database.connection() as connection:
+        await connection.execute(
+            "create function no_space() returns trigger language plpgsql as 'begin raise disk_full; end';"
+            "create trigger no_space before insert on receipts execute function no_space()"
+        )
+    reply = await harness.post(event())
+    assert (reply.status, reply.code) == (503, "database_unavailable")
+    assert "disk" in reply.json()["detail"]
+    assert harness.recorder.of_type(JournalCouldNotWrite) == [JournalCouldNotWrite()]

@@ -17,6 +17,7 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import (
     CannotWrite,
     DataRejected,
+    DiskFull,
     HostUnknown,
     LoginRejected,
     NoSuchDatabase,
@@ -458,7 +459,7 @@ async def test_deadlock_raises_busy_and_rolls_back(harness: Harness) -> None:
         (asyncpg.TooManyConnectionsError("x"), TooManyConnections),
         (asyncpg.CannotConnectNowError("x"), StoreUnavailable),
         (asyncpg.AdminShutdownError("x"), StoreUnavailable),
-        (asyncpg.DiskFullError("x"), CannotWrite),
+        (asyncpg.DiskFullError("x"), DiskFull),
         (asyncpg.PostgresIOError("x"), StoreUnavailable),
         (asyncpg.ReadOnlySQLTransactionError("x"), CannotWrite),
         (asyncpg.InvalidPasswordError("x"), LoginRejected),

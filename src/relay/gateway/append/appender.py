@@ -42,6 +42,7 @@ from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUna
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
+from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 
 MAX_WAITING = 10_000
@@ -68,10 +69,8 @@ _STORED = (AppendResult.APPENDED, AppendResult.REVIVED)
 OVERLOADED = Problem(
     ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
 )
-UNAVAILABLE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE,
-    "The database did not respond. Send the event again with the same Idempotency-Key to avoid a duplicate.",
-)
+_SEND_AGAIN = "Send the event again with the same Idempotency-Key to avoid a duplicate."
+UNAVAILABLE = outage_problem(StoreUnavailable(), _SEND_AGAIN)
 STALE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
     "The event could not be routed because the configuration kept changing. Send it again.",
@@ -284,10 +283,11 @@ class Appender:
             self._retry_or_fail(self._affected(group), BUSY)
         except StoreUnavailable as error:
             self._log_failure(error)
-            resolve_all(self._affected(group), UNAVAILABLE)
+            problem = outage_problem(error, _SEND_AGAIN)
+            resolve_all(self._affected(group), problem)
             # Also fail the queued requests that cannot wait for another append to time out.
             cutoff = self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)
-            resolve_all(self._queue.take_older(cutoff), UNAVAILABLE)
+            resolve_all(self._queue.take_older(cutoff), problem)
         except asyncio.CancelledError:
             self._abandon(group)
             raise

@@ -29,11 +29,10 @@ from relay.web.auth.caller import (
 from relay.web.auth.certificates import Peer
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader, RequestBody
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.outages import outage_problem
+from relay.web.problems import Problem, ProblemError
 
-DATABASE_UNAVAILABLE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Send the event again in a moment."
-)
+_SEND_AGAIN = "Send the event again in a moment."
 
 
 class IngestAuth:
@@ -55,8 +54,8 @@ class IngestAuth:
             authenticated = await self._authenticator.authenticate(
                 peer, headers, lambda: body_reader.read(request_body)
             )
-        except StoreUnavailable:
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         require_scope(authenticated.caller, Scope.INGEST)
         request_body.tenant = authenticated.caller.tenant
         return authenticated
@@ -65,8 +64,8 @@ class IngestAuth:
         """Switch a caller from its own tenant to each of `tenants`, which are looked up in one query."""
         try:
             return await self._authenticator.switch(caller, tenants)
-        except StoreUnavailable:
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 
     async def with_current_customer(self, caller: Caller) -> Caller:
         """Look the caller's customer up again, because its uid may now name another. Raise `ProblemError` if not."""
@@ -80,8 +79,8 @@ class IngestAuth:
         key = (home, cached.uid or cached.id)
         try:
             return (await self._authenticator.customers.latest([key])).get(key)
-        except StoreUnavailable:
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 
     async def recheck(self, caller: Caller) -> None:
         """Raise `ProblemError` if the caller's credential is no longer valid, or its customer has changed.
@@ -90,8 +89,8 @@ class IngestAuth:
         """
         try:
             rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)
-        except StoreUnavailable:
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         if rejection is not None:
             raise ProblemError(rejection)
         if caller.customer and caller.customer != await self._current_customer(caller.actors_tenant, caller.customer):
@@ -107,10 +106,10 @@ class IngestAuth:
             if (await cache.cached()).source(caller.source) is None:
                 return None
             credentials = await cache.latest()
-        except StoreUnavailable:
+        except StoreUnavailable as error:
             if caller.type_from is None:
                 return None
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
             return None
         current = cache.identify(credentials, caller.presented)
@@ -135,8 +134,8 @@ class IngestAuth:
             return
         try:
             await self._replay_guard.check(authenticated, fingerprint(path, key, event_type), keys)
-        except StoreUnavailable:
-            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        except StoreUnavailable as error:
+            raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
 
 
 def effective_key(authenticated: Authenticated, key: str | None, index: int | None = None) -> str | None:

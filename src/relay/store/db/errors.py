@@ -55,6 +55,10 @@ class CannotWrite(StoreUnavailable):
     """The server cannot accept writes because its disk is full or it is a standby."""
 
 
+class DiskFull(CannotWrite):
+    """The server has run out of disk space."""
+
+
 class UnexpectedPooler(StoreUnavailable):
     """A connection pooler rejects or ignores Relay's session settings."""
 
@@ -157,9 +161,10 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
     ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRejected, "the database server rejected the login"),
     ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database was not found"),
     ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database role lacks a required privilege"),
+    ((asyncpg.DiskFullError,), DiskFull, "the database cannot write: its disk is full"),
     (
         # A standby raises `ObjectNotInPrerequisiteStateError` when asked for its WAL position.
-        (asyncpg.DiskFullError, asyncpg.ReadOnlySQLTransactionError, asyncpg.ObjectNotInPrerequisiteStateError),
+        (asyncpg.ReadOnlySQLTransactionError, asyncpg.ObjectNotInPrerequisiteStateError),
         CannotWrite,
         "the database cannot write",
     ),

@@ -1,0 +1,17 @@
+"""Tell a client why the database could not serve its request."""
+
+from __future__ import annotations
+
+from relay.store.db.errors import CannotWrite, DiskFull
+from relay.web.problems import ErrorCode, Problem
+
+
+def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Problem:
+    """Return the `database_unavailable` problem for a `StoreUnavailable`, whose own message is only for the log."""
+    if isinstance(error, DiskFull):
+        cause = "The database's disk is full, and an operator must free some space."
+    elif isinstance(error, CannotWrite):
+        cause = "The database is read-only."
+    else:
+        cause = "The database did not respond."
+    return Problem(ErrorCode.DATABASE_UNAVAILABLE, f"{cause} {advice}")
