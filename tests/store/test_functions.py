@@ -1,7 +1,9 @@
 """The files in `store/functions/` are the only source of the SQL functions."""
 
+import re
 from importlib.resources import files
 
+from relay.store.db import statements
 from relay.store.db.migrate.functions import function_sources
 
 RETIRED = [
@@ -23,3 +25,10 @@ async def test_each_file_defines_its_function_with_a_valid_body(database):
         async with database.transaction() as connection:
             await connection.execute(source)
             assert await connection.fetchval(replaced) == [name]
+
+
+def test_current_code_calls_no_retired_function():
+    """A retired function still exists, so such a call would silently run its old body."""
+    call = re.compile(rf"\b(?:{'|'.join(RETIRED)})\(")
+    sources = [*function_sources().values(), *(each.text for each in statements.load().values())]
+    assert [found for source in sources for found in call.findall(source)] == []
