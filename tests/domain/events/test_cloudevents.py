@@ -63,6 +63,7 @@ INVALID: dict[str, dict[str, str]] = {
     "a source beyond ASCII": {"source": "/événements"},
     "a source with two fragments": {"source": "/a#b#c"},
     "a source with a truncated percent escape": {"source": "/a%2"},
+    "a source with a truncated percent escape before a fragment": {"source": "/a%#b"},
     "a type that Relay does not allow": {"type": "com.example made"},
     "a type with a space": {"type": "made here"},
     "an empty subject": {"subject": ""},

@@ -30,8 +30,9 @@ _FORBIDDEN_CHARACTERS = re.compile(
     + "".join(f"{chr(n + 0xFFFE)}{chr(n + 0xFFFF)}" for n in range(0, 0x110000, 0x10000))
     + "]"
 )
-_URI_CHARACTERS = r"(?:[A-Za-z0-9._~:/?@!$&'()*+,;=\[\]-]++|%[0-9A-Fa-f]{2})"
-_URI_REFERENCE = re.compile(rf"(?=.){_URI_CHARACTERS}*+(?:#{_URI_CHARACTERS}*+)?")
+_URI_CHARACTERS = r"[A-Za-z0-9._~:/?@!$&'()*+,;=\[\]%-]*"
+_NO_BAD_ESCAPE = r"(?!.*%(?![0-9A-Fa-f]{2}))"
+_URI_REFERENCE = re.compile(rf"(?=.){_NO_BAD_ESCAPE}{_URI_CHARACTERS}(?:#{_URI_CHARACTERS})?")
 _SCHEME = re.compile(r"[A-Za-z][A-Za-z0-9+.-]*:.")
 _TIME = re.compile(
     r"(\d{4})-(\d\d)-(\d\d)[Tt](?:[01]\d|2[0-3]):[0-5]\d:(?:[0-5]\d|60)(?:\.\d+)?"
