@@ -41,9 +41,15 @@ async def sweep(harness):
 
 
 async def fail_for(harness, seconds):
-    """Make every failure period `seconds` longer, then sweep."""
+    """Move the first failure of every failure period back by `seconds`, then sweep."""
     await harness.sql("update endpoint_state set failing_since = failing_since - $1 * interval '1 second'", seconds)
     await sweep(harness)
+
+
+async def stay_silent(harness, seconds):
+    """Let `seconds` pass without an attempt, then sweep."""
+    await harness.sql("update endpoint_state set last_failed_at = last_failed_at - $1 * interval '1 second'", seconds)
+    await fail_for(harness, seconds)
 
 
 async def age_deliveries(harness):

@@ -209,7 +209,8 @@ CREATE TABLE public.endpoint_state (
     failed_attempts integer,
     failed_delivery uuid,
     failing_reported_at timestamp with time zone,
-    capacity_wait_at timestamp with time zone
+    capacity_wait_at timestamp with time zone,
+    last_failed_at timestamp with time zone
 )
 WITH (fillfactor='50');
 

@@ -55,7 +55,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.store.db.errors import WriteRejected
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.outcomes import BreakerTransition, RecordResult
+from relay.store.queue.outcomes import RecordResult
 
 BATCH = 500
 
@@ -327,11 +327,11 @@ class Recorder:
         for (consumer, reason, is_customer), count in dead_letters.items():
             # An internal error is Relay's fault, whoever owns the endpoint.
             emit(DeadLettered(consumer, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
-        self._emit_endpoint_changes(batch, recorded.breakers)
+        self._emit_endpoint_changes(batch, recorded)
 
-    def _emit_endpoint_changes(self, batch: list[PendingOutcome], breakers: Sequence[BreakerTransition]) -> None:
+    def _emit_endpoint_changes(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
         names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
-        for transition in breakers:
+        for transition in recorded.breakers:
             self._emit(
                 BreakerMoved(
                     names[transition.endpoint_id], transition.state, transition.trips, transition.cooldown_seconds
@@ -350,6 +350,8 @@ class Recorder:
             if feedback.disable:
                 disable_reasons.setdefault(endpoint, outcome.record.reason or "")
         for endpoint, seconds in hold_seconds.items():
+            if endpoint not in recorded.blocked:  # The response to a test event blocks nothing.
+                continue
             if seconds == math.inf:
                 self._emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
             else:

@@ -1,8 +1,8 @@
 -- Act on up to `p_batch` endpoints whose failure period has lasted long enough. Return one row for each, with a
 -- `reason` if it was disabled.
 --
--- An endpoint is reported as failing after `p_report_seconds`, and disabled after its `disable_after_seconds`. Neither
--- needs a new attempt, so both happen behind an open circuit breaker. The period of an endpoint that is no longer
+-- An endpoint is reported as failing after `p_report_seconds`, even without a new attempt. It is disabled once the
+-- period's first and last failures are `disable_after_seconds` apart. The period of an endpoint that is no longer
 -- active ends, so that later calls do not examine it. Locked endpoints are left for the next call.
 create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
 returns table (consumer text, reason text) language plpgsql as $$
@@ -21,7 +21,7 @@ begin
             from endpoints e0 where e0.id = s.endpoint_id offset 0
         ) e
         cross join lateral (
-            select s.failing_since + e.disable_after_seconds * interval '1 second' <= now() as is_overdue,
+            select s.failing_since + e.disable_after_seconds * interval '1 second' <= s.last_failed_at as is_overdue,
                    s.failed_delivery is not null and coalesce(s.failing_reported_at < s.failing_since, true)
                        and s.failing_since + least(p_report_seconds, e.disable_after_seconds) * interval '1 second'
                            <= now() as is_unreported

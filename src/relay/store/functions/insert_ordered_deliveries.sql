@@ -1,6 +1,6 @@
 -- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_ordered.
 --
--- `p_numbers` has the events' journal numbers, by ordinal.
+-- `p_numbers` has the events' journal numbers, by ordinal. Test events are not ordered.
 create or replace function insert_ordered_deliveries(
     p_events new_event[], p_deliveries new_delivery[], p_numbers bigint[], p_endpoints uuid[]
 ) returns void language plpgsql as $$
@@ -13,7 +13,8 @@ begin
         from unnest(p_deliveries) d
         join unnest(p_events) e on e.ordinal = d.ordinal
         cross join lateral (
-            select order_key_for(p.ordering, e.forwarded) as order_key from endpoints p where p.id = d.endpoint offset 0
+            select case when not is_test_event(e.type, e.source) then order_key_for(p.ordering, e.forwarded) end as order_key
+            from endpoints p where p.id = d.endpoint offset 0
         ) k
         where d.endpoint = any (p_endpoints)
         returning endpoint_id, order_key

@@ -42,10 +42,20 @@ declare
     endpoint_ids uuid[];
     failing uuid[];
     stale uuid[];
+    counted_classes text[] := o_class;
     to_disable uuid[];
     disable_reasons text[];
     events jsonb := '[]';
 begin
+    -- A failed test event has no effect on its endpoint. This comes first, because reading the journal locks it.
+    for ordinal in 1 .. cardinality(o_delivery) loop
+        continue when o_class[ordinal] = 'success';
+        continue when not is_test_receipt(o_receipt[ordinal]);
+        o_answered[ordinal] := null;
+        o_hold[ordinal] := null;
+        counted_classes[ordinal] := null;
+    end loop;
+
     -- leased: deliveries that still have their claim's token, locked in id order.
     select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
            array_agg(distinct l.endpoint) filter (where l.is_failure)
@@ -180,7 +190,7 @@ begin
         events := track_failures(
             p_endpoints => endpoint_ids, p_held => leased || preacked, p_held_tokens => lease_tokens || preacked_tokens,
             o_delivery => o_delivery, o_token => o_token, o_receipt => o_receipt, o_endpoint => o_endpoint,
-            o_class => o_class, o_error_class => o_error_class);
+            o_class => counted_classes, o_error_class => o_error_class);
     end if;
     if stale is not null then
         perform refresh_last_response(stale);

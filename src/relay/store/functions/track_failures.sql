@@ -4,10 +4,14 @@
 -- failure, including a 4xx, except for attempts that Relay aborted. The third failure reports the endpoint as failing,
 -- unless check_failing_endpoints has done so. The next success then reports it as recovered.
 --
+-- Silence is no evidence. At an endpoint with `disable_after_seconds`, a failure starts a new period if the previous
+-- failure is older than that limit, and older than two days, which exceeds the delays of every retry preset.
+--
 -- Attempts to deliver operational events start and end periods but never cause a report. Otherwise, two unreliable
 -- endpoints could report each other forever.
 --
--- Only the attempts in `p_held` and `p_held_tokens` count. The caller must have locked the states of `p_endpoints`.
+-- Only the attempts in `p_held` and `p_held_tokens` count, unless their `o_class` is null. The caller must have locked
+-- the states of `p_endpoints`.
 create or replace function track_failures(
     p_endpoints uuid[], p_held uuid[], p_held_tokens uuid[], o_delivery uuid[], o_token uuid[], o_receipt uuid[],
     o_endpoint uuid[], o_class text[], o_error_class text[]
@@ -25,7 +29,8 @@ begin
         from unnest(o_delivery, o_token, o_endpoint, o_class, o_error_class) with ordinality
             as o (delivery, token, endpoint, class, error_class, ordinal)
         join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
-        where o.endpoint = any (p_endpoints) and (o.class = 'success' or o.error_class is distinct from 'cut_short')
+        where o.endpoint = any (p_endpoints) and o.class is not null
+          and (o.class = 'success' or o.error_class is distinct from 'cut_short')
         group by o.endpoint order by o.endpoint
     loop
         select k.* into old_state from endpoint_state k where k.endpoint_id = batch.endpoint;
@@ -37,7 +42,14 @@ begin
                 s.failed_delivery := null;
                 continue when s.failing_reported_at is null;
             else
+                if s.last_failed_at < now() - interval '2 days' and s.last_failed_at < (
+                    select now() - e.disable_after_seconds * interval '1 second' from endpoints e where e.id = s.endpoint_id
+                ) then
+                    s.failing_since := null;
+                    s.failed_attempts := null;
+                end if;
                 s.failing_since := coalesce(s.failing_since, now());
+                s.last_failed_at := now();
                 continue when s.failing_reported_at >= s.failing_since;
             end if;
             continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[ordinal]);
@@ -59,7 +71,7 @@ begin
         continue when s is not distinct from old_state;
         update endpoint_state k
         set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
-            failing_reported_at = s.failing_reported_at
+            failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at
         where k.endpoint_id = batch.endpoint;
     end loop;
     return events;
