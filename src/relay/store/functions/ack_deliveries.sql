@@ -5,7 +5,7 @@
 --
 -- An ack is accepted in any state except void, including in flight, dead and discarded. Repeating it changes nothing. A
 -- lease in progress moves to `acked_token`, so that record_outcomes does not treat the attempt as late. Locks are taken
--- in the standard order: deliveries by id, then receipts by id.
+-- in the standard order: deliveries, receipts, then endpoint states, each by id.
 create or replace function ack_deliveries(p_tenant text[], p_receipt uuid[], p_delivery uuid[], p_consumer text[])
 returns table (place integer, delivery_id uuid, endpoint_id uuid, consumer text, acked_at timestamptz, is_new boolean,
                outcome receipt_outcome, closed boolean)
@@ -84,6 +84,7 @@ begin
             where k.id = a.id
         ) n
         where r.id = a.id;
+        perform end_failure_periods(newly_acked);
     end if;
 
     return query

@@ -188,7 +188,8 @@ begin
                 p_max_cooldown => p_max_cooldown
             ) m;
         events := track_failures(
-            p_endpoints => endpoint_ids, p_held => leased || preacked, p_held_tokens => lease_tokens || preacked_tokens,
+            -- An attempt that was acknowledged during the send is no failure, whatever its response.
+            p_endpoints => endpoint_ids, p_held => leased, p_held_tokens => lease_tokens,
             o_delivery => o_delivery, o_token => o_token, o_receipt => o_receipt, o_endpoint => o_endpoint,
             o_class => counted_classes, o_error_class => o_error_class);
     end if;
