@@ -42,7 +42,7 @@ async def test_failures_must_span_the_period(harness, limit, gaps, state):
     ],
 )
 async def test_failed_test_event_stops_nothing(harness, body, status, feedback):
-    await harness.send("POST", "/v1/event-types", {"name": "invoice.paid", "example": {"total": 1}})
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"example": {"total": 1}})
     endpoint = await harness.create(ordering="endpoint", disable_after_seconds=1)
     assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test", body)).status == 202
     for resends_left in reversed(range(5)):

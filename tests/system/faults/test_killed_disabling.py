@@ -34,6 +34,7 @@ async def test_disabling_survives_kills(installation, receiver):
     heads, noted = [await asyncpg.connect(installation.dsn) for _ in range(2)]
     await heads.execute("begin; select from journal_heads for update")
     await noted.execute("begin; lock table dead_letters_noted in share mode")
+    await installation.fetch("update endpoint_state set failing_since = failing_since - interval '1 second'")
     await installation.fetch("update endpoints set disable_after_seconds = 1 where when_disabled = 'skip'")
     for holder, step in ((heads, "check_failing_endpoints"), (noted, "expire_deliveries")):
         await eventually(lambda step=step: installation.value(BLOCKED, step), DEADLINE, f"{step} is blocked")

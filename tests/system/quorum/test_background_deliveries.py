@@ -18,7 +18,7 @@ async def test_replay_and_operational_event_arrive(cluster_installation, transpo
     if transport:
         installation.environment["RELAY_BROKER_SWEEP_SECS"] = "300"
     gateway = installation.gateway(journal_timeout_ms="60000")
-    assert installation.dispatcher().started
+    assert installation.dispatcher(breaker_cooldown_secs="1").started
     add_endpoint(gateway, receiver.url("/ok/operations"), event_types=["relay.endpoint.disabled"])
     dead = add_endpoint(gateway, receiver.url("/status/503"), disable_after_seconds=1, when_disabled="skip")
     with api(gateway) as client:
