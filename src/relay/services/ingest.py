@@ -42,7 +42,7 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
         found = await find_event_type(ctx, event_type)
         if found is None or found.entry.example is None:
             raise invalid_field("type", "The event catalog has no example for this type. Add one first.")
-        return await ctx.deps.publisher.publish_to(ctx.caller, NewEvent(event_type, found.entry.example), endpoint.id)
+        return await publish_test(ctx, NewEvent(event_type, found.entry.example), endpoint.id)
     payload = {
         "type": TEST_EVENT_TYPE,
         "endpoint_id": ids.write(ids.ENDPOINT, endpoint.id),
@@ -50,4 +50,13 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
         "message": "A test event, sent on demand to this endpoint alone.",
     }
     event = NewEvent(TEST_EVENT_TYPE, msgspec.json.encode(payload))
-    return await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint.id)
+    return await publish_test(ctx, event, endpoint.id)
+
+
+async def publish_test(ctx: Context, event: NewEvent, endpoint_id: UUID) -> Idempotent[EventAccepted]:
+    """Publish a test event to one endpoint, and let it probe an open circuit breaker."""
+    accepted = await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint_id)
+    for delivery in accepted.result.deliveries:
+        await ctx.endpoints.request_probe(ctx.tenant, endpoint_id, UUID(delivery.id))
+    ctx.deps.wake()
+    return accepted

@@ -95,6 +95,15 @@ CREATE TYPE public.outcome_class AS ENUM (
     'deferred'
 );
 
+CREATE TYPE public.probe_search AS (
+	probed_at timestamp with time zone,
+	probed_early_at timestamp with time zone,
+	probed_newest_at timestamp with time zone,
+	in_burst boolean,
+	burst_cursor timestamp with time zone,
+	turn integer
+);
+
 CREATE TYPE public.receipt_outcome AS ENUM (
     'delivered',
     'delivered_after_redrive',
@@ -210,7 +219,12 @@ CREATE TABLE public.endpoint_state (
     failed_delivery uuid,
     failing_reported_at timestamp with time zone,
     capacity_wait_at timestamp with time zone,
-    last_failed_at timestamp with time zone
+    last_failed_at timestamp with time zone,
+    probe_search public.probe_search,
+    probe_requests uuid[],
+    probes_new_events boolean,
+    recovered_at timestamp with time zone,
+    newest_first_until timestamp with time zone
 )
 WITH (fillfactor='50');
 

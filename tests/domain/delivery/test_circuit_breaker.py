@@ -7,7 +7,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from relay.domain.delivery.backoff import DEFAULT, next_retry_delay
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown, early_probe_policy
 from scripts.docs.state_tables import BREAKER_TRANSITIONS
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, grant_probe, may_probe, observe
 
@@ -147,3 +148,9 @@ def test_breaker_follows_transition_table_for_any_sequence(data: bytes) -> None:
         assert breaker == before or breaker.state in {
             to for (state, _), to in BREAKER_TRANSITIONS.items() if state is before.state
         }
+
+
+def test_early_probe_never_exhausts_a_delivery():
+    last = {"failed_attempt": DEFAULT.max_attempts, "age": DEFAULT.window_seconds, "draw": 0.5}
+    assert next_retry_delay(DEFAULT, **last) is None
+    assert next_retry_delay(early_probe_policy(DEFAULT), **last) == DEFAULT.max_seconds

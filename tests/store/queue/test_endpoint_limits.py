@@ -373,7 +373,7 @@ async def test_sql_breaker_matches_domain_model(harness: Harness) -> None:
     seen = set()
     for step in range(600):
         now = float(step * 10)
-        if model.state is not BreakerState.CLOSED and now >= model.until and rng.random() < 0.7:
+        if model.state is not BreakerState.CLOSED and rng.random() < (0.7 if now >= model.until else 0.1):
             model = replace(model, state=BreakerState.HALF_OPEN, until=now + 15, probe=rng.choice(tokens))
             await harness.sql(
                 "update endpoint_state set breaker = 'half_open', probe_token = $1, probe_until = $2",

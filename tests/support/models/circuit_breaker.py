@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from uuid import UUID
 
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
@@ -24,6 +24,7 @@ class Breaker:
     opened_at: float = float("-inf")
     until: float = float("-inf")
     probe: UUID | None = None
+    cooldown_until: float = field(default=float("-inf"), compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,10 +63,12 @@ def observe(breaker: Breaker, policy: BreakerPolicy, observation: BreakerObserva
         return breaker
     state = BREAKER_TRANSITIONS[breaker.state, transition]
     if transition is BreakerTransition.RELEASE:
-        return replace(breaker, state=state, until=now, probe=None)
+        until = max(now, breaker.cooldown_until)
+        return replace(breaker, state=state, until=until, cooldown_until=until, probe=None)
     if state is BreakerState.OPEN:
         trips = breaker.trips + 1
-        return Breaker(state, trips=trips, opened_at=now, until=now + cooldown(policy, trips))
+        until = now + cooldown(policy, trips)
+        return Breaker(state, trips=trips, opened_at=now, until=until, cooldown_until=until)
     failures = breaker.failures + 1 if transition is BreakerTransition.COUNT else 0
     return Breaker(state, failures=failures, opened_at=breaker.opened_at)
 
@@ -74,7 +77,8 @@ def _transition_for(
     breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation
 ) -> BreakerTransition | None:
     if breaker.state is BreakerState.HALF_OPEN and observation.token == breaker.probe:
-        if observation.responded is None:
+        is_early = observation.started_at < breaker.cooldown_until
+        if observation.responded is None or (is_early and not observation.responded):
             return BreakerTransition.RELEASE
         return BreakerTransition.RECOVER if observation.responded else BreakerTransition.RELAPSE
     is_relevant = breaker.state is BreakerState.CLOSED and observation.started_at >= breaker.opened_at

@@ -4,16 +4,20 @@ The state lives in the database, where SQL statements implement the logic. Times
 
 - After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
   allowed.
+- A user's action or a customer's new event can probe early, during the cooldown. If an early probe fails, the cooldown
+  and the delivery's retry budget do not change.
 - While the breaker is half-open, only the probe's outcome changes its state.
 - The outcome of a request that started before the breaker opened is ignored.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+import math
+import sys
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from relay.domain.delivery.backoff import exponential_delay
+from relay.domain.delivery.backoff import RetryPolicy, exponential_delay
 
 
 class BreakerState(StrEnum):
@@ -41,3 +45,8 @@ def cooldown(policy: BreakerPolicy, trips: int) -> float:
     The default policy gives 30, 60, 120, 240 and then 300 seconds.
     """
     return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
+
+
+def early_probe_policy(retry: RetryPolicy) -> RetryPolicy:
+    """Return the retry policy for an early probe, whose failure must not exhaust the delivery."""
+    return replace(retry, max_attempts=sys.maxsize, window_seconds=math.inf)

@@ -25,6 +25,7 @@ from relay.services.endpoints import validation
 from relay.services.endpoints.models import EndpointNew
 from relay.services.endpoints.service import load_endpoint
 from relay.services.event_types import is_visible
+from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.svix.event_types import load_event_type
@@ -82,7 +83,7 @@ async def send_example(ctx: Context, endpoint_id: UUID, event_type: str) -> Even
         if example is None:
             return None
         event = NewEvent(event_type, example)
-    return (await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint_id)).result
+    return (await publish_test(ctx, event, endpoint_id)).result
 
 
 @query(Scope.ADMIN)

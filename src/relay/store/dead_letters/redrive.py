@@ -31,6 +31,7 @@ from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLe
 from relay.store.history.receipts import DeliveryView, delivery_view
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
+from relay.store.queue.probes import request_probes
 
 MAX_FAN_OUT = 20_000
 """Maximum number of deliveries that one bulk re-drive creates for events that had matched no routing rule.
@@ -165,8 +166,12 @@ class RedriveTransaction:
             )
             # This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack.
             redriven = await self._redrive([row["id"] for row in deliveries], "unacked")
+            # A delivery that still waits for its first attempt is not re-driven, but it can probe.
+            probes = {row["endpoint_id"]: row["id"] for row in deliveries if not row["is_acked"]}
         else:
             redriven = await self._route(receipt, endpoints)
+            probes = {each.endpoint_id: each.id for each in redriven}
+        await request_probes(self._connection, self._tenant, probes)
         if redriven:
             details = {"consumer": consumer, "count": len(redriven)}
             await self._audit(AuditAction.RECEIPT_REDRIVE, ids.write(ids.RECEIPT, receipt), details)
@@ -192,6 +197,7 @@ class RedriveTransaction:
         row = await self._connection.fetchrow(statements.text("get_delivery"), self._tenant, delivery)
         assert row is not None, "the row is locked"
         view = delivery_view(row)
+        await request_probes(self._connection, self._tenant, {view.endpoint_id: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 
@@ -217,6 +223,7 @@ class RedriveTransaction:
             await connection.execute(statements.text("order_routed_deliveries"), tenant, [delivery])
             await connection.execute(statements.text("expect_replayed"), tenant, [receipt])
             self._progress.has_new_deliveries = True
+        await request_probes(connection, tenant, {endpoint: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {})
         return True
 

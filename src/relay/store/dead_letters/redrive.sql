@@ -12,7 +12,7 @@ where r.tenant = $1 and r.id = $2 and r.void_at is null;
 -- parameters: tenant, receipt, first delivery id, last delivery id, endpoints uuid[]
 -- index: deliveries_pkey
 -- A null list of endpoints matches all of the receipt's deliveries.
-select d.id from deliveries d
+select d.id, d.endpoint_id, d.acked_at is not null as is_acked from deliveries d
 where d.tenant = $1 and d.receipt_id = $2 and d.id between $3 and $4
   and ($5::uuid[] is null or d.endpoint_id = any ($5))
 order by d.id;

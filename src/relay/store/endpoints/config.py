@@ -47,6 +47,7 @@ from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.store.queue.ordering import apply_order_change
+from relay.store.queue.probes import request_probes
 from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
@@ -209,6 +210,11 @@ class EndpointStore:
                 await self._audit(connection, removed, AuditAction.ENDPOINT_REMOVE)
                 await append_endpoint_event(connection, OperationalType.ENDPOINT_DELETED, endpoint_id)
         return removed is not None
+
+    async def request_probe(self, tenant: str, endpoint_id: UUID, delivery_id: UUID) -> None:
+        """Send a delivery ahead of a failing endpoint's backlog, even if its circuit breaker is open."""
+        async with self._database.connection() as connection:
+            await request_probes(connection, tenant, {endpoint_id: delivery_id})
 
     async def set_state(
         self, tenant: str, endpoint_id: UUID, state: EndpointState, reason: str | None = None

@@ -148,7 +148,8 @@ for no key update;
 -- Unblock a resumed endpoint: end any pause that it requested, and let an open circuit breaker probe immediately.
 -- Setting the times to now also keeps the backlog from counting as late. The failure period ends too.
 update endpoint_state s
-set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end,
+set held_until = now(), cooldown_until = case when s.breaker = 'open' or s.cooldown_until > now() then now()
+                                              else s.cooldown_until end,
     failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 

@@ -8,6 +8,7 @@
 create or replace function apply_endpoint_feedback(
     p_endpoints uuid[], p_leased uuid[], p_lease_tokens uuid[], o_delivery uuid[], o_token uuid[],
     o_claimed_at timestamptz[], o_endpoint uuid[], o_responded boolean[], o_hold double precision[], o_hold_reason text[],
+    o_class text[], o_status_code smallint[], o_error_class text[],
     p_threshold integer, p_cooldown double precision, p_max_cooldown double precision
 ) returns table (changed_endpoint uuid, breaker breaker_status, trips integer)
 language plpgsql as $$
@@ -17,6 +18,7 @@ declare
     old_state endpoint_state;
     new_state endpoint_state;
     feedback record;
+    i integer;
     global_ids uuid[];
     global_seconds double precision[];
 begin
@@ -48,13 +50,11 @@ begin
     ) l;
 
     for feedback in
-        select o.endpoint, array_agg(o.token order by o.ordinal) as tokens,
-               array_agg(o.claimed_at order by o.ordinal) as started_at,
-               array_agg(o.responded order by o.ordinal) as responded,
+        select o.endpoint, array_agg(o.ordinal order by o.ordinal) as ordinals,
                (array_agg(o.responded and o.hold is null order by o.ordinal desc)
                    filter (where o.responded is not null))[1] as is_responsive
-        from unnest(o_delivery, o_token, o_claimed_at, o_endpoint, o_responded, o_hold) with ordinality
-            as o (delivery, token, claimed_at, endpoint, responded, hold, ordinal)
+        from unnest(o_delivery, o_token, o_endpoint, o_responded, o_hold) with ordinality
+            as o (delivery, token, endpoint, responded, hold, ordinal)
         join unnest(p_leased, p_lease_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
         where o.endpoint = any (p_endpoints) and o.endpoint = any (locked)
         group by o.endpoint order by o.endpoint
@@ -62,10 +62,12 @@ begin
         select s.* into old_state from endpoint_state s where s.endpoint_id = feedback.endpoint;
         new_state := old_state;
         if p_threshold is not null then
-            for ordinal in 1 .. cardinality(feedback.tokens) loop
-                new_state := next_breaker_state(
-                    new_state, feedback.tokens[ordinal], feedback.started_at[ordinal], feedback.responded[ordinal],
-                    p_threshold, p_cooldown, p_max_cooldown, now());
+            foreach i in array feedback.ordinals loop
+                new_state := apply_breaker_attempt(
+                    s => new_state, p_delivery => o_delivery[i], p_token => o_token[i], p_started_at => o_claimed_at[i],
+                    p_class => o_class[i], p_responded => o_responded[i], p_status_code => o_status_code[i],
+                    p_error_class => o_error_class[i], p_threshold => p_threshold, p_cooldown => p_cooldown,
+                    p_max_cooldown => p_max_cooldown);
             end loop;
         end if;
         if not feedback.is_responsive then
@@ -78,8 +80,11 @@ begin
         set breaker = new_state.breaker, failures = new_state.failures, trips = new_state.trips,
             opened_at = new_state.opened_at, cooldown_until = new_state.cooldown_until,
             probe_token = new_state.probe_token, probe_until = new_state.probe_until,
-            answered_at = new_state.answered_at
+            answered_at = new_state.answered_at, recovered_at = new_state.recovered_at,
+            probes_new_events = new_state.probes_new_events, newest_first_until = new_state.newest_first_until
         where s.endpoint_id = feedback.endpoint;
+        -- A failed early probe starts no cooldown, so there is nothing to report.
+        continue when new_state.breaker = 'open' and new_state.cooldown_until = old_state.cooldown_until;
         if new_state.breaker <> old_state.breaker or new_state.opened_at is distinct from old_state.opened_at then
             changed_endpoint := feedback.endpoint;
             breaker := new_state.breaker;

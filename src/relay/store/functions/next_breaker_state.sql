@@ -4,7 +4,7 @@
 -- A closed breaker opens after `p_threshold` consecutive failures, and ignores attempts that began before it last
 -- opened. An open breaker ignores all attempts. A half-open breaker reacts only to its probe: success closes it,
 -- failure reopens it, and null allows another probe immediately. The cooldown doubles with each consecutive trip, up to
--- `p_max_cooldown` seconds.
+-- `p_max_cooldown` seconds. An early probe, which began during the cooldown, leaves the cooldown as it is if it fails.
 --
 -- This mirrors tests/support/models/circuit_breaker.py.
 create or replace function next_breaker_state(
@@ -18,12 +18,13 @@ begin
         end if;
         s.probe_token := null;
         s.probe_until := null;
-        s.cooldown_until := p_now;
-        if p_responded is null then
+        if p_responded is null or not p_responded and p_started_at < s.cooldown_until then
             s.breaker := 'open';
+            s.cooldown_until := greatest(s.cooldown_until, p_now);
             return s;
         elsif p_responded then
             s.breaker := 'closed';
+            s.cooldown_until := p_now;
             s.failures := 0;
             s.trips := 0;
             return s;

@@ -80,14 +80,19 @@ begin
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
-            generation_attempts = d.generation_attempts - c.is_cut_short::integer,
+            generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_early_probe)::integer,
+            generation_started_at = case when c.is_early_probe and d.generation_attempts = 1 then null
+                                         else d.generation_started_at end,
             internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
             cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
-        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class)
-            as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class)
-        -- An attempt that Relay itself aborted does not count toward the endpoint's attempt limit.
+        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class,
+                    o_endpoint, o_claimed_at)
+            as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class, endpoint, claimed_at)
+        -- Neither an attempt that Relay itself aborted nor an early probe counts toward the endpoint's attempt limit.
         cross join lateral (
-            select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short
+            select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short,
+                   o.move = 'retry' and (select (s.probe_search).probed_early_at = o.claimed_at
+                                         from state_of(o.endpoint) s) is true as is_early_probe
         ) c
         where d.id = o.delivery and d.id = any (leased) and d.lease_token = o.token
         returning d.receipt_id, o.move
@@ -184,7 +189,8 @@ begin
                 p_endpoints => endpoint_ids, p_leased => leased || preacked,
                 p_lease_tokens => lease_tokens || preacked_tokens, o_delivery => o_delivery, o_token => o_token,
                 o_claimed_at => o_claimed_at, o_endpoint => o_endpoint, o_responded => o_answered, o_hold => o_hold,
-                o_hold_reason => o_hold_reason, p_threshold => p_threshold, p_cooldown => p_cooldown,
+                o_hold_reason => o_hold_reason, o_class => counted_classes, o_status_code => o_status_code,
+                o_error_class => o_error_class, p_threshold => p_threshold, p_cooldown => p_cooldown,
                 p_max_cooldown => p_max_cooldown
             ) m;
         events := track_failures(

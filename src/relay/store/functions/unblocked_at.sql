@@ -6,7 +6,7 @@ create or replace function unblocked_at(e endpoints, s endpoint_state, p_breaker
 language sql stable as $$
     select greatest(
         s.held_until,
-        case when p_breaker then s.cooldown_until end,
+        case when p_breaker and s.breaker = 'open' then next_probe_at(s) when p_breaker then s.cooldown_until end,
         case when p_breaker and s.breaker = 'half_open' then s.probe_until end,
         case when s.tokens + 1e-9 < 1
              then s.tokens_at + least((1 - s.tokens) / e.rate_per_second, 1e9) * interval '1 second' end

@@ -1,4 +1,4 @@
--- functions: blocking_limit, unblocked_at, available_tokens
+-- functions: next_probe_at, blocking_limit, unblocked_at, available_tokens
 
 -- Only triggers call these functions, and a trigger follows a rename.
 alter function note_dead_letter rename to count_dead_letter;

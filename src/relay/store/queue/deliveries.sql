@@ -14,7 +14,7 @@ join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'dis
 -- fenced
 -- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
 -- since the claim, as in tests/support/models/token_bucket.py. If one was a probe, the next delivery can probe
--- immediately.
+-- immediately, unless it was early.
 --
 -- With an `error`, count an internal failure. With a `dead reason`, dead-letter the deliveries instead of requeuing them.
 with held as materialized (
@@ -41,7 +41,7 @@ with held as materialized (
     set tokens = l.available, tokens_at = next_tokens_at(s.tokens_at, now()),
         looked_from = least(s.looked_from, l.earliest),
         breaker = case when s.probe_token = any (l.tokens) then 'open'::breaker_status else s.breaker end,
-        cooldown_until = case when s.probe_token = any (l.tokens) then now() else s.cooldown_until end,
+        cooldown_until = greatest(s.cooldown_until, case when s.probe_token = any (l.tokens) then now() end),
         probe_until = case when s.probe_token = any (l.tokens) then null else s.probe_until end,
         probe_token = case when s.probe_token = any (l.tokens) then null else s.probe_token end
     from endpoint_queue l where s.endpoint_id = l.endpoint_id

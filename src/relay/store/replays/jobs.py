@@ -14,6 +14,7 @@ from relay.domain.delivery.replay import Replay, ReplayMode, ReplaySpec, ReplayS
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Database
+from relay.store.queue.probes import request_probes
 
 MAX_RUNNING = 10
 """Maximum number of running replays per endpoint."""
@@ -47,6 +48,8 @@ class ReplayStore:
     ) -> Replay | None:
         """Start a replay. Return None if the endpoint does not exist. Can raise `TooManyReplays`."""
         async with self._database.transaction() as connection:
+            if not spec.dry_run:
+                await request_probes(connection, tenant, {endpoint_id: None})
             name = await connection.fetchval(statements.text("lock_replayed_endpoint"), tenant, endpoint_id)
             if name is None:
                 return None

@@ -1,0 +1,17 @@
+"""Let a user's action probe an endpoint before its circuit breaker's cooldown ends."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from uuid import UUID
+
+from relay.store.db import statements
+from relay.store.db.database import Connection
+
+
+async def request_probes(connection: Connection, tenant: str, deliveries: Mapping[UUID, UUID | None]) -> None:
+    """Request a probe of each endpoint in `deliveries`, with the given delivery if it is due.
+
+    This locks the endpoints' states, so call it after locking deliveries and receipts, and before locking endpoints.
+    """
+    await connection.execute(statements.text("request_probes"), tenant, list(deliveries), list(deliveries.values()))
