@@ -14,6 +14,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDeli
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.delivery.circuit_breaker import early_probe_policy
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
@@ -129,7 +130,7 @@ class Executor:
         decision = decide_success(result, endpoint.ack, endpoint.status_rules) or decide(
             result,
             ack=endpoint.ack,
-            retry=endpoint.retry,
+            retry=early_probe_policy(endpoint.retry) if claimed.is_early_probe else endpoint.retry,
             generation_attempt=claimed.generation_attempt,
             generation_age=claimed.generation_age,
             internal_failures=claimed.internal_failures,

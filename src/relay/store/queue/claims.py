@@ -332,4 +332,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         event["hops"],
         row["internal_failures"] or 0,
         row["cut_short_tries"] or 0,
+        row.get("is_early_probe") or False,
     )

@@ -26,7 +26,7 @@ with locked as materialized (
         select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as scan_from,
                available_tokens(e, s, now()) as tokens, is_suspect(s, false, now()) as is_suspect, e.max_in_flight,
                e.revision, (e.previous_secret_expires_at > now()) is true as sign_with_previous,
-               e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and s.breaker = 'closed'
+               e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and not has_priorities(s)
                    and (s.held_until > now() or s.tokens < 1) is not true and s.found_closed_at is null
                    and s.past_blocks is null and s.redrive_from is null as is_unblocked
         from endpoints e, endpoint_state s
@@ -140,7 +140,8 @@ with visited as (
                case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null then
                    blocks_until(e, s, c.due_at, now())
                end as past_blocks,
-               s.looked_from as scan_from, s.redrive_from, s.redrive_before, s.redrive_turn
+               s.looked_from as scan_from, s.redrive_from, s.redrive_before, s.redrive_turn,
+               case when has_priorities(s) then s end as state
         from endpoint_state s
         join endpoints e on e.id = c.endpoint_id
         where s.endpoint_id = c.endpoint_id and s.claimed_second >= c.claimed_second and c.due_at <= now()
@@ -150,20 +151,31 @@ with visited as (
         for no key update of s skip locked
     ) l on true
 ), picked as materialized (
-    -- Take each share in due order, except that bulk re-drives yield to other deliveries: see claim_order.
-    select h.*, p.*,
+    -- Take each share in due order, except that bulk re-drives yield to other deliveries: see claim_order. At a
+    -- failing endpoint, prioritize_deliveries can put others first.
+    select h.*, f.*, p.*,
            case when h.past_blocks is null or p.rows = 0 then 0 else record_deferrals(p.ids, h.past_blocks) end as deferrals
     from locked h
+    cross join lateral prioritize_deliveries(h.state, nullif(h.share, 0), h.probe_until is not null) f
     cross join lateral (
         select array_agg(q.id) as ids, count(*)::integer as rows,
                claimed_before(min(q.due_at), max(q.due_at)) as all_before
         from (
+            select d.id, d.due_at
+            from unnest(f.first_ids) as i (id)
+            cross join lateral (
+                select p.id, p.due_at from deliveries p
+                where p.id = i.id and p.status::text = 'pending' and p.due_at <= now()
+                for no key update skip locked
+            ) d
+            union all
             select d.id, d.due_at
             from claim_order(h.redrive_from, h.redrive_before, h.redrive_turn, h.share) o
             cross join lateral (
                 select p.id, p.due_at from deliveries p
                 where p.status = 'pending' and p.endpoint_id = h.endpoint_id and p.due_at <= now()
                   and p.due_at >= greatest(h.due_at, o.due_from) and p.due_at < o.due_before
+                  and (p.id = any (f.first_ids)) is not true
                 order by p.due_at offset o.skip limit o.take
                 for no key update skip locked
             ) d
@@ -187,10 +199,12 @@ with visited as (
         breaker = case when p.rows > 0 and p.probe_until is not null then 'half_open' else s.breaker end,
         probe_token = case when p.rows > 0 and p.probe_until is not null then $token else s.probe_token end,
         probe_until = case when p.rows > 0 and p.probe_until is not null then p.probe_until else s.probe_until end,
+        probe_requests = case when p.first_ids is null then s.probe_requests else p.next_requests end,
+        probe_search = case when p.first_ids is null then s.probe_search else p.next_search end,
         full_at = case when p.rows = 0 then s.full_at when p.rows >= p.slots then now() end,
-        -- Keep `looked_from` if it was rewound during this claim. A re-drive's deliveries are not taken in due order.
+        -- Keep `looked_from` if it was rewound during this claim. Re-drives and priorities break the due order.
         looked_from = case when p.rows = 0 or p.scan_from < p.seen_from then p.scan_from
-                           when p.redrive_from is null then greatest(p.all_before, p.scan_from)
+                           when p.redrive_from is null and p.first_ids is null then greatest(p.all_before, p.scan_from)
                            else greatest(least(p.all_before, p.due_at), p.scan_from) end,
         redrive_from = case when p.redrive_from is null then null
                             when is_redriving(p.endpoint_id, p.redrive_from, p.redrive_before) then p.redrive_from end,
@@ -213,6 +227,7 @@ with visited as (
 )
 select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= r.slots as is_full, r.revision,
        r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
+       r.is_early_probe,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
        d.owed_by::xid as queued_by, j.*,
