@@ -92,7 +92,7 @@ async def test_other_endpoints_probe_with_the_newest_after_their_cooldown(harnes
     assert await own.send(1) == ["good"]
 
 
-@pytest.mark.parametrize(("earlier", "probes"), [(0, 1), (1, 2), (2, 6)])
+@pytest.mark.parametrize(("earlier", "probes"), [(0, 1), (1, 2), (10, 3)])
 async def test_good_event_is_found_while_bad_ones_keep_arriving(harness, customer, earlier, probes):
     await customer.start()
     for kind in ["bad"] * earlier + ["good"]:
@@ -105,11 +105,23 @@ async def test_good_event_is_found_while_bad_ones_keep_arriving(harness, custome
     assert "good" in sent
 
 
+async def test_probe_skips_a_flood_to_the_event_after_it(harness, customer):
+    await customer.start()
+    for _ in range(3):
+        await harness.post_batch(50, "bad")
+    await customer.wait(15)
+    await harness.post_event("good")
+    await harness.post_event("bad")
+    assert await customer.send(1) == ["good"]
+
+
 async def test_head_of_the_queue_gets_a_turn(harness, own):
     await own.start()
     (head,) = await harness.sql("select min(due_at) from deliveries")
     good = (await harness.post_event("good"))["deliveries"][0]["id"]
-    await harness.sql("update deliveries set due_at = $1 where id = $2", head[0] - timedelta(seconds=1), good)
+    await harness.sql(
+        "update deliveries set due_at = $1, attempts = 1 where id = $2", head[0] - timedelta(seconds=1), good
+    )
     sent = []
     for _ in range(4):
         await harness.post_event("bad")

@@ -1,8 +1,11 @@
 -- Choose the delivery for a circuit breaker's probe, and return it with the endpoint's next `probe_search`.
 --
--- The best guess is the newest untried delivery. Bad messages that keep arriving would always be the newest, so every
--- second turn goes to a delivery that was passed over. These turns alternate between the next delivery of the current
--- burst (the events since the last lull) and the head of the queue, for which `delivery` is null.
+-- The best guess is the newest untried delivery. Bad messages that keep arriving would always be the newest, so it takes
+-- turns with three other choices:
+--
+-- - `burst`: the next of the events that have arrived since the last lull.
+-- - `other_type`: the newest one whose event type is not that of the failures.
+-- - `head`: the head of the queue, so that nothing starves. `delivery` is then null.
 --
 -- The first probe of an outage or a burst, and an early probe after the end of a burst, do not wait for their turn.
 create or replace function choose_probe(s endpoint_state, out delivery uuid, out progress probe_search)
@@ -34,22 +37,24 @@ begin
         choice := 'newest';
     else
         progress.turn := coalesce(progress.turn, 0) % 4 + 1;
-        choice := (array['burst', 'newest', 'head', 'newest'])[progress.turn];
+        choice := (array['burst', 'other_type', 'head', 'newest'])[progress.turn];
     end if;
 
     if choice = 'burst' then
         -- The events of a batch share a due time, so a batch takes one turn.
-        select d.id, d.due_at into passed_over from deliveries d
-        where d.status = 'pending' and d.endpoint_id = s.endpoint_id and d.attempts = 0
-          and d.due_at > progress.burst_cursor and d.due_at < newest.due_at
-        order by d.due_at limit 1;
+        select * into passed_over from next_in_burst(s.endpoint_id, progress.burst_cursor);
         if found then
             delivery := passed_over.id;
             progress.burst_cursor := passed_over.due_at;
             return;
         end if;
+    elsif choice = 'other_type' then
+        select n.id into delivery from newest_untried(s.endpoint_id, '-infinity', 200) n
+        where (select r.type from receipts r where r.id = n.receipt_id) <> (
+            select r.type from receipts r where r.id = (select d.receipt_id from deliveries d where d.id = s.failed_delivery))
+        limit 1;
     end if;
-    if choice <> 'head' then
+    if delivery is null and choice <> 'head' then
         delivery := newest.id;
         progress.probed_newest_at := now();
     end if;
