@@ -193,11 +193,11 @@ class RedriveTransaction:
             raise NotRedrivable("the delivery's endpoint was removed")
         if not locked["has_event"]:
             raise NotRedrivable("the event is missing from the journal; restore it first, or discard the delivery")
-        await self._redrive([delivery], "any")
+        redriven = await self._redrive([delivery], "any")
+        await request_probes(self._connection, self._tenant, {each.endpoint_id: each.id for each in redriven})
         row = await self._connection.fetchrow(statements.text("get_delivery"), self._tenant, delivery)
         assert row is not None, "the row is locked"
         view = delivery_view(row)
-        await request_probes(self._connection, self._tenant, {view.endpoint_id: delivery})
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 

@@ -37,10 +37,6 @@ from relay.web.story.stages import has_no_endpoint, is_dead
 MAX_LISTED = 50
 
 
-_LONG_LIMITS = ("breaker", "retry_after")
-"""The endpoint limits that can delay a delivery for a long time. The re-drive confirmation page warns about them."""
-
-
 @dataclass(frozen=True, slots=True)
 class DeliveryEffect:
     """A line on a confirmation page that says what the action will do to one delivery."""
@@ -86,7 +82,9 @@ def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
     state = delivery.endpoint_state
     if state != "active":
         return f"on hold until you resume the endpoint, which is {state}"
-    if limit in _LONG_LIMITS:
+    if limit == "breaker":
+        return f"sent as the next probe, because {describe_limit(limit)}"
+    if limit == "retry_after":
         return f"delayed because {describe_limit(limit)}; resume the endpoint to send it now"
     return "due immediately"
 
