@@ -30,6 +30,7 @@ async def measure(relay: Deployment, *, customers: int = 1_000, tenants: int = 0
     started = time.monotonic()
     await relay.start()
     figures = {"start to ready, s": time.monotonic() - started}
+    await relay.call("GET", "/v1/endpoints")  # This waits until the gateway has loaded its APIs.
     traffic = Traffic(relay, receivers)
     await traffic.warm_up()
     figures |= await traffic.steady(LIGHT_RATE, relay.seconds(10))
