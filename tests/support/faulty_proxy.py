@@ -17,7 +17,6 @@ from urllib.parse import parse_qs, urlsplit, urlunsplit
 CHUNK_BYTES = 65536
 PARSE = b"P"
 BIND = b"B"
-SIMPLE_QUERY = b"Q"
 HEADER_BYTES = 5
 COMMIT = b"COMMIT;"
 READY_FOR_QUERY_IDLE = b"Z\x00\x00\x00\x05I"
@@ -45,7 +44,7 @@ class _Connection:
 class FaultyProxy:
     """A proxy for the server in a DSN. Use it as an async context manager.
 
-    `statements` counts all statements, `blackholed_statements` those that `blackhole_next` hit, and `dropped_responses`
+    `blackholed_statements` counts the statements that `blackhole_next` hit, and `dropped_responses`
     those that `drop_next_response` hit.
     """
 
@@ -63,7 +62,6 @@ class FaultyProxy:
         self._blackholes_new = False
         self.dropped_responses = 0
         self.blackholed_statements = 0
-        self.statements = 0
 
     def freeze(self) -> None:
         """Hold all traffic, like a suspended server. Connections stay open, and new ones are accepted."""
@@ -175,7 +173,6 @@ class FaultyProxy:
                 await self._flowing.wait()
                 if connection.blackholed:
                     continue
-                self.statements += data.startswith((BIND, SIMPLE_QUERY))
                 statement = connection.executed_statement(data)
                 if self._armed and statement is not None and self._drop_pattern in data:
                     connection.dropping_response.set()
