@@ -1330,6 +1330,8 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 
 CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 
+CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.clear_key_ownership();
+
 CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
 
 CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
