@@ -6,6 +6,7 @@ from contextlib import asynccontextmanager
 import asyncpg
 import pytest
 
+from relay.domain.delivery.backoff import PRESETS
 from relay.store.db.database import Database
 from relay.store.db.errors import OlderProcessRunning
 from relay.store.db.migrate.functions import function_sources
@@ -47,6 +48,17 @@ async def test_older_process_blocks_only_turning_a_feature_on(harness, database_
         with pytest.raises(OlderProcessRunning, match="retry_on"):
             await harness.sql("update endpoints set retry_on = 'any'")
         await harness.sql("update endpoints set method = 'POST'")
+
+
+async def test_retry_preset_that_an_older_process_lacks_is_gated(harness, database_dsn):
+    await harness.add_endpoints(1)
+    await harness.sql("update unannounced_schema set number = 41")
+    choose = "update endpoints set retry = jsonb_build_object('preset', $1::text)"
+    async with session(database_dsn, application_name="relay dispatcher claims"):
+        await harness.sql(choose, "patient")
+        for preset in PRESETS.keys() - {"patient"}:
+            with pytest.raises(OlderProcessRunning):
+                await harness.sql(choose, preset)
 
 
 async def test_claims_are_checked_for_sessions_older_than_the_newest_feature(database_dsn):

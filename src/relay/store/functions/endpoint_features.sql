@@ -14,6 +14,7 @@ language sql immutable as $$
         ('portal endpoints', 66, e ->> 'public_only' = 'true'),
         ('retry_on', 66, e ->> 'retry_on' <> 'transient'),
         ('success_statuses', 66, e ->> 'success_statuses' <> '[]'),
+        ('the svix retry preset', 66, e #>> '{retry,preset}' = 'svix'),
         ('the svix signature', 66, e ->> 'signature' = 'svix'),
         ('this transport', 66, e ->> 'transport' in ('pull', 'slack')),
         ('tls', 66, e ->> 'tls' is not null)
