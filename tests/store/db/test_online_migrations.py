@@ -7,6 +7,7 @@ from pathlib import Path
 import asyncpg
 import pytest
 
+from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated, StoreUnavailable, WriteRejected
 from relay.store.db.migrate import Migration, check_migrated, migrate, migrations
 from relay.store.db.migrate.files import MigrationKind
@@ -91,6 +92,35 @@ async def test_migration_gives_up_on_a_lock_that_stays(database, other):
         with pytest.raises(NotMigrated, match="9999_column"):
             await migrate(database, bundled=bundled, pacing=Pacing(lock_seconds=0))
     await check_migrated(database)
+
+
+@pytest.fixture
+async def external_database(database_dsn):
+    """Sessions as on another server: it does not check for lost clients, and the role has a lock timeout."""
+    settings = "client_connection_check_interval=0&lock_timeout=1"
+    dsn = f"{database_dsn}{'&' if '?' in database_dsn else '?'}{settings}"
+    database = await Database.connect(dsn, name="relay migrate", size=1, timeout=10 * TIMEOUT_SECONDS)
+    yield database
+    await database.close()
+
+
+async def test_interrupted_migration_releases_its_locks(external_database, other):
+    bundled = plus("slow", "lock table samples; select pg_sleep(600)")
+    migration = asyncio.create_task(migrate(external_database, bundled=bundled))
+    is_running = "select true from pg_stat_activity where datname = current_database() and wait_event = 'PgSleep'"
+    await eventually(lambda: other.fetchval(is_running), TIMEOUT_SECONDS, "the migration runs")
+    migration.cancel()
+    with pytest.raises(asyncio.CancelledError):
+        await migration
+    assert await other.fetchval("select count(*) from samples") == 2500
+
+
+async def test_index_build_outlasts_the_roles_lock_timeout(external_database, other):
+    async with asyncio.TaskGroup() as group, other.transaction():
+        await other.execute("insert into samples values (-1)")
+        group.create_task(migrate(external_database, bundled=plus("total.index", INDEX)))
+        await blocked_by(other)
+    assert await other.fetchval(IS_VALID, "samples_total")
 
 
 async def test_index_build_lets_writes_and_a_second_runner_pass(harness, other):

@@ -36,6 +36,17 @@ create table if not exists schema_migrations (
 )"""
 _RECORD = "insert into schema_migrations (number, name, sha256) values ($1, $2, $3)"
 
+_CONFIGURE_SESSION = """
+-- A concurrent index build must wait for older transactions, whatever the role's default is.
+set lock_timeout = 0;
+-- Without this, an interrupted migration's statement would keep its locks until it finishes.
+do $$ begin
+    set client_connection_check_interval = '1s';
+exception when invalid_parameter_value then
+    null; -- A server on Windows cannot check.
+end $$"""
+_RESET_SESSION = "reset lock_timeout; reset client_connection_check_interval"
+
 _ONLINE_RUNNERS = {MigrationKind.INDEX: run_index_migration, MigrationKind.BACKFILL: run_backfill}
 
 
@@ -58,6 +69,7 @@ async def migrate(
     async with database.connection() as connection:
         session = MigrationSession(connection, report, pacing or Pacing())
         try:
+            await connection.execute(_CONFIGURE_SESSION)
             await _lock(session, report)
             applied = await _apply_pending(session, report, bundled, functions)
         except BaseException:
@@ -65,6 +77,7 @@ async def migrate(
             discard_connection(connection)
             raise
         await connection.execute("select pg_advisory_unlock($1)", MIGRATION_LOCK)
+        await connection.execute(_RESET_SESSION)
     return applied
 
 
