@@ -115,6 +115,18 @@ async def test_probe_skips_a_flood_to_the_event_after_it(harness, customer):
     assert await customer.send(1) == ["good"]
 
 
+async def test_probe_tries_the_end_of_a_rush_of_one_type(harness, customer):
+    await customer.start(5)
+    rush = [await harness.post_event("bad") for _ in range(8)]
+    probed = []
+    for _ in range(3):
+        await customer.wait(300)
+        await harness.post_event("bad")
+        await customer.send(1)
+        probed.append(customer.last.event_id)
+    assert rush[-1]["event_id"] in probed
+
+
 async def test_head_of_the_queue_gets_a_turn(harness, own):
     await own.start()
     (head,) = await harness.sql("select min(due_at) from deliveries")

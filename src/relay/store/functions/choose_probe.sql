@@ -4,7 +4,7 @@
 -- turns with three other choices:
 --
 -- - `burst`: the next of the events that have arrived since the last lull.
--- - `other_type`: the newest one whose event type is not that of the failures.
+-- - `outlier`: the one that is least like the failures.
 -- - `head`: the head of the queue, so that nothing starves. `delivery` is then null.
 --
 -- The first probe of an outage or a burst, and an early probe after the end of a burst, do not wait for their turn.
@@ -37,7 +37,7 @@ begin
         choice := 'newest';
     else
         progress.turn := coalesce(progress.turn, 0) % 4 + 1;
-        choice := (array['burst', 'other_type', 'head', 'newest'])[progress.turn];
+        choice := (array['burst', 'outlier', 'head', 'newest'])[progress.turn];
     end if;
 
     if choice = 'burst' then
@@ -48,11 +48,8 @@ begin
             progress.burst_cursor := passed_over.due_at;
             return;
         end if;
-    elsif choice = 'other_type' then
-        select n.id into delivery from newest_untried(s.endpoint_id, '-infinity', 200) n
-        where (select r.type from receipts r where r.id = n.receipt_id) <> (
-            select r.type from receipts r where r.id = (select d.receipt_id from deliveries d where d.id = s.failed_delivery))
-        limit 1;
+    elsif choice = 'outlier' then
+        delivery := untried_outlier(s.endpoint_id, s.failed_delivery);
     end if;
     if delivery is null and choice <> 'head' then
         delivery := newest.id;
