@@ -58,6 +58,7 @@ MAX_HELD = 2_000
 """Maximum number of deliveries that one process keeps after reading them from the broker and before claiming them."""
 
 MAX_CLAIM_IDS = 500
+"""Earlier deliveries are added to the newly read ones of a claim up to this total."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -325,12 +326,13 @@ class BrokerConsumer:
     def _ids_to_claim(self, now: float) -> list[UUID]:
         """Return the newly read deliveries, plus earlier unclaimed deliveries that are due for another try."""
         requested = self._held.fresh()
+        limit = max(MAX_CLAIM_IDS, min(len(requested), self._tuning.max_held))
         if now >= self._retry_all_at:
             self._retry_all_at = now + self._tuning.retry_all_seconds
             requested += [delivery for delivery, _ in self._held.left_over()]
         elif now >= self._retry_at():
             requested += self._retriable()
-        return requested[:MAX_CLAIM_IDS]
+        return requested[:limit]
 
     async def _claim(self, requested: Sequence[UUID], requested_at: float) -> None:
         self._requested_at, self._finished_count = requested_at, self._in_flight.finished_count
@@ -371,7 +373,9 @@ class BrokerConsumer:
     def _receive(self) -> asyncio.Task[Sequence[Message]]:
         """Return the task that is reading from the broker, starting one if needed."""
         if self._receiving is None:
-            count = max(1, self._claimer.capacity // MAX_IDS_PER_MESSAGE)
+            # Reading only as fast as this process sends would leave other tenants' messages behind a backlog.
+            is_shared = self._in_flight.slots.has_several_tenants
+            count = max(1, (self._tuning.max_held if is_shared else self._claimer.capacity) // MAX_IDS_PER_MESSAGE)
             self._receiving = asyncio.ensure_future(
                 self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)
             )
