@@ -36,6 +36,16 @@ with copies as (
 )
 insert into endpoint_state (endpoint_id) select id from endpoint
 """
+_COPIES = """
+with copies as (
+    insert into endpoints
+    select copy.* from endpoints e, generate_series(2, $2::integer) n,
+        jsonb_populate_record(e, jsonb_build_object('id', gen_random_uuid(), 'name', 'copy-' || n)) copy
+    where e.tenant = any ($1)
+    returning id
+)
+insert into endpoint_state (endpoint_id, answered_at) select id, now() from copies
+"""
 # A gap in the log of routing changes makes running gateways reload their rules.
 _RELOAD_RULES = "update versions set rules = rules + 1"
 
@@ -62,3 +72,9 @@ async def add_customers(relay: Deployment, count: int, url: str, **options: obje
         await relay.sql.execute(_ENDPOINTS, template, count)
         await relay.sql.execute(_RELOAD_RULES)
     await relay.sql.execute("vacuum (analyze) tenants, endpoints, endpoint_state, secrets")
+
+
+async def copy_endpoint(relay: Deployment, tenants: list[str], total: int) -> None:
+    """Copy each tenant's only endpoint until it has `total`. The copies count as having just responded."""
+    await relay.sql.execute(_COPIES, tenants, total)
+    await relay.sql.execute(f"{_RELOAD_RULES}; analyze endpoints, endpoint_state")
