@@ -73,3 +73,10 @@ async def test_features_name_real_columns_and_are_off_by_default(harness):
     (endpoint,) = await harness.sql("select * from endpoints")
     assert set(re.findall(r"e ->> '(\w+)'", FEATURES)) <= set(endpoint.keys())
     assert await harness.sql("select f.* from endpoints e, endpoint_features(to_jsonb(e)) f") == []
+
+
+async def test_only_patterns_that_the_first_release_cannot_route_are_gated(harness):
+    query = "select count(*) from endpoint_features(jsonb_build_object('event_types', $1::text[]))"
+    assert await harness.value(query, ["*", "order.*", "order.paid"]) == 0
+    for pattern in ("*.created", "orders/*", "orders:*"):
+        assert await harness.value(query, ["*", pattern]) == 1

@@ -6,6 +6,7 @@ language sql immutable as $$
     select f.feature, f.schema
     from (values
         ('channels', 66, e ->> 'channels' <> '[]'),
+        ('disable_after_seconds', 66, e ->> 'disable_after_seconds' is not null),
         ('encrypted headers or credentials', 66, e ->> 'config_secret_id' is not null),
         ('filter', 66, e ->> 'filter' is not null),
         ('max_age_seconds', 66, e ->> 'max_age_seconds' is not null),
@@ -16,8 +17,11 @@ language sql immutable as $$
         ('success_statuses', 66, e ->> 'success_statuses' <> '[]'),
         ('the svix retry preset', 66, e #>> '{retry,preset}' = 'svix'),
         ('the svix signature', 66, e ->> 'signature' = 'svix'),
+        -- Version 0.1.0 knows only `*` and `prefix.*`.
+        ('these event type patterns', 66, e ->> 'event_types' ~ '[^".]\*|\*[^"]'),
         ('this transport', 66, e ->> 'transport' in ('pull', 'slack')),
-        ('tls', 66, e ->> 'tls' is not null)
+        ('tls', 66, e ->> 'tls' is not null),
+        ('when_disabled', 66, e ->> 'when_disabled' <> 'hold')
     ) as f (feature, schema, is_used)
     where f.is_used
 $$;
