@@ -18,6 +18,7 @@ from pathlib import Path
 from threading import Thread
 from typing import Any
 
+import asyncpg
 import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
@@ -168,6 +169,15 @@ async def test_wrong_password_is_reported(shared_dsn: str, database_server: Serv
     assert found["database"].level is Level.FAULT
     assert found["database"].text != (await run_doctor(f"postgresql://relay@{LOOPBACK}:1/relay"))["database"].text
     assert "password" in found["database"].text  # This word comes from PostgreSQL's error.
+
+
+async def test_unfinished_upgrade_is_reported(database_dsn: str) -> None:
+    old = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
+    try:
+        found = await run_doctor(database_dsn)
+    finally:
+        await old.close()
+    assert found["upgrade"].level is Level.WARNING
 
 
 async def test_unmigrated_database_suggests_migrate(database_server: Server) -> None:

@@ -89,7 +89,7 @@ async def test_migration_gives_up_on_a_lock_that_stays(database, other):
     bundled = plus("column", "alter table samples add column note text")
     async with other.transaction():
         await other.execute("lock table samples in access share mode")
-        with pytest.raises(NotMigrated, match="9999_column"):
+        with pytest.raises(NotMigrated, match=f"9999_column.* {other.get_server_pid()}"):
             await migrate(database, bundled=bundled, pacing=Pacing(lock_seconds=0))
     await check_migrated(database)
 

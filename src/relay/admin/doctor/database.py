@@ -86,6 +86,7 @@ async def _diagnose(
         _run_check("keys", _keys(database, installation)),
         _run_check("quorum", _quorum(database, installation, settings.journal_quorum)),
         _run_check("dispatcher", _dispatcher(database)),
+        _run_check("upgrade", _upgrade(database)),
         with_timeout("pooler", _pooler(database, installation), _TIMEOUT_ADVICE),
         diagnose_contents(database),
     )
@@ -135,6 +136,12 @@ async def _schema(database: Database) -> Findings:
     except NotMigrated as error:
         return (failure("schema", str(error)),)
     return (ok("schema", "Up to date"),)
+
+
+async def _upgrade(database: Database) -> Findings:
+    if await DatabaseInspector(database).has_older_processes():
+        return (warning("upgrade", "A gateway or dispatcher of an older version is still connected. Replace it."),)
+    return ()
 
 
 async def _pooler(database: Database, installation: Installation) -> Findings:

@@ -89,6 +89,11 @@ class DatabaseInspector:
             rows = await connection.fetch(statements.text("sessions_by_name"))
         return {row["name"]: row["sessions"] for row in rows}
 
+    async def has_older_processes(self) -> bool:
+        """Return whether a gateway or dispatcher of an earlier version is connected."""
+        async with self._database.connection() as connection:
+            return bool(await connection.fetchval(statements.text("has_older_processes")))
+
     async def lock_holders(self, seconds: float) -> tuple[LockHolder, ...]:
         """Return the sessions that have blocked Relay for at least `seconds`, longest wait first."""
         async with self._database.connection() as connection:

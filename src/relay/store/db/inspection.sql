@@ -29,6 +29,11 @@ from pg_stat_activity a
 where a.datname = current_database() and a.application_name like 'relay %'
 group by 1;
 
+-- name: has_older_processes
+-- parameters:
+-- index:
+select (oldest_running_schema() < session_schema()) is true;
+
 -- name: list_lock_holders
 -- parameters: min wait seconds
 -- index:

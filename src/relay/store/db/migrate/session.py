@@ -23,6 +23,12 @@ _EXISTING_TABLES = """
 select string_agg(c.oid::regclass::text, ', ') from unnest($1::text[]) as t (name)
 join pg_class c on c.oid = to_regclass(t.name)"""
 
+# PostgreSQL hides the start time of another role's transaction.
+_LONG_LOCK_HOLDERS = """
+select string_agg(distinct a.pid::text, ', ') from pg_stat_activity a join pg_locks l on l.pid = a.pid
+where a.datname = current_database() and a.pid <> pg_backend_pid() and l.locktype = 'relation' and l.granted
+  and coalesce(a.xact_start <= now() - $1 * interval '1 second', a.state is null)"""
+
 
 @dataclass(frozen=True, slots=True)
 class Pacing:
@@ -76,10 +82,7 @@ class MigrationSession:
                     result = await work()
             except (asyncpg.LockNotAvailableError, asyncpg.DeadlockDetectedError) as error:
                 if loop.time() >= deadline:
-                    raise NotMigrated(
-                        f"{self._step} did not get its locks within {self._pacing.lock_seconds:g} s: wait for running "
-                        "backups and long transactions to end (see pg_stat_activity), then run `relay migrate` again"
-                    ) from error
+                    raise NotMigrated(await self._describe_conflict()) from error
                 self.status = "retrying after a lock conflict with another session"
                 await self.pause()
             else:
@@ -88,6 +91,16 @@ class MigrationSession:
 
     async def pause(self) -> None:
         await self.connection.execute("select pg_sleep(0.2 + 0.2 * random())")
+
+    async def _describe_conflict(self) -> str:
+        seconds = self._pacing.lock_seconds
+        holders = await self.connection.fetchval(_LONG_LOCK_HOLDERS, seconds / 2)
+        suspects = f"PostgreSQL process {holders}" if holders else "see pg_stat_activity"
+        return (
+            f"{self._step} did not get its locks within {seconds:g} s. Let backups and long transactions end "
+            f"({suspects}), then run `relay migrate` again. Running processes keep working, but cannot be restarted "
+            "until the migration is complete"
+        )
 
     async def _interrupt_autovacuum(self, tables: Sequence[str]) -> None:
         """Take the lock that autovacuum uses. It blocks neither reads nor writes, so a longer wait is harmless.
