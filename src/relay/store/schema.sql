@@ -762,6 +762,13 @@ CREATE TABLE public.recent_attempts (
     attempts integer[] NOT NULL
 );
 
+CREATE TABLE public.replay_events (
+    tenant text NOT NULL,
+    replay_id uuid NOT NULL,
+    number bigint NOT NULL,
+    receipt_id uuid NOT NULL
+);
+
 CREATE TABLE public.replays (
     id uuid NOT NULL,
     tenant text NOT NULL,
@@ -780,6 +787,9 @@ CREATE TABLE public.replays (
     due_at timestamp with time zone DEFAULT now() NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     finished_at timestamp with time zone,
+    listed uuid,
+    total bigint,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT replays_check CHECK (((status = 'running'::text) = (finished_at IS NULL))),
     CONSTRAINT replays_mode_check CHECK ((mode = ANY (ARRAY['missing'::text, 'failed'::text, 'all'::text]))),
     CONSTRAINT replays_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
@@ -1106,6 +1116,9 @@ ALTER TABLE ONLY public.pruned_ranges
 ALTER TABLE ONLY public.receipts
     ADD CONSTRAINT receipts_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.replay_events
+    ADD CONSTRAINT replay_events_pkey PRIMARY KEY (tenant, replay_id, number, receipt_id);
+
 ALTER TABLE ONLY public.replays
     ADD CONSTRAINT replays_pkey PRIMARY KEY (id);
 
@@ -1279,6 +1292,8 @@ CREATE INDEX recent_attempts_shard ON public.recent_attempts USING btree (shard,
 CREATE INDEX replays_of_endpoint ON public.replays USING btree (endpoint_id, id);
 
 CREATE INDEX replays_running ON public.replays USING btree (due_at) WHERE (status = 'running'::text);
+
+CREATE INDEX replays_unfinished ON public.replays USING btree (next_step_at) WHERE ((status = 'running'::text) OR (listed IS NOT NULL));
 
 CREATE INDEX request_keys_expiry ON public.request_keys USING btree (expires_at);
 

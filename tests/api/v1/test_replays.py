@@ -177,8 +177,25 @@ async def test_replay_waits_for_backlog_and_can_be_canceled(harness):
 
     assert (canceled["status"], canceled["count"]) == ("canceled", 2)
     assert await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/replays") == [canceled]
-    await harness.sql("update replays set due_at = now()")
-    assert await steps(harness).take_step() is None
+    await harness.sql("update replays set next_step_at = now()")
+    await finish(harness)
+    assert (await harness.get(path)).json() == canceled
+    assert (await harness.count("deliveries"), await harness.count("replay_events")) == (2, 0)
+
+
+@pytest.mark.parametrize("is_listed", [False, True])
+async def test_replay_continues_from_the_position_of_an_older_dispatcher(harness, is_listed):
+    receipts = sorted(each["receipt_id"] for each in await harness.post_batch(30))
+    endpoint = await harness.create()
+    await start(harness, endpoint)
+    if is_listed:
+        await steps(harness, page_size=2).take_step()
+        assert await harness.count("replays where reached is null and due_at > now()") == 1
+    await harness.sql("update replays set reached = (select id from receipts order by id offset 9 limit 1)")
+
+    await finish(harness)
+
+    assert sorted(await pending(harness, endpoint)) == receipts[10:]
 
 
 async def test_live_event_goes_first_and_replay_does_not_age_the_signal(harness):

@@ -42,3 +42,4 @@ def test_progress():
     assert new.progress == 0
     assert replace(new, reached=middle).progress == 0.5
     assert replace(new, status=ReplayStatus.DONE).progress == 1
+    assert replace(new, total=8, examined=2).progress == 0.25

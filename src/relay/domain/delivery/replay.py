@@ -68,7 +68,8 @@ class Replay:
     """A replay job.
 
     It examines the receipts from `first_receipt` to `last_receipt`, which are None if the period has no events.
-    `reached` is the last receipt that it has examined. `count` is the number of deliveries that it has queued.
+    Every receipt up to `reached` has been examined. Later ones up to `listed` are on its list, which makes `total`
+    events in all. `count` is the number of deliveries that it has queued.
     """
 
     id: UUID
@@ -83,12 +84,16 @@ class Replay:
     count: int
     created_at: datetime
     finished_at: datetime | None
+    listed: UUID | None = None
+    total: int | None = None
 
     @property
     def progress(self) -> float:
-        """The examined share of the time between the first and the last event, from 0 to 1."""
+        """The examined share of the events, or of their period if there is no list, from 0 to 1."""
         if self.status is ReplayStatus.DONE:
             return 1.0
+        if self.total:
+            return min(self.examined / self.total, 1.0)
         if self.first_receipt is None or self.last_receipt is None or self.reached is None:
             return 0.0
         start = ids.unix_ms(self.first_receipt)

@@ -28,7 +28,7 @@ returning *;
 -- parameters: tenant, endpoint, number to keep
 -- index: replays_of_endpoint
 delete from replays p
-where p.tenant = $1 and p.endpoint_id = $2 and p.status <> 'running'
+where p.tenant = $1 and p.endpoint_id = $2 and p.status <> 'running' and p.listed is null
   and p.id <= (select k.id from replays k where k.endpoint_id = $2 order by k.id desc offset $3 limit 1);
 
 -- name: get_replay

@@ -1,5 +1,7 @@
 """Carry out replays in short steps.
 
+A replay first lists the events of its period, which an index can find only by receipt ID. A dry run needs no list.
+
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
 crash neither skips nor repeats an event. It decides under the receipts' locks, so an event never gets a second delivery
 to the same endpoint. The deliveries yield to live events, like those of a bulk re-drive.
@@ -10,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
+
+import asyncpg
 
 from relay.domain import ids
 from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayStatus
@@ -25,6 +29,9 @@ from relay.store.replays.jobs import read_replay
 
 PAGE_SIZE = 500
 """Number of receipts per step. A replay waits while this many of its endpoint's re-driven deliveries are unsent."""
+
+LISTED_PAGES = 10
+"""Number of pages that one step adds to a list, or deletes from the list of a canceled replay."""
 
 BACKLOG_WAIT_SECONDS = 0.25
 INACTIVE_WAIT_SECONDS = 2.0
@@ -60,7 +67,10 @@ class ReplaySteps:
             if row is None:
                 return None
             replay, state = read_replay(row), EndpointState(row["endpoint_status"])
-            if row["is_removed"]:
+            if replay.status is not ReplayStatus.RUNNING:
+                await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
+                step = Step(replay.status, replay.reached)
+            elif row["is_removed"]:
                 step = Step(ReplayStatus.CANCELED, replay.reached)
             elif not replay.spec.dry_run and (state is EndpointState.DISABLED or row["backlog"] >= self._page_size):
                 wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
@@ -82,22 +92,45 @@ class ReplaySteps:
     async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule) -> Step:
         if replay.first_receipt is None:
             return Step(ReplayStatus.DONE, None)
-        after = replay.reached or UUID(int=replay.first_receipt.int - 1)
+        after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
+        if replay.spec.dry_run:
+            return await self._count_page(connection, replay, rule, after)
+        key = (replay.tenant, replay.id)
+        if after != replay.last_receipt and not await connection.fetchval(
+            statements.text("list_replay_events"), *key, after, replay.last_receipt, LISTED_PAGES * self._page_size
+        ):
+            return Step(ReplayStatus.RUNNING, replay.reached)
+        page = await connection.fetch(statements.text("next_replay_events"), *key, self._page_size, replay.reached)
+        examined, counted = await self._examine(connection, replay, rule, page)
+        is_done = await self._drop_listed(connection, replay, examined)
+        return Step(ReplayStatus.DONE if is_done else ReplayStatus.RUNNING, replay.reached, examined, counted)
+
+    async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> Step:
         page = await connection.fetch(
             statements.text("receipts_to_replay"), replay.tenant, after, replay.last_receipt, self._page_size
         )
+        examined, counted = await self._examine(connection, replay, rule, page)
+        reached = page[examined - 1]["id"] if examined else replay.last_receipt
+        status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
+        return Step(status, reached, examined, counted, is_dry_run=True)
+
+    async def _drop_listed(self, connection: Connection, replay: Replay, count: int) -> bool:
+        return bool(await connection.fetchval(statements.text("drop_replay_events"), replay.tenant, replay.id, count))
+
+    async def _examine(
+        self, connection: Connection, replay: Replay, rule: Rule, page: Sequence[asyncpg.Record]
+    ) -> tuple[int, int]:
+        """Send a page's events, or only the first if payloads are large. Return the numbers examined and sent."""
         rules = RuleSet(0, [rule])
-        wanted = [receipt for receipt, kind in page if replay.spec.includes(kind) and rules.route(replay.tenant, kind)]
+        known = [(receipt, kind) for receipt, kind in page if kind is not None]
+        wanted = [receipt for receipt, kind in known if replay.spec.includes(kind) and rules.route(replay.tenant, kind)]
         unread: Sequence[UUID] = ()
-        if rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in page):
+        if rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
             events, unread = await read_events(connection, replay.tenant, wanted)
             wanted = [receipt for receipt, event in events.items() if rule.accepts(event)]
-        examined = [receipt for receipt, _ in page if not unread or receipt < unread[0]]
-        wanted += [receipt for receipt, kind in page[: len(examined)] if replay.spec.recovers_test(kind)]
-        counted = await self._send(connection, replay, wanted) if wanted else 0
-        reached = examined[-1] if examined else replay.last_receipt
-        status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
-        return Step(status, reached, len(examined), counted, is_dry_run=replay.spec.dry_run)
+        examined = [receipt for receipt, _ in page].index(unread[0]) if unread else len(page)
+        wanted += [receipt for receipt, kind in page[:examined] if replay.spec.recovers_test(kind)]
+        return examined, await self._send(connection, replay, wanted) if wanted else 0
 
     async def _send(self, connection: Connection, replay: Replay, receipts: list[UUID]) -> int:
         """Queue deliveries for those of the events that the replay's mode selects. Return their number."""

@@ -2,12 +2,13 @@
 
 -- name: any_replay_due
 -- parameters:
--- index: replays_running
-select true from replays p where p.status = 'running' and p.due_at <= now() order by p.due_at limit 1;
+-- index: replays_unfinished
+select true from replays p where (p.status = 'running' or p.listed is not null) and p.next_step_at <= now()
+order by p.next_step_at limit 1;
 
 -- name: claim_replay
 -- parameters: max backlog
--- index: replays_running, endpoints_pkey, endpoint_state_pkey, deliveries_pending
+-- index: replays_unfinished, endpoints_pkey, endpoint_state_pkey, deliveries_pending
 -- Lock the replay that has waited longest. `backlog` counts the pending deliveries in its endpoint's re-drive range (see
 -- functions/claim_order.sql), up to the limit.
 select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as endpoint_status,
@@ -21,8 +22,8 @@ select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as
             ) q
         ) b) as backlog
 from (
-    select p0.* from replays p0 where p0.status = 'running' and p0.due_at <= now()
-    order by p0.due_at limit 1 for no key update skip locked
+    select p0.* from replays p0 where (p0.status = 'running' or p0.listed is not null) and p0.next_step_at <= now()
+    order by p0.next_step_at limit 1 for no key update skip locked
 ) p
 cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id offset 0) e;
 
@@ -32,6 +33,46 @@ cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id of
 select r.id, r.type from receipts r
 where (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) <= ($1, $3::uuid)
 order by r.tenant, r.id limit $4;
+
+-- name: list_replay_events
+-- parameters: tenant, replay, after receipt, last receipt, limit
+-- index: receipts_page, replays_pkey
+-- Copy the next receipts to the replay's list, and return whether the list is complete.
+with copied as (
+    insert into replay_events (tenant, replay_id, receipt_id, number)
+    select r.tenant, $2, r.id, 0
+    from receipts r
+    where (r.tenant, r.id) > ($1, $3::uuid) and (r.tenant, r.id) <= ($1, $4::uuid)
+    order by r.tenant, r.id limit $5
+    returning receipt_id
+)
+update replays p
+set listed = coalesce((select c.receipt_id from copied c order by c.receipt_id offset $5 - 1), $4),
+    total = coalesce(p.total, p.examined) + (select count(*) from copied)
+where p.id = $2
+returning p.listed = $4;
+
+-- name: next_replay_events
+-- parameters: tenant, replay, limit, reached receipt
+-- index: replay_events_pkey, receipts_pkey
+-- The type is null if the receipt was pruned, or if a dispatcher of 0.2.0 has examined it since it was listed.
+select l.receipt_id,
+       (select r.type from receipts r where r.id = l.receipt_id and (l.receipt_id <= $4::uuid) is not true) as type
+from replay_events l where l.tenant = $1 and l.replay_id = $2
+order by l.number, l.receipt_id limit $3;
+
+-- name: drop_replay_events
+-- parameters: tenant, replay, count
+-- index: replay_events_pkey, replays_pkey
+-- Delete the first events of the replay's list, and return whether it is now empty.
+with first as materialized (
+    select l.ctid as address from replay_events l where l.tenant = $1 and l.replay_id = $2
+    order by l.number, l.receipt_id limit $3::integer + 1
+), dropped as (
+    delete from replay_events l where l.ctid = any (array(select f.address from first f limit $3))
+)
+update replays p set listed = case when (select count(*) from first) > $3 then p.listed end where p.id = $2
+returning p.listed is null;
 
 -- name: lock_replayed_deliveries
 -- parameters: tenant, endpoint, receipts uuid[]
@@ -90,7 +131,10 @@ where d.id = any (array(
 -- name: advance_replay
 -- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step
 -- index: replays_pkey
+-- A dispatcher of 0.2.0 ignores the list and continues from `reached`, so it skips nothing but can repeat events.
+-- `due_at` keeps it away from a listed replay for as long as newer dispatchers take the steps.
 update replays p
-set status = $2, finished_at = case when $2::text <> 'running' then now() end, reached = $3,
-    examined = p.examined + $4, count = p.count + $5, due_at = clock_timestamp() + $6 * interval '1 second'
+set status = $2, finished_at = case when $2::text <> 'running' then coalesce(p.finished_at, now()) end, reached = $3,
+    examined = p.examined + $4, count = p.count + $5, next_step_at = clock_timestamp() + $6 * interval '1 second',
+    due_at = clock_timestamp() + case when p.listed is null then $6 * interval '1 second' else interval '2 minutes' end
 where p.id = $1;
