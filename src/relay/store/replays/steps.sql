@@ -36,11 +36,13 @@ order by r.tenant, r.id limit $4;
 
 -- name: list_replay_events
 -- parameters: tenant, replay, after receipt, last receipt, limit
--- index: receipts_page, replays_pkey
+-- index: receipts_page, journal_pkey, replays_pkey
 -- Copy the next receipts to the replay's list, and return whether the list is complete.
 with copied as (
     insert into replay_events (tenant, replay_id, receipt_id, number)
-    select r.tenant, $2, r.id, 0
+    select r.tenant, $2, r.id,
+           -- Receipt IDs are random within a millisecond, so only the journal has the order.
+           coalesce((select j.number from journal j where j.day = r.journal_day and j.receipt_id = r.id), 0)
     from receipts r
     where (r.tenant, r.id) > ($1, $3::uuid) and (r.tenant, r.id) <= ($1, $4::uuid)
     order by r.tenant, r.id limit $5
