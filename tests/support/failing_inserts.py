@@ -10,7 +10,7 @@ begin
     raise exception 'refused by a test' using errcode = tg_argv[0];
 end $$
 """
-UNIQUE_VIOLATION, DISK_FULL, READ_ONLY = "23505", "53100", "25006"
+UNIQUE_VIOLATION, DISK_FULL, READ_ONLY, RAISED = "23505", "53100", "25006", "P0001"
 
 
 async def reject_attempt_inserts(database: Database, *, code: str = UNIQUE_VIOLATION, where: str = "true") -> None:

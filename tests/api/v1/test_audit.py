@@ -9,7 +9,6 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 from urllib.parse import quote
 
-import asyncpg
 import pytest
 from fastapi.routing import APIRoute
 
@@ -340,7 +339,7 @@ async def test_change_rolls_back_if_audit_write_fails(harness: Harness) -> None:
 async def test_audit_entries_are_immutable(harness: Harness, statement: str) -> None:
     await harness.create()
     before = await entries(harness)
-    with pytest.raises(asyncpg.RaiseError):
+    with pytest.raises(WriteRejected):
         await harness.sql(statement)
     assert await entries(harness) == before != []
 

@@ -6,9 +6,16 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.events import DeadLettered, LeasesReaped, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
+from relay.domain.telemetry.events import DeadLettered, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
 from tests.support.dispatching import DispatchHarness
-from tests.support.failing_inserts import DISK_FULL, READ_ONLY, allow_attempt_inserts, reject_attempt_inserts
+from tests.support.failing_inserts import (
+    DISK_FULL,
+    RAISED,
+    READ_ONLY,
+    UNIQUE_VIOLATION,
+    allow_attempt_inserts,
+    reject_attempt_inserts,
+)
 from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 from tests.support.variants import slow_after
@@ -22,34 +29,23 @@ async def expire_leases(harness):
     await harness.execute("update deliveries set lease_until = now() - interval '1 second' where status = 'in_flight'")
 
 
-async def test_permanently_rejected_record_does_not_cause_endless_sends(
-    harness: DispatchHarness, receiver: Receiver
-) -> None:
-    """After a unique violation, each round waits for the lease to expire, counts as an attempt and is reported as a
-    crash. The attempt limit bounds the requests, and other deliveries are still recorded.
-    """
-    endpoint = await harness.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": 2})
+@pytest.mark.parametrize(("code", "max_attempts"), [(UNIQUE_VIOLATION, 2), (RAISED, 20)])
+async def test_delivery_whose_attempts_are_rejected_becomes_a_dead_letter(harness, receiver, code, max_attempts):
+    endpoint = await harness.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": max_attempts})
     healthy = await harness.endpoint(receiver.url("/ok/healthy"))
     receipt = await harness.event(endpoint)
     rejected = (await harness.delivery(receipt)).id
-    await reject_attempt_inserts(harness.database, where=f"new.delivery_id = '{rejected}'")
+    await reject_attempt_inserts(harness.database, code=code, where=f"new.delivery_id = '{rejected}'")
     async with harness.dispatching(runtime=fast_runtime(0.1)):
         await harness.events(5, healthy)
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 5)
-        for rounds in range(1, 5):  # Run two more rounds than the attempt limit.
+        for rounds in (1, 2):
             await harness.until(lambda rounds=rounds: recorder_crashes(harness) >= rounds)
             await expire_leases(harness)
-        await harness.until(lambda: recorder_crashes(harness) >= 5)
-        assert sum(each.count for each in harness.emitted(LeasesReaped)) == 4
-        assert len(receiver.received("/ok/refused")) == 2
-        crashed = {each.loop for each in harness.emitted(LoopCrashed)}
-        assert crashed == {Loop.RECORDER, Loop.REAPER}
-        await allow_attempt_inserts(harness.database)
-        await expire_leases(harness)
         await harness.until(lambda: bool(harness.emitted(DeadLettered)))
     delivery = await harness.delivery(receipt)
-    assert delivery.status is DeliveryStatus.DEAD
-    assert len(receiver.received("/ok/refused")) == 2
+    assert (delivery.status, delivery.dead_reason) == (DeliveryStatus.DEAD, "internal_error")
+    assert len(receiver.received("/ok/refused")) == min(max_attempts, 3)
 
 
 @pytest.mark.parametrize("code", slow_after(1, [DISK_FULL, READ_ONLY]))
@@ -59,8 +55,9 @@ async def test_temporarily_failing_write_is_retried_without_resending(
     """With a full disk or a read-only transaction, the loop is reported as blocked and retries with backoff."""
     endpoint = await harness.endpoint(receiver.url("/ok"))
     await reject_attempt_inserts(harness.database, code=code)
+    receipt = await harness.event(endpoint)
+    await harness.execute("update deliveries set attempts = 3")  # A rejection would now make a dead letter.
     async with harness.dispatching():
-        receipt = await harness.event(endpoint)
         await harness.until(lambda: len(blocked_events(harness)) >= 3)
         waits = [each.restart_seconds for each in blocked_events(harness)]
         assert waits == sorted(set(waits))

@@ -4,6 +4,8 @@ One batch is written at a time, and outcomes that arrive meanwhile join the next
 it is written, even if the loop crashes or loses its connection.
 
 If the database rejects an outcome, it is retried without its response details, and dropped only if that also fails.
+The lease then expires and the delivery is tried again, until `MAX_REJECTED_ATTEMPT`. An outage or a full disk is not a
+rejection.
 """
 
 from __future__ import annotations
@@ -72,6 +74,9 @@ SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
 
 MAX_DETAIL_LENGTH = 500
+
+MAX_REJECTED_ATTEMPT = 3
+"""If the database rejects this attempt of a delivery, or a later one, the delivery becomes a dead letter."""
 
 
 @dataclass(slots=True)
@@ -257,10 +262,19 @@ class Recorder:
             try:
                 await self._write([replace(outcome, record=bare)], [outcome])
             except WriteRejected as error:
-                # The reaper will requeue the delivery. Raising reports the error as a loop crash.
                 self._drop([outcome])
                 self._emit(DeliveryMetBug(outcome.record.delivery_id, outcome.consumer, error))
-                raise
+                if bare.attempt >= MAX_REJECTED_ATTEMPT:
+                    await self._dead_letter_rejected(bare)
+                raise  # This reports the error as a loop crash.
+
+    async def _dead_letter_rejected(self, record: AttemptRecord) -> None:
+        """Dead-letter a delivery without its attempt. This is not buffered, because it could be rejected too."""
+        reason = DeadReason.INTERNAL_ERROR
+        error = "the database rejected the record of the last attempt; the endpoint may have received the event"
+        counts = await self._queue.dead_letter_unsent([(record.delivery_id, record.lease_token)], reason, error)
+        for consumer, count in counts.items():
+            self._emit(DeadLettered(consumer, reason, count))
 
     async def _retry_if_reconfigured(self, batch: list[PendingOutcome]) -> list[PendingOutcome]:
         """Turn permanent failures into retries if their endpoint has changed since the claim.

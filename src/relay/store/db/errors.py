@@ -78,7 +78,7 @@ class KeysRetired(StoreUnavailable):
 class WriteRejected(Exception):
     """The database rejected a write, and nothing was changed.
 
-    This class is raised directly only for a constraint violation, which indicates a bug.
+    This class is raised directly only for a constraint violation or a trigger's exception, which indicates a bug.
     """
 
 
@@ -150,7 +150,7 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
         "the database is busy",
     ),
     ((asyncpg.DataError, asyncpg.ProgramLimitExceededError), DataRejected, "the database rejected a write"),
-    ((asyncpg.IntegrityConstraintViolationError,), WriteRejected, "the database rejected a write"),
+    ((asyncpg.IntegrityConstraintViolationError, asyncpg.RaiseError), WriteRejected, "the database rejected a write"),
     (
         # A statement prepared in one session was used in another.
         (asyncpg.DuplicatePreparedStatementError, asyncpg.InvalidSQLStatementNameError),
