@@ -18,14 +18,13 @@ from relay.dispatcher.broker.consumer import BrokerConsumer, ConsumerTuning
 from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS, BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
-from relay.dispatcher.maintenance.eraser import Eraser
 from relay.dispatcher.maintenance.expiry import Expirer
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
+from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, replay_steps
 from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
 from relay.dispatcher.maintenance.reaper import Reaper
-from relay.dispatcher.maintenance.replayer import Replayer
 from relay.dispatcher.maintenance.sequencer import Sequencer
 from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
 from relay.dispatcher.pipeline.admission import Admission
@@ -372,13 +371,13 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        replayer = Replayer(steps=self._stores.replays, wakeup=self._scan_requests, runtime=runtime, emit=emit)
+        replays = [replay_steps(self._stores.replays, self._scan_requests.notify, emit)]
         windows, retention = self._config.windows, self._stores.retention
         maintainer = PartitionMaintainer(
             store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit
         )
         pruner = Pruner(store=retention, windows=windows, runtime=runtime, emit=emit)
-        eraser = Eraser(erasures=self._stores.erasures, deletions=self._stores.deletions, runtime=runtime, emit=emit)
+        erasures = [erasure_steps(self._stores.erasures, emit), deletion_steps(self._stores.deletions)]
         reporter = QueueMetricsReporter(
             store=health,
             signals=self._stores.signals,
@@ -394,13 +393,13 @@ class Dispatcher:
             Loop.RECORDER: self._recorder.run,
             Loop.REAPER: reaper.run,
             Loop.RECONCILER: reconciler.run,
-            Loop.REPLAYER: replayer.run,
+            Loop.REPLAYER: JobRunner(Loop.REPLAYER, replays, runtime=runtime, emit=emit).run,
             Loop.EXPIRER: self._expirer.run,
             Loop.SEQUENCER: self._sequencer.run,
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
-            Loop.ERASER: eraser.run,
+            Loop.ERASER: JobRunner(Loop.ERASER, erasures, runtime=runtime, emit=emit).run,
             Loop.REPORTER: reporter.run,
             Loop.CONDENSER: rollup.run,
         }

@@ -45,6 +45,9 @@ class ErasureShown(BaseModel):
     )
     created_at: Timestamp
     finished_at: Timestamp | None
+    last_error: str | None = Field(
+        description="Why the last step failed, if it did. Relay keeps trying.", examples=[None]
+    )
 
 
 @command()
@@ -84,4 +87,5 @@ def _show(erasure: Erasure) -> ErasureShown:
         count=erasure.erased,
         created_at=timestamps.write(erasure.created_at),
         finished_at=timestamps.write_optional(erasure.finished_at),
+        last_error=erasure.last_error,
     )

@@ -424,7 +424,9 @@ CREATE TABLE public.console_sessions (
 
 CREATE TABLE public.customer_deletions (
     tenant text NOT NULL,
-    due_at timestamp with time zone DEFAULT now() NOT NULL
+    due_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text
 );
 
 CREATE TABLE public.dead_letter_days (
@@ -484,6 +486,9 @@ CREATE TABLE public.erasures (
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     stepped_at timestamp with time zone DEFAULT now() NOT NULL,
     finished_at timestamp with time zone,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT erasures_check CHECK (((subject_hash IS NULL) = (finished_at IS NOT NULL)))
 );
 
@@ -790,6 +795,8 @@ CREATE TABLE public.replays (
     listed uuid,
     total bigint,
     next_step_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
     CONSTRAINT replays_check CHECK (((status = 'running'::text) = (finished_at IS NULL))),
     CONSTRAINT replays_mode_check CHECK ((mode = ANY (ARRAY['missing'::text, 'failed'::text, 'all'::text]))),
     CONSTRAINT replays_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
@@ -984,6 +991,12 @@ CREATE TABLE public.unannounced_schema (
     number integer NOT NULL
 );
 
+CREATE TABLE public.urgent_events (
+    tenant text NOT NULL,
+    since timestamp with time zone NOT NULL,
+    count integer NOT NULL
+);
+
 CREATE TABLE public.versions (
     singleton boolean DEFAULT true NOT NULL,
     rules bigint NOT NULL,
@@ -1163,6 +1176,9 @@ ALTER TABLE ONLY public.tenants
 
 ALTER TABLE ONLY public.unannounced_schema
     ADD CONSTRAINT unannounced_schema_pkey PRIMARY KEY (number);
+
+ALTER TABLE ONLY public.urgent_events
+    ADD CONSTRAINT urgent_events_pkey PRIMARY KEY (tenant);
 
 ALTER TABLE ONLY public.versions
     ADD CONSTRAINT versions_pkey PRIMARY KEY (singleton);

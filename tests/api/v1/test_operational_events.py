@@ -145,3 +145,37 @@ async def test_senders_cannot_forge_relay_types(harness, kind):
     assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).status == 202
     await harness.send("PUT", f"/v1/event-types/{forged}", {"example": {}})
     assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test", {"type": forged})).status == 422
+
+
+@pytest.mark.parametrize("pattern", ["relay.*", "relay.svix.*"])
+async def test_disabled_event_overtakes_another_customers_flood(harness, organization, pattern):
+    organization.act_in(None)
+    subscriber = await subscribe(harness, pattern)
+    organization.act_in("ada")
+    await harness.create()
+    for _ in range(12):
+        await harness.post_event()
+        await harness.sql("update endpoint_state set tokens_at = now() - interval '1 hour'")
+        await exhaust(harness)
+    organization.act_in("bob")
+    await harness.create()
+    await harness.post_event()
+    await gone(harness)
+    organization.act_in(None)
+    await harness.send("POST", f"{ENDPOINTS}/{subscriber['id']}/resume")
+
+    assert (await harness.claim()).type == pattern.replace("*", "endpoint.disabled")
+
+
+async def test_flood_of_disabled_events_loses_its_priority(harness, organization):
+    organization.act_in(None)
+    await subscribe(harness, "relay.endpoint.disabled")
+    for uid, count in (("ada", 21), ("bob", 1), ("ada", 1)):
+        organization.act_in(uid)
+        path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+        for _ in range(count):
+            await harness.send("POST", f"{path}/disable")
+            await harness.send("POST", f"{path}/resume")
+
+    queue = await harness.sql("select payload from deliveries join journal using (receipt_id) order by due_at")
+    assert json.loads(queue[0][0])["tenant_uid"] == "bob"

@@ -13,6 +13,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, new_id
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
+from tests.support.failing import age_deliveries, sweep
 
 SINCE = "2020-01-01"
 
@@ -232,3 +233,40 @@ async def test_invalid_and_excess_replays_are_rejected(harness):
         await start(harness, endpoint, since="0001-01-01", until="9999-12-31")
 
     assert (await harness.send("POST", path, body)).json()["code"] == "limit_reached"
+
+
+@pytest.mark.parametrize("mode", ["missing", "all"])
+async def test_replayed_deliveries_expire_only_at_a_stalled_endpoint(harness, mode):
+    if mode == "missing":
+        await harness.post_event()
+    endpoint = await harness.create(max_age_seconds=60)
+    if mode == "all":
+        await harness.post_event()
+        await deliver(harness)
+    await replay(harness, endpoint, mode)
+    await harness.sql("delete from past_generations")
+    await age_deliveries(harness)
+    await harness.sql(
+        "update deliveries set due_at = due_at - interval '1h', redriven_at = redriven_at - interval '1h'"
+    )
+
+    await sweep(harness)
+    assert await harness.count("deliveries where status = 'pending'") == 1
+
+    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
+    await harness.sql("update endpoints set updated_at = now() - interval '1h'")
+    await sweep(harness)
+    assert await harness.count("deliveries where dead_reason = 'too_old'") == 1
+
+
+async def test_replay_queues_no_more_than_can_be_sent_before_they_expire(harness):
+    await harness.post_batch(30)
+    endpoint = await harness.create(max_age_seconds=5)
+    await harness.sql("update endpoints set rate_per_second = 10")
+    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
+    await start(harness, endpoint)
+    assert (await steps(harness).take_step()).counted == 0
+
+    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/resume")
+    await harness.sql("update replays set next_step_at = now()")
+    assert [(await steps(harness).take_step()).counted for _ in range(2)] == [12, 0]

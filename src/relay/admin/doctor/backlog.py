@@ -1,4 +1,4 @@
-"""Warn about disabled endpoints, open circuit breakers, dead letters and data that is overdue for deletion.
+"""Warn about disabled endpoints, open circuit breakers, dead letters, failing jobs and data overdue for deletion.
 
 These are warnings rather than failures, because the cause is outside Relay: a failing receiver or a long-running
 transaction. Customers' endpoints are left out, because the operator cannot fix them.
@@ -13,6 +13,7 @@ from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector
+from relay.store.maintenance.jobs import failing_jobs
 from relay.store.maintenance.retention import Retention, RetentionBacklog, RetentionPeriods
 
 MAX_LISTED = 20
@@ -26,6 +27,7 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
         breakers = await inspector.open_breakers()
         dead = await inspector.dead_letters()
         overdue = await Retention(database).overdue(windows)
+        jobs = await failing_jobs(database, MAX_LISTED)
     except StoreUnavailable as error:
         return (failure("standing", one_line(error)),)
     findings = [
@@ -52,6 +54,7 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
         findings.append(warning("dead letters", f"{dead} in the dead-letter queue. See `relay dlq list`."))
     if overdue.attempts or overdue.events or overdue.unswept:
         findings.append(_retention_finding(overdue))
+    findings += [warning(f"{job.kind} in {job.tenant}", f"{job.last_error} Relay keeps trying.") for job in jobs]
     return tuple(findings)
 
 

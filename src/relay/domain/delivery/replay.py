@@ -86,6 +86,7 @@ class Replay:
     finished_at: datetime | None
     listed: UUID | None = None
     total: int | None = None
+    last_error: str | None = None
 
     @property
     def progress(self) -> float:

@@ -47,6 +47,9 @@ class ReplayShown(BaseModel):
     progress: float = Field(description="An estimate of the examined share of the period, from 0 to 1.")
     created_at: Timestamp
     finished_at: Timestamp | None
+    last_error: str | None = Field(
+        description="Why the last step failed, if it did. Relay keeps trying.", examples=[None]
+    )
 
     @classmethod
     def of(cls, replay: Replay) -> ReplayShown:
@@ -65,6 +68,7 @@ class ReplayShown(BaseModel):
             progress=round(replay.progress, 4),
             created_at=timestamps.write(replay.created_at),
             finished_at=timestamps.write_optional(replay.finished_at),
+            last_error=None if replay.finished_at else replay.last_error,
         )
 
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncpg
+
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.tenants import TenantKind
 from relay.store.auth import audit
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NoSuchTenant
+from relay.store.maintenance.jobs import DELETIONS, JobQueue
 
 BATCH = 500
 """The approximate number of rows that one step deletes from a table."""
@@ -21,6 +24,7 @@ class CustomerDeletions:
 
     def __init__(self, database: Database, *, batch: int = BATCH, settle_seconds: float = SETTLE_SECONDS) -> None:
         self._database = database
+        self._jobs = JobQueue(database, DELETIONS)
         self._batch = batch
         self._settle_seconds = settle_seconds
 
@@ -40,13 +44,9 @@ class CustomerDeletions:
 
     async def advance(self) -> bool:
         """Take one step of any deletion that is due. Return whether there was one."""
-        async with self._database.connection() as connection:  # An idle poll needs no transaction.
-            if not await connection.fetchval(statements.text("any_deletion_due")):
-                return False
-        async with self._database.transaction() as connection:
-            tenant = await connection.fetchval(statements.text("lock_next_deletion"))
-            if tenant is None:
-                return False
-            is_empty = await connection.fetchval(statements.text("purge_customer"), tenant, self._batch)
-            await connection.execute(statements.text("schedule_deletion"), tenant, is_empty, self._settle_seconds)
+        return bool(await self._jobs.take_step(self._step))
+
+    async def _step(self, connection: Connection, job: asyncpg.Record) -> bool:
+        is_empty = await connection.fetchval(statements.text("purge_customer"), job["tenant"], self._batch)
+        await connection.execute(statements.text("schedule_deletion"), job["tenant"], is_empty, self._settle_seconds)
         return True

@@ -41,16 +41,6 @@ with revoked as (
 )
 update versions set credentials = credentials + 1 where exists (select from revoked union all select from removed);
 
--- name: any_deletion_due
--- parameters:
--- index: customer_deletions_due
-select true from customer_deletions d where d.due_at <= now() order by d.due_at limit 1;
-
--- name: lock_next_deletion
--- parameters:
--- index: customer_deletions_due
-select d.tenant from customer_deletions d where d.due_at <= now() order by d.due_at limit 1 for update skip locked;
-
 -- name: purge_customer
 -- parameters: tenant, batch integer
 -- index:

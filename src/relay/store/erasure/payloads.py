@@ -9,11 +9,14 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
+import asyncpg
+
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.store.auth import audit
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
+from relay.store.maintenance.jobs import ERASURES, JobQueue
 
 BATCH = 200
 """The approximate number of deliveries, and the maximum number of events, in one step."""
@@ -28,6 +31,7 @@ class Erasure:
     erased: int
     created_at: datetime
     finished_at: datetime | None
+    last_error: str | None
 
 
 class ErasureStore:
@@ -35,6 +39,7 @@ class ErasureStore:
 
     def __init__(self, database: Database, *, batch: int = BATCH) -> None:
         self._database = database
+        self._jobs = JobQueue(database, ERASURES)
         self._batch = batch
 
     async def erase_payload(self, tenant: str, receipt: UUID, author: AuditActor | None = None) -> int | None:
@@ -67,11 +72,7 @@ class ErasureStore:
 
     async def advance(self) -> int | None:
         """Take one step of any running erasure. Return the number of receipts that closed, or None if there is none."""
-        async with self._database.connection() as connection:  # An idle poll needs no transaction.
-            if not await connection.fetchval(statements.text("any_erasure_running")):
-                return None
-        async with self._database.transaction() as connection:
-            erasure_id = await connection.fetchval(statements.text("lock_next_erasure"))
-            if erasure_id is None:
-                return None
-            return int(await connection.fetchval(statements.text("advance_erasure"), erasure_id, self._batch))
+        return await self._jobs.take_step(self._step)
+
+    async def _step(self, connection: Connection, job: asyncpg.Record) -> int:
+        return int(await connection.fetchval(statements.text("advance_erasure"), job["id"], self._batch))

@@ -26,18 +26,8 @@ cross join lateral (
 -- name: get_erasure
 -- parameters: tenant, id
 -- index:
-select e.id, e.total, e.erased, e.created_at, e.finished_at from erasures e where e.tenant = $1 and e.id = $2;
-
--- name: any_erasure_running
--- parameters:
--- index: erasures_running
-select true from erasures e where e.finished_at is null order by e.stepped_at limit 1;
-
--- name: lock_next_erasure
--- parameters:
--- index: erasures_running
--- Running erasures take turns.
-select e.id from erasures e where e.finished_at is null order by e.stepped_at limit 1 for no key update skip locked;
+select e.id, e.total, e.erased, e.created_at, e.finished_at, case when e.finished_at is null then e.last_error end
+from erasures e where e.tenant = $1 and e.id = $2;
 
 -- name: advance_erasure
 -- parameters: id, batch integer

@@ -9,6 +9,8 @@
 -- An event about a customer is stored a second time, in Svix's format, if an endpoint subscribes to it with a pattern that
 -- starts with `relay.svix.`. An object whose `type` has that prefix is stored only in that format.
 --
+-- An event that reports a disabled endpoint goes ahead of its subscribers' backlogs, up to ten times a minute per tenant.
+--
 -- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
 create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
 declare
@@ -21,6 +23,7 @@ declare
     body bytea;
     receipt text;
     assigned bigint;
+    is_urgent boolean;
 begin
     for event in
         select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid,
@@ -61,18 +64,28 @@ begin
         -- A version 7 UUID, with the variant and random bits of a version 4 UUID.
         receipt := id_prefix || right(replace(gen_random_uuid()::text, '-', ''), 19);
 
+        update journal_heads h set next_number = h.next_number + 1 where h.partition = event.partition
+        returning h.next_number - 1 into assigned;
+
+        is_urgent := event.type like '%.endpoint.disabled';
+        if is_urgent then
+            -- The lock on the partition head also serializes this write.
+            insert into urgent_events as u (tenant, since, count) values (event.tenant, now(), 1)
+            on conflict (tenant) do update
+            set since = case when u.since > now() - interval '1 minute' then u.since else now() end,
+                count = case when u.since > now() - interval '1 minute' then u.count + 1 else 1 end
+            returning u.count <= 10 into is_urgent;
+        end if;
+
         insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
         select (left(receipt, 24) || lpad(to_hex(s.ordinal), 8, '0'))::uuid, receipt::uuid, s.id, event.owner, event_day,
-               now()
+               case when is_urgent then front_of_queue(s.id) else now() end
         from unnest(event.subscribers) with ordinality as s (id, ordinal);
 
         insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
         select receipt::uuid, event.owner, event_day, 'evt_' || receipt, event.type, v.rules,
                cardinality(event.subscribers)
         from versions v;
-
-        update journal_heads h set next_number = h.next_number + 1 where h.partition = event.partition
-        returning h.next_number - 1 into assigned;
 
         insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, received_at,
                              content_type, payload, payload_sha256, hops, checked_us, assigned_us)

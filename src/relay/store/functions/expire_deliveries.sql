@@ -5,6 +5,9 @@
 -- A delivery's age counts from its event, whose time is in its id, or else from its last re-drive. If it was queued
 -- later than its event (`owed_by`), the age counts from its first attempt, or from its due time until then.
 --
+-- A replayed delivery yields to live events, so its age counts from its first attempt. It expires without one only if its
+-- endpoint has been stalled for the maximum age.
+--
 -- The search alternates between the endpoints that expire deliveries and those that have a backlog, so its cost
 -- depends on the smaller set.
 create or replace function expire_deliveries(p_batch integer)
@@ -16,6 +19,7 @@ declare
     done_id uuid := next_id;
     remaining integer := p_batch;
     cutoff timestamptz;
+    is_stalled boolean;
     expired uuid[];
     events jsonb := '[]';
 begin
@@ -40,6 +44,9 @@ begin
         else
             reason := 'too_old';
             cutoff := now() - endpoint.max_age_seconds * interval '1 second';
+            select e.status <> 'active' and e.updated_at < cutoff or s.failing_since < cutoff
+                   or e.transport = 'pull' and is_last_response_stale(s, cutoff)
+            into is_stalled from endpoints e cross join lateral state_of(e.id) s where e.id = endpoint.id;
             expired := array(
                 select d.id from deliveries d
                 where d.endpoint_id = endpoint.id and d.status = 'pending'
@@ -47,6 +54,7 @@ begin
                   and (d.redriven_at is null or d.redriven_at < cutoff)
                   and (d.redriven_at is not null or d.owed_by is null
                        or coalesce(d.generation_started_at, d.due_at) < cutoff)
+                  and (d.is_replayed is not true or coalesce(d.generation_started_at < cutoff, is_stalled))
                 order by d.id limit remaining for no key update skip locked);
             events := events || to_jsonb(array(
                 select exhausted_event(endpoint.id, x.id, 'too_old') from unnest(expired) as x (id)));

@@ -33,7 +33,8 @@ begin
     if not delete_tenant_rows(
         p_tenant,
         '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
-          dead_letters_noted, dead_letter_minutes, dead_letter_days, attempt_stats, portal_tokens, portal_usage}',
+          dead_letters_noted, dead_letter_minutes, dead_letter_days, attempt_stats, portal_tokens, portal_usage,
+          urgent_events}',
         p_batch
     ) then
         return false;

@@ -25,10 +25,11 @@ from relay.store.db.database import Connection, Database
 from relay.store.dead_letters.redrive import Entropy
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
+from relay.store.maintenance.jobs import REPLAYS, JobQueue
 from relay.store.replays.jobs import read_replay
 
 PAGE_SIZE = 500
-"""Number of receipts per step. A replay waits while this many of its endpoint's re-driven deliveries are unsent."""
+"""Maximum number of receipts per step. A replay waits while a page of its endpoint's re-driven deliveries is unsent."""
 
 LISTED_PAGES = 10
 """Number of pages that one step adds to a list, or deletes from the list of a canceled replay."""
@@ -53,43 +54,40 @@ class ReplaySteps:
     """Advances the replays of all tenants. Several processes can do so concurrently."""
 
     def __init__(self, database: Database, *, entropy: Entropy, page_size: int = PAGE_SIZE) -> None:
-        self._database = database
+        self._jobs = JobQueue(database, REPLAYS)
         self._entropy = entropy
         self._page_size = page_size
 
     async def take_step(self) -> Step | None:
-        """Advance the replay that has waited longest. Return None if no replay is due."""
-        async with self._database.connection() as connection:  # An idle poll needs no transaction.
-            if not await connection.fetchval(statements.text("any_replay_due")):
-                return None
-        async with self._database.transaction() as connection:
-            row = await connection.fetchrow(statements.text("claim_replay"), self._page_size)
-            if row is None:
-                return None
-            replay, state = read_replay(row), EndpointState(row["endpoint_status"])
-            if replay.status is not ReplayStatus.RUNNING:
-                await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
-                step = Step(replay.status, replay.reached)
-            elif row["is_removed"]:
-                step = Step(ReplayStatus.CANCELED, replay.reached)
-            elif not replay.spec.dry_run and (state is EndpointState.DISABLED or row["backlog"] >= self._page_size):
-                wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
-                step = Step(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
-            else:
-                rule = read_rule(
-                    replay.endpoint_id,
-                    row["name"],
-                    replay.tenant,
-                    tuple(row["event_types"]),
-                    row["filter"],
-                    row["channels"],
-                )
-                step = await self._examine_page(connection, replay, rule)
-            progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds)
-            await connection.execute(statements.text("advance_replay"), replay.id, *progress)
+        """Advance the next replay. Return None if no replay is due. Can raise `StepFailed`."""
+        return await self._jobs.take_step(self._step)
+
+    async def _step(self, connection: Connection, job: asyncpg.Record) -> Step:
+        (row,) = await connection.fetch(statements.text("read_replay_step"), self._page_size, job["id"])
+        replay, state = read_replay(row), EndpointState(row["endpoint_status"])
+        if replay.status is not ReplayStatus.RUNNING:
+            await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
+            step = Step(replay.status, replay.reached)
+        elif row["is_removed"]:
+            step = Step(ReplayStatus.CANCELED, replay.reached)
+        elif not replay.spec.dry_run and (row["is_held"] or row["backlog"] >= row["page_size"]):
+            wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
+            step = Step(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
+        else:
+            rule = read_rule(
+                replay.endpoint_id,
+                row["name"],
+                replay.tenant,
+                tuple(row["event_types"]),
+                row["filter"],
+                row["channels"],
+            )
+            step = await self._examine_page(connection, replay, rule, row["page_size"])
+        progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds)
+        await connection.execute(statements.text("advance_replay"), replay.id, *progress)
         return step
 
-    async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule) -> Step:
+    async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule, size: int) -> Step:
         if replay.first_receipt is None:
             return Step(ReplayStatus.DONE, None)
         after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
@@ -100,7 +98,7 @@ class ReplaySteps:
             statements.text("list_replay_events"), *key, after, replay.last_receipt, LISTED_PAGES * self._page_size
         ):
             return Step(ReplayStatus.RUNNING, replay.reached)
-        page = await connection.fetch(statements.text("next_replay_events"), *key, self._page_size, replay.reached)
+        page = await connection.fetch(statements.text("next_replay_events"), *key, size, replay.reached)
         examined, counted = await self._examine(connection, replay, rule, page)
         is_done = await self._drop_listed(connection, replay, examined)
         return Step(ReplayStatus.DONE if is_done else ReplayStatus.RUNNING, replay.reached, examined, counted)

@@ -1,18 +1,15 @@
 -- One step of a replay. Locks are taken in this order: the replay, deliveries, receipts, then the endpoint's state.
 
--- name: any_replay_due
--- parameters:
--- index: replays_unfinished
-select true from replays p where (p.status = 'running' or p.listed is not null) and p.next_step_at <= now()
-order by p.next_step_at limit 1;
-
--- name: claim_replay
--- parameters: max backlog
--- index: replays_unfinished, endpoints_pkey, endpoint_state_pkey, deliveries_pending
--- Lock the replay that has waited longest. `backlog` counts the pending deliveries in its endpoint's re-drive range (see
--- functions/claim_order.sql), up to the limit.
+-- name: read_replay_step
+-- parameters: max page size, id
+-- index: replays_pkey, endpoints_pkey, endpoint_state_pkey, deliveries_pending
+-- `backlog` counts the pending deliveries in the endpoint's re-drive range (see functions/claim_order.sql), up to a page.
+-- Up to two pages are pending at once, and the rate limit must let them through in half of the maximum age.
 select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as endpoint_status,
        e.removed_at is not null as is_removed,
+       e.status = 'disabled' or e.status = 'paused' and e.max_age_seconds is not null as is_held,
+       greatest(1, least($1::integer, case when e.ordering = 'none' and not p.dry_run
+                                           then floor(e.rate_per_second * e.max_age_seconds / 4) end))::integer as page_size,
        (select count(*) from (
             select from state_of(p.endpoint_id) s cross join lateral (
                 select from deliveries d
@@ -21,11 +18,9 @@ select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as
                 order by d.due_at limit $1
             ) q
         ) b) as backlog
-from (
-    select p0.* from replays p0 where (p0.status = 'running' or p0.listed is not null) and p0.next_step_at <= now()
-    order by p0.next_step_at limit 1 for no key update skip locked
-) p
-cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id offset 0) e;
+from replays p
+cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id offset 0) e
+where p.id = $2;
 
 -- name: receipts_to_replay
 -- parameters: tenant, after receipt, last receipt, limit
