@@ -1,0 +1,344 @@
+"""The operations that a seed shuffles. To cover a new feature, add one function with `@operation`.
+
+An operation chooses its arguments, notes them, updates the model and calls the API. Update the model first, because a
+delivery can arrive before the response. Draw only from `world.rng`, and never let a response or an arrival affect a
+draw, so that a seed always makes the same operations.
+"""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta
+
+import httpx
+
+from tests.support.installation import UNLIMITED
+from tests.system.chaos import checks
+from tests.system.chaos.model import GONE, OK, REJECTED, RETRY, TEST_TYPE, Customer, Endpoint, Event, now
+
+TYPES = ("order.created", "order.paid", "invoice.sent")
+SUBSCRIPTIONS = (["order.*"], ["order.*", "invoice.*"], ["*.paid", "invoice.sent"])
+MIN_AMOUNTS = (0, 0, 30, 60)
+ORDERINGS = ("none", "key", "key", "endpoint")
+KEYS = ("a", "b", "c", None)
+SUBJECTS = ("ada", "bob", "cyd", "dee")
+RESPONSES = [(OK,)] * 7 + [(RETRY, OK)] * 2 + [(REJECTED,)]
+
+OPERATIONS = []
+
+
+def operation(times):
+    """Run the decorated function this many times in every seed."""
+
+    def register(function):
+        OPERATIONS.extend([function] * times)
+        return function
+
+    return register
+
+
+def plan(rng):
+    return [add_customer] * 3 + rng.sample(OPERATIONS, len(OPERATIONS))
+
+
+# Customers and endpoints
+
+
+def add_customer(world):
+    customer = Customer(f"customer{next(world.numbers)}")
+    world.all_customers.append(customer)
+    world.call(None, "POST", "tenants", {"name": customer.uid, "uid": customer.uid})
+    add_endpoint(world, customer)
+    add_endpoint(world, customer)
+    _post_batch(world, [(customer, _random_event(world, customer)) for _ in range(5)])
+
+
+@operation(times=1)
+def delete_customer(world):
+    """Replace a customer, but not the first, whose history lasts for the whole run."""
+    customer = world.rng.choice(world.customers[1:])
+    world.note(customer.uid)
+    customer.delete()
+    world.call(None, "DELETE", f"tenants/{customer.uid}")
+    add_customer(world)
+
+
+@operation(times=2)
+def add_endpoint(world, customer=None):
+    choose = world.rng.choice
+    _create_endpoint(
+        world,
+        customer or choose(world.customers),
+        consumer=choose(("push", "push", "pull")),
+        types=choose(SUBSCRIPTIONS),
+        min_amount=choose(MIN_AMOUNTS),
+        ordering=choose(ORDERINGS),
+        when_disabled=choose(("hold", "skip", "skip")),
+        test_status=choose((OK, GONE)),
+    )
+
+
+@operation(times=1)
+def remove_endpoint(world):
+    endpoint = _choose_endpoint(world)
+    endpoint.set_state("removed")
+    world.call_endpoint(endpoint, "DELETE")
+
+
+@operation(times=3)
+def change_filter(world):
+    endpoint = _choose_endpoint(world)
+    endpoint.types, endpoint.min_amount = world.rng.choice(SUBSCRIPTIONS), world.rng.choice(MIN_AMOUNTS)
+    change = {"event_types": endpoint.types, "filter": endpoint.filter}
+    world.note(change)
+    world.call_endpoint(endpoint, "PATCH", body=change)
+
+
+@operation(times=2)
+def change_ordering(world):
+    endpoint = _choose_endpoint(world)
+    endpoint.set_ordering(world.rng.choice(ORDERINGS))
+    world.note(endpoint.ordering)
+    world.call_endpoint(endpoint, "PATCH", body={"ordering": endpoint.ordering})
+
+
+@operation(times=4)
+def pause(world):
+    endpoint = _choose_endpoint(world, prefer=lambda each: each.state != "disabled")
+    endpoint.set_state("paused")
+    world.call_endpoint(endpoint, "POST", "/pause")
+
+
+@operation(times=3)
+def disable(world):
+    endpoint = _choose_endpoint(world)
+    endpoint.set_state("disabled")
+    world.call_endpoint(endpoint, "POST", "/disable")
+
+
+@operation(times=4)
+def resume(world, endpoint=None):
+    endpoint = endpoint or _choose_endpoint(world, prefer=lambda each: each.state != "active")
+    if endpoint.state != "active":
+        endpoint.set_state("active")
+        world.call_endpoint(endpoint, "POST", "/resume")
+
+
+# Events
+
+
+@operation(times=12)
+def post(world):
+    customer = world.rng.choice(world.customers)
+    event = _random_event(world, customer)
+    headers = {"idempotency-key": event.id, "relay-event-type": event.type, "relay-subject": event.subject}
+    if event.key:
+        headers["relay-ordering-key"] = event.key
+    event.receipt = world.call(customer, "POST", "events", event.payload, headers=headers)["receipt_id"]
+
+
+@operation(times=8)
+def batch(world):
+    _post_batch(world, _random_batch(world))
+
+
+@operation(times=4)
+def send_test_event(world):
+    endpoint, at = _choose_endpoint(world), now()
+    accepted = world.call_endpoint(endpoint, "POST", "/test", {})
+    event = Event(accepted["event_id"], TEST_TYPE, receipt=accepted["receipt_id"])
+    endpoint.customer.events.append(event)
+    endpoint.queue(event, at)
+
+
+@operation(times=8)
+def pull(world):
+    world.run_consumers()
+
+
+@operation(times=1)
+def acknowledge_late(world):
+    """Add a consumer whose leases all expire, over more than `disable_after_seconds`. Its acks keep it healthy."""
+    customer = world.customers[0]
+    endpoint = _create_endpoint(world, customer, consumer="late", types=["report.due"])
+    world.call_endpoint(endpoint, "PATCH", body={"disable_after_seconds": 1})
+    _post_batch(world, [(customer, _new_event(world, customer, "report.due")) for _ in range(3)])
+
+
+# Sending again
+
+
+@operation(times=5)
+def resend(world):
+    endpoint = _choose_endpoint(world, prefer=lambda each: each.deliveries)
+    event = world.rng.choice(list(endpoint.deliveries))
+    world.note(TEST_TYPE if event.type == TEST_TYPE else event.id)
+    shown, at, arrivals = _shown_deliveries(world, endpoint)[event], now(), len(endpoint.arrivals_of(event))
+    response = world.request(endpoint.customer, "POST", f"deliveries/{shown['id']}/redrive")
+    if response.status_code == 202:
+        assert not event.is_erased, f"{event.id} was resent after its erasure"
+        endpoint.requeue(event, at, shown, arrivals)
+    else:
+        may_be_in_flight = shown["status"] in ("pending", "in_flight")
+        assert response.status_code == 409, response.text
+        assert event.is_erased or may_be_in_flight, response.text
+
+
+@operation(times=3)
+def replay(world):
+    endpoint = _choose_endpoint(world)
+    resume(world, endpoint)
+    _replay(world, endpoint, world.rng.choice(("missing", "failed", "all")))
+
+
+@operation(times=1)
+def backfill(world):
+    """Replay a batch that is larger than a replay's page to a new, ordered endpoint. A filter keeps this cheap."""
+    customer = world.rng.choice(world.customers)
+    events = [
+        _new_event(world, customer, "row.imported", amount=world.rng.randrange(100), key=f"row{number % 40}")
+        for number in range(1000)
+    ]
+    world.note(f"{events[0].id} to {events[-1].id}")
+    _post_batch(world, [(customer, event) for event in events])
+    endpoint = _create_endpoint(world, customer, consumer="push", types=["row.*"], min_amount=85, ordering="key")
+    _replay(world, endpoint, "missing")
+    checks.wait_until_drained(world, endpoint)
+
+
+# Erasure
+
+
+@operation(times=3)
+def erase_payload(world):
+    customer = world.rng.choice(world.customers)
+    event = world.rng.choice([each for each in customer.events if each.subject][-10:])
+    world.note(f"{customer.uid} {event.id}")
+    customer.erase(event)
+    world.call(customer, "DELETE", f"receipts/{event.receipt}/payload")
+
+
+@operation(times=2)
+def erase_subject(world):
+    customer, subject = world.rng.choice(world.customers), world.rng.choice(SUBJECTS)
+    world.note(f"{customer.uid} {subject}")
+    for event in customer.events:
+        if event.subject == subject:
+            customer.erase(event)
+    erasure = world.call(customer, "POST", "erasures", {"subject": subject})
+    world.wait_for_job(customer, f"erasures/{erasure['id']}")
+
+
+# Crashes
+
+
+@operation(times=1)
+def kill_dispatcher(world):
+    """Kill the dispatcher while it has work. The next operations run while it starts."""
+    batch(world)
+    world.dispatcher.kill()
+    world.dispatcher.start()
+
+
+@operation(times=1)
+def kill_gateway(world):
+    """Kill the gateway before, during or after an append, and then post the same batch again."""
+    events = _random_batch(world)
+    with ThreadPoolExecutor(1) as pool:
+        posting = pool.submit(_post_batch, world, events)
+        time.sleep(world.rng.uniform(0, 0.01))
+        world.gateway.kill()
+        with suppress(httpx.TransportError):
+            posting.result()
+    world.gateway.start()
+    assert world.gateway.started
+    _post_batch(world, events)
+
+
+# Shared steps
+
+
+def _choose_endpoint(world, prefer=None):
+    """Choose any endpoint but a late consumer's, where a re-drive would void an ack and leave a real failure."""
+    endpoints = [each for each in world.endpoints if each.consumer != "late"]
+    endpoint = world.rng.choice(list(filter(prefer, endpoints)) or endpoints)
+    world.note(endpoint)
+    return endpoint
+
+
+def _create_endpoint(world, customer, **options):
+    endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, **options)
+    world.note(f"{customer.uid} {endpoint!r}")
+    customer.endpoints.append(endpoint)
+    world.all_endpoints[endpoint.name] = endpoint
+    body = {
+        "name": endpoint.name,
+        "event_types": endpoint.types,
+        "filter": endpoint.filter,
+        "ordering": endpoint.ordering,
+        "on_dead_letter": "skip",
+        "when_disabled": endpoint.when_disabled,
+        "retry": None,  # Use the installation's fast retries instead of the organization's default.
+    }
+    if endpoint.consumer == "push":
+        body |= {"url": f"{world.receiver_url}/{endpoint.name}", "retry_on": "transient", **UNLIMITED}
+    else:
+        body["transport"] = "pull"
+    endpoint.id = world.call(customer, "POST", "endpoints", body)["id"]
+    return endpoint
+
+
+def _new_event(world, customer, event_type, **fields):
+    event = Event(f"event{next(world.numbers)}", event_type, **fields)
+    customer.accept(event)
+    return event
+
+
+def _random_event(world, customer):
+    choose = world.rng.choice
+    fields = {"amount": choose(range(100)), "key": choose(KEYS), "subject": choose(SUBJECTS)}
+    event = _new_event(world, customer, choose(TYPES), statuses=choose(RESPONSES), **fields)
+    world.note(f"{customer.uid} {event.id} {event.type} {fields} {event.statuses}")
+    return event
+
+
+def _random_batch(world):
+    customers = world.rng.choices(world.customers, k=world.rng.randint(2, 16))
+    return [(customer, _random_event(world, customer)) for customer in customers]
+
+
+def _post_batch(world, events):
+    items = [
+        {"tenant": customer.uid, "event_id": event.id, "type": event.type, "payload": event.payload}
+        | ({"ordering_key": event.key} if event.key else {})
+        | ({"subject": event.subject} if event.subject else {})
+        for customer, event in events
+    ]
+    for (_, event), result in zip(events, world.call(None, "POST", "events/batch", items)["data"], strict=True):
+        assert "error" not in result, f"{event.id} was rejected: {result}"
+        event.receipt = event.receipt or result["receipt_id"]
+
+
+def _shown_deliveries(world, endpoint):
+    """Return the API's view of each delivery in the model, by event."""
+    rows = {row["event_id"]: row for row in world.rows(endpoint.customer, f"endpoints/{endpoint.id}/deliveries")}
+    missing = [event.id for event in endpoint.deliveries if event.id not in rows]
+    assert not missing, f"{endpoint} has no deliveries of {missing}"
+    return {event: rows[event.id] for event in endpoint.deliveries}
+
+
+def _replay(world, endpoint, mode):
+    world.note(mode)
+    shown, at = _shown_deliveries(world, endpoint), now()
+    redriven = {"missing": (), "failed": ("dead",), "all": ("dead", "delivered")}[mode]
+    for event in endpoint.customer.events:
+        if event.is_erased or not endpoint.wants(event):
+            continue
+        if event not in shown:
+            if mode != "failed":
+                endpoint.queue(event, at)
+        elif shown[event]["status"] in redriven:
+            endpoint.requeue(event, at, shown[event], len(endpoint.arrivals_of(event)))
+    since = (datetime.now(UTC) - timedelta(hours=1)).isoformat()
+    job = world.call_endpoint(endpoint, "POST", "/replays", {"mode": mode, "since": since})
+    world.wait_for_job(endpoint.customer, f"replays/{job['id']}")
