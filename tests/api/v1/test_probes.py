@@ -4,8 +4,11 @@ from datetime import timedelta
 
 import pytest
 
+from relay.dispatcher.broker.announced import AnnouncementTracker
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.store.queue.announcements import PublisherElection
+from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
@@ -224,6 +227,17 @@ async def test_other_limits_still_hold(harness, customer, block):
     await harness.send("POST", f"{customer.path}/test")
     await customer.wait(5)
     assert await customer.send() == []
+
+
+async def test_delivery_that_a_probe_passed_is_announced_to_the_broker_again(harness, own):
+    await own.start(1)
+    await harness.post_event("good")
+    await own.wait(30)
+    tracker = AnnouncementTracker()
+    async with PublisherElection(harness.database, silent_seconds=900.0).leading() as leader:
+        (head,) = tracker.select_new(await leader.scan(after=FIRST_ENDPOINT, max_per_endpoint=50), 0.0)
+        assert await own.send(1) == ["good"]
+        assert tracker.select_new(await leader.scan(after=FIRST_ENDPOINT, max_per_endpoint=50), 0.0) == [head]
 
 
 async def test_probes_keep_the_order(harness, customer):

@@ -41,7 +41,8 @@ with recursive dispatchers as materialized (
                                (select size from dispatchers) * least(2 * e.max_in_flight, $2))
                end::integer as capacity, d.standing, e.tenant,
                f.blocked_by is not null and f.blocked_by is distinct from s.found_closed_reason as is_unmarked,
-               concat_ws(' ', s.opened_at, (s.probe_search).probed_early_at, s.held_until, e.revision) as block_marker
+               concat_ws(' ', s.opened_at, s.cooldown_until, (s.probe_search).probed_early_at, s.held_until, e.revision)
+                   as block_marker
         from endpoints e
         cross join lateral state_of(e.id) s
         cross join lateral (select blocking_limit(e, s, $3, now()) as blocked_by) f
