@@ -385,7 +385,13 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        reaper = Reaper(queue=self._stores.queue, wakeup=self._scan_requests, runtime=runtime, emit=emit)
+        reaper = Reaper(
+            queue=self._stores.queue,
+            wakeup=self._scan_requests,
+            runtime=runtime,
+            emit=emit,
+            is_recorder_stalled=self._recorder.is_stalled,
+        )
         rollup = StatsRollup(
             days=self._stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=self._config.condense_seconds
         )

@@ -68,5 +68,20 @@ async def test_temporarily_failing_write_is_retried_without_resending(
     assert len(receiver.received()) == 1
 
 
+async def test_result_that_outlasts_its_lease_on_a_full_disk_is_kept(harness, receiver):
+    receipt = await harness.event(await harness.endpoint(receiver.url("/ok"), retry={"max_attempts": 1}))
+    # The reaper can write before the recorder can, as when it is the first to retry after an outage.
+    await reject_attempt_inserts(
+        harness.database, code=DISK_FULL, where="new.error_class is distinct from 'lease_expired'"
+    )
+    async with harness.dispatching(runtime=fast_runtime(0.1)):
+        await harness.until(lambda: len(blocked_events(harness)) >= 3)
+        await expire_leases(harness)
+        await harness.wait_for_rounds(Loop.REAPER, 3)
+        await allow_attempt_inserts(harness.database)
+        await harness.until(lambda: bool(harness.emitted(ReceiptsClosed) or harness.emitted(DeadLettered)))
+    assert (await harness.delivery(receipt)).status is DeliveryStatus.DELIVERED
+
+
 def blocked_events(harness: DispatchHarness) -> list[LoopHeldUp]:
     return [each for each in harness.emitted(LoopHeldUp) if each.loop is Loop.RECORDER]

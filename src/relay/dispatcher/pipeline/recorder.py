@@ -55,7 +55,7 @@ from relay.domain.telemetry.events import (
     TelemetryEvent,
     attempts_recorded,
 )
-from relay.store.db.errors import WriteRejected
+from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.outcomes import RecordResult
 
@@ -154,6 +154,7 @@ class Recorder:
         self._emit = emit
         self._outcomes: list[PendingOutcome] = []
         self._releases: list[PendingRelease] = []
+        self._is_stalled = False
         self._has_work = asyncio.Event()
         self._drained = asyncio.Event()
         self._drained.set()
@@ -161,6 +162,10 @@ class Recorder:
     @property
     def unwritten(self) -> int:
         return len(self._outcomes) + len(self._releases)
+
+    def is_stalled(self) -> bool:
+        """Return whether outcomes are waiting for the database to recover."""
+        return self._is_stalled
 
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
@@ -252,6 +257,9 @@ class Recorder:
             await self._write(await self._retry_if_reconfigured(batch), batch)
         except WriteRejected:
             await self._write_alone(batch[0])
+        except StoreUnavailable:
+            self._is_stalled = True
+            raise
 
     async def _write_alone(self, outcome: PendingOutcome) -> None:
         """Write one outcome of a rejected batch. If it is also rejected, retry without the response details."""
@@ -306,6 +314,7 @@ class Recorder:
 
     def _drop(self, originals: list[PendingOutcome]) -> None:
         del self._outcomes[: len(originals)]
+        self._is_stalled = False
         for outcome in originals:
             if _blocks_endpoint(outcome):
                 self._in_flight.queues.resume(outcome.record.endpoint_id)
