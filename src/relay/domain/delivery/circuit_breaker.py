@@ -13,7 +13,6 @@ The state lives in the database, where SQL statements implement the logic. Times
 from __future__ import annotations
 
 import math
-import sys
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
@@ -49,4 +48,4 @@ def cooldown(policy: BreakerPolicy, trips: int) -> float:
 
 def early_probe_policy(retry: RetryPolicy) -> RetryPolicy:
     """Return the retry policy for an early probe, whose failure must not exhaust the delivery."""
-    return replace(retry, max_attempts=sys.maxsize, window_seconds=math.inf)
+    return replace(retry, max_attempts=retry.max_attempts + 1, window_seconds=math.inf)
