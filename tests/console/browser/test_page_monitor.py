@@ -51,9 +51,16 @@ def serving(body: str) -> ScriptedServer:
 )
 async def test_page_error_fails_the_test(chromium: Browser, name: str) -> None:
     body, pattern = PAGE_ERRORS[name]
-    with serving(GOOD + body) as server, pytest.raises(AssertionError, match=pattern):
+
+    async def visit(server):
         async with monitored(chromium, server.url("")) as monitor:
-            await (await monitor.context.new_page()).goto("/", wait_until="networkidle")
+            page = await monitor.context.new_page()
+            # A page can count as loaded and idle before its script's request has failed.
+            async with page.expect_event("requestfailed" if name == "broken poll" else "load"):
+                await page.goto("/", wait_until="networkidle")
+
+    with serving(GOOD + body) as server, pytest.raises(AssertionError, match=pattern):
+        await visit(server)
 
 
 @pytest.mark.slow
