@@ -137,7 +137,8 @@ async def test_voided_unrouted_event_is_not_a_dead_letter(harness: Harness, clus
     assert len(await harness.sql("select from receipts where unrouted_at is not null and void_at is null")) == 1
 
 
-async def test_quorum_regained_before_void_returns_202(harness: Harness, cluster: Cluster) -> None:
+async def test_quorum_regained_before_void_returns_202(harness: Harness, cluster: Cluster, monkeypatch) -> None:
+    may_void = hold_voids(monkeypatch)
     await harness.subscribe()
     cluster.freeze()
     posting = asyncio.create_task(post_without_quorum(harness))
@@ -145,6 +146,7 @@ async def test_quorum_regained_before_void_returns_202(harness: Harness, cluster
     async with harness.database.transaction() as holder:
         # The void locks the delivery first and checks the standbys afterward.
         await holder.execute("select from deliveries for update")
+        may_void.set()
         await harness.recorder.until(lambda: harness.recorder.of_type(QuorumLost) != [], DEADLINE)
         cluster.thaw()
         await eventually(partial(has_caught_up, harness), DEADLINE, "a standby has caught up")
