@@ -23,7 +23,7 @@ GUIDE = (Path(__file__).parents[3] / "docs/migrations.md").read_text()
 BACKFILL = re.search(r"```sql\n(with batch.*?)```", GUIDE, re.DOTALL)[1]
 INDEX = "create index concurrently samples_total on samples (total);"
 IS_VALID = "select indisvalid from pg_index where indexrelid = to_regclass($1)"
-ANSWER = "create or replace function answer() returns integer language sql as $$ select {} $$;"
+MAGIC = "create or replace function magic() returns integer language sql as $$ select {} $$;"
 
 
 def plus(name, sql):
@@ -52,27 +52,27 @@ async def blocked_by(connection):
 
 async def test_changed_function_is_required_and_installed(harness):
     changed = function_sources()["parked_at"] + "-- An earlier version.\n"
-    await migrate(harness.database, functions={"parked_at": changed, "answer": ANSWER.format(1)})
+    await migrate(harness.database, functions={"parked_at": changed, "magic": MAGIC.format(1)})
     with pytest.raises(NotMigrated):
         await check_migrated(harness.database)
     assert await migrate(harness.database) == ["functions"]
     await check_migrated(harness.database)
-    assert await harness.value("select answer()") == 1, "a function without a file stays for the previous release"
+    assert await harness.value("select magic()") == 1, "a function without a file stays for the previous release"
 
 
 async def test_functions_commit_together_with_the_schema_change(harness):
     bundled = plus("table", "create table added (id integer)")
     with pytest.raises(asyncpg.PostgresSyntaxError):
-        await migrate(harness.database, bundled=bundled, functions={"answer": ANSWER.format(1), "broken": "nonsense;"})
-    assert await harness.value("select to_regclass('added') is null and to_regproc('answer') is null")
-    await migrate(harness.database, bundled=bundled, functions={"answer": ANSWER.format("count(*) from added")})
-    assert await harness.value("select answer()") == 0
+        await migrate(harness.database, bundled=bundled, functions={"magic": MAGIC.format(1), "broken": "nonsense;"})
+    assert await harness.value("select to_regclass('added') is null and to_regproc('magic') is null")
+    await migrate(harness.database, bundled=bundled, functions={"magic": MAGIC.format("count(*) from added")})
+    assert await harness.value("select magic()") == 0
 
 
 async def test_declared_function_is_installed_before_its_migration(harness):
-    bundled = plus("view", "-- functions: answer\ncreate view answers as select answer()")
-    await migrate(harness.database, bundled=bundled, functions={"answer": ANSWER.format(42)})
-    assert await harness.value("select * from answers") == 42
+    bundled = plus("view", "-- functions: magic\ncreate view magic_view as select magic()")
+    await migrate(harness.database, bundled=bundled, functions={"magic": MAGIC.format(42)})
+    assert await harness.value("select * from magic_view") == 42
 
 
 async def test_migration_behind_a_long_read_lets_writes_pass_and_then_finishes(harness, other):
