@@ -96,11 +96,12 @@ test:  ## Run every check and all tests except the slow ones (about 12 minutes)
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
-SLOW_PARTS := faults database deployment browser system components
+SLOW_PARTS := faults database deployment browser xss system components
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/tools/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
 SLOW_PATHS_browser := tests/console tests/portal
+SLOW_PATHS_xss := tests/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
 SLOW_PATHS_components := tests
 OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))
