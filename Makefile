@@ -70,9 +70,9 @@ run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its
 	$(BIN)/relay up --dev --demo
 
 .PHONY: test-tools
-test-tools: .tools/debian .tools/npm .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
+test-tools: .tools/debian .tools/npm .tools/sqlalchemy .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/svix .tools/wheels .tools/kubernetes .tools/typescript: | $(DEV)
+.tools/npm .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
 .tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml
 .tools/%: scripts/install_test_tools.py | $(BIN)/python

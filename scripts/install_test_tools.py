@@ -45,6 +45,7 @@ NPM_PACKAGES = (
     "svix@2.8.0",
 )
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
+SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
 STEP_SECONDS = 600.0
 
@@ -125,6 +126,11 @@ def install_kubernetes(target: Path) -> None:
     run(sys.executable, "-m", "pip", "install", "--no-compile", "--target", target / "python", KUBERNETES_VALIDATE)
 
 
+def install_sqlalchemy(target: Path) -> None:
+    """Install SQLAlchemy 2.0, which flushes sessions at other times than the development lock's 2.1."""
+    run(sys.executable, "-m", "pip", "install", "--no-deps", "--no-compile", "--target", target, SQLALCHEMY_2_0)
+
+
 def install_svix(target: Path) -> None:
     """Install version 1 of Svix's Python SDK. The development lock has version 2 and the dependencies of both."""
     run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", target, SVIX_SDK_1)
@@ -135,6 +141,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "etcd": partial(unpack_debian, ["etcd-server"]),
     "kubernetes": install_kubernetes,
     "npm": install_npm,
+    "sqlalchemy": install_sqlalchemy,
     "svix": install_svix,
     "typescript": install_typescript,
     "wheels": download_wheels,
