@@ -9,11 +9,14 @@ import inspect
 import threading
 import time
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
+from datetime import datetime
 from typing import Any, Self, TypeVar, cast
 
 import httpx
 
+from relay_client._connections import DefaultAsyncClient, DefaultClient, isolate
 from relay_client._errors import APIError
+from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message
 from relay_client._operations import Operation, Operations, Step
 
@@ -21,10 +24,11 @@ T = TypeVar("T")
 
 
 class Relay:
-    """A client for one Relay installation. Create it once and share it between threads.
+    """A client for one Relay installation. Create it once and share it between threads and forked processes.
 
     `tenant` is the default tenant of every call. `timeout` limits each network operation, in seconds. A failed request
     is retried up to `max_retries` times. Pass `http_client` to configure TLS or a proxy; you must close it yourself.
+    `encoder` converts values that are not JSON's own types, like the `default` of `json.dumps`.
     """
 
     def __init__(
@@ -36,12 +40,22 @@ class Relay:
         timeout: float = 30,
         max_retries: int = 8,
         http_client: httpx.Client | None = None,
+        encoder: Encoder | None = None,
     ) -> None:
-        self._http = http_client or httpx.Client()
+        self._http = http_client or DefaultClient()
         self._owns_http = http_client is None
-        self._operations = Operations(self._http.build_request, url, api_key, tenant, timeout, max_retries)
+        self._operations = Operations(
+            self._http.build_request,
+            url,
+            api_key,
+            tenant,
+            timeout,
+            max_retries,
+            encoder,
+            keep_alive=isolate(self._http),
+        )
 
-    def send(
+    def send(  # noqa: PLR0913 - the options of an event
         self,
         type: str,
         payload: object,
@@ -51,12 +65,29 @@ class Relay:
         ordering_key: str | None = None,
         subject: str | None = None,
         content_type: str = "application/json",
+        schema: str | None = None,
+        envelope: bool = False,
+        timestamp: datetime | str | None = None,
     ) -> Accepted:
-        """Publish an event. Bytes are sent unchanged, and any other payload is serialized as JSON.
+        """Publish an event. The payload is serialized as JSON, unless it is bytes, or text of another `content_type`.
+
+        `envelope` sends `{"type", "timestamp", "data"}`, so that the signature covers the type. With your own
+        `idempotency_key`, it needs `timestamp`. `schema` selects a version, such as `invoice.paid/v1`.
 
         Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
         """
-        operation = self._operations.send(type, payload, tenant, idempotency_key, ordering_key, subject, content_type)
+        operation = self._operations.send(
+            type,
+            payload,
+            tenant=tenant,
+            key=idempotency_key,
+            ordering_key=ordering_key,
+            subject=subject,
+            content_type=content_type,
+            schema=schema,
+            envelope=envelope,
+            timestamp=timestamp,
+        )
         return self._run(operation)
 
     def send_batch(self, events: Iterable[Event]) -> list[Accepted | APIError]:
@@ -158,7 +189,7 @@ class Relay:
 
 
 class AsyncRelay:
-    """The asyncio version of `Relay`, with the same arguments and methods."""
+    """The asyncio version of `Relay`, with the same arguments and methods. Event loops can share it."""
 
     def __init__(
         self,
@@ -169,12 +200,22 @@ class AsyncRelay:
         timeout: float = 30,
         max_retries: int = 8,
         http_client: httpx.AsyncClient | None = None,
+        encoder: Encoder | None = None,
     ) -> None:
-        self._http = http_client or httpx.AsyncClient()
+        self._http = http_client or DefaultAsyncClient()
         self._owns_http = http_client is None
-        self._operations = Operations(self._http.build_request, url, api_key, tenant, timeout, max_retries)
+        self._operations = Operations(
+            self._http.build_request,
+            url,
+            api_key,
+            tenant,
+            timeout,
+            max_retries,
+            encoder,
+            keep_alive=isolate(self._http),
+        )
 
-    async def send(
+    async def send(  # noqa: PLR0913 - the options of an event
         self,
         type: str,
         payload: object,
@@ -184,8 +225,22 @@ class AsyncRelay:
         ordering_key: str | None = None,
         subject: str | None = None,
         content_type: str = "application/json",
+        schema: str | None = None,
+        envelope: bool = False,
+        timestamp: datetime | str | None = None,
     ) -> Accepted:
-        operation = self._operations.send(type, payload, tenant, idempotency_key, ordering_key, subject, content_type)
+        operation = self._operations.send(
+            type,
+            payload,
+            tenant=tenant,
+            key=idempotency_key,
+            ordering_key=ordering_key,
+            subject=subject,
+            content_type=content_type,
+            schema=schema,
+            envelope=envelope,
+            timestamp=timestamp,
+        )
         return await self._run(operation)
 
     async def send_batch(self, events: Iterable[Event]) -> list[Accepted | APIError]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import datetime
 from typing import Any
 
 
@@ -10,6 +11,9 @@ class RelayError(Exception):
 
     idempotency_key: str | None = None
     """The key of the event that failed. If you send the event again with this key, it cannot be duplicated."""
+
+    timestamp: datetime | str | None = None
+    """The time in that event's envelope. Send it again with the key."""
 
     retry_after: float | None = None
     """The number of seconds that Relay asked you to wait."""
@@ -37,7 +41,7 @@ class APIError(RelayError):
         self.problem = problem
         self.code: str | None = problem.get("code")
         self.detail: str = problem.get("detail", "")
-        self.retryable = status in (408, 429) or status >= 500
+        self.retryable = status in (408, 429) or status >= 500 or self.code == "digest_mismatch"
 
     def __str__(self) -> str:
         errors = "".join(f" {each.get('pointer')}: {each.get('detail')}" for each in self.problem.get("errors", ()))

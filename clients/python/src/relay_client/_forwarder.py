@@ -17,8 +17,9 @@ import psycopg
 
 from relay_client._client import Relay
 from relay_client._errors import APIError, RateLimitError, RelayError
-from relay_client._models import Accepted, Event, InvalidPayload
+from relay_client._models import Accepted, Event
 from relay_client._operations import MAX_RETRY_AFTER_SECONDS, backoff, log
+from relay_client._payload import InvalidPayload
 
 PASS_SECONDS = 2.0
 """A pass starts no request after this time, which keeps its transaction short."""

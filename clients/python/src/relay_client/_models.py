@@ -1,16 +1,20 @@
-"""Events, results and pulled messages, and the encoding of payloads."""
+"""Events, results and pulled messages."""
 
 from __future__ import annotations
 
 import json
 from dataclasses import KW_ONLY, dataclass, field
 from datetime import datetime
-from typing import Any, NoReturn
+from typing import Any
 from uuid import uuid4
 
+from relay_client._payload import envelope_time
 
-class InvalidPayload(ValueError):
-    """A payload for a batch is not JSON."""
+
+class _GeneratedKey(str):
+    """The default key of an `Event`, until the constructor has seen that the user gave none."""
+
+    __slots__ = ()
 
 
 def new_key() -> str:
@@ -19,15 +23,25 @@ def new_key() -> str:
 
 @dataclass(frozen=True, slots=True)
 class Event:
-    """One event of a batch. It keeps its idempotency key, so you can safely send the same object again."""
+    """One event of a batch. It keeps its idempotency key and timestamp, so you can safely send it again."""
 
     type: str
     payload: object
     _: KW_ONLY
     tenant: str | None = None
-    idempotency_key: str = field(default_factory=new_key)
+    idempotency_key: str = field(default_factory=lambda: _GeneratedKey(new_key()))
     ordering_key: str | None = None
     subject: str | None = None
+    schema: str | None = None
+    envelope: bool = False
+    timestamp: datetime | str | None = None
+
+    def __post_init__(self) -> None:
+        has_own_key = not isinstance(self.idempotency_key, _GeneratedKey)
+        time = envelope_time(envelope=self.envelope, timestamp=self.timestamp, has_own_key=has_own_key)
+        object.__setattr__(self, "timestamp", time)
+        if not has_own_key:
+            object.__setattr__(self, "idempotency_key", str(self.idempotency_key))
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,25 +72,3 @@ class Message:
     def json(self) -> Any:
         """Parse the payload as JSON."""
         return json.loads(self.payload)
-
-
-def encode(payload: object) -> bytes:
-    """Return bytes unchanged, and anything else as JSON. Raise `TypeError` or `ValueError` if it has no JSON form."""
-    if isinstance(payload, bytes | bytearray | memoryview):
-        return bytes(payload)
-    text = json.dumps(payload, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
-    return text.encode(errors="backslashreplace")  # This turns a lone surrogate into its JSON escape.
-
-
-def encode_json(payload: object) -> bytes:
-    """Encode a payload that will be embedded in a batch, where invalid JSON would corrupt the other events."""
-    encoded = encode(payload)
-    try:
-        json.loads(encoded.decode(), parse_int=str, parse_float=str, parse_constant=_reject_constant)
-    except (ValueError, RecursionError) as error:
-        raise InvalidPayload(f"The payload must be valid JSON in UTF-8: {error}") from None
-    return encoded
-
-
-def _reject_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not a JSON value")

@@ -10,19 +10,22 @@ import logging
 import random
 import re
 import time
-from base64 import b64decode
+from base64 import b64decode, b64encode
 from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from email.utils import mktime_tz, parsedate_tz
 from functools import partial
+from hashlib import sha256
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote
 
 import httpx
 
 from relay_client._errors import APIConnectionError, APIError, RelayError, api_error
-from relay_client._models import Accepted, Event, Message, encode, encode_json, new_key
+from relay_client._json import Encoder
+from relay_client._models import Accepted, Event, Message, new_key
+from relay_client._payload import encode, encode_payload, envelope_time
 
 T = TypeVar("T")
 Step: TypeAlias = httpx.Request | float | Callable[[], object]
@@ -32,6 +35,7 @@ MAX_RETRY_AFTER_SECONDS = 60.0
 """A call that is asked to wait longer than this raises its error instead."""
 
 _HEADER_VALUE = re.compile(r"(?! )[^\x00-\x1f\x7f\ud800-\udfff]+(?<! )")
+_INGEST_PATH = re.compile(r"/*v1/events\b")
 _NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
 log = logging.getLogger("relay_client")
@@ -52,21 +56,31 @@ class Operations:
     tenant: str | None
     timeout: float
     max_retries: int
+    encoder: Encoder | None
+    keep_alive: bool
 
     def __post_init__(self) -> None:
         if not re.match("https?://[^/]", self.url, re.IGNORECASE):
             raise ValueError("`url` must start with http:// or https:// and a host.")
 
-    def send(
+    def send(  # noqa: PLR0913 - the options of an event
         self,
         event_type: str,
         payload: object,
+        *,
         tenant: str | None,
         key: str | None,
         ordering_key: str | None,
         subject: str | None,
         content_type: str,
+        schema: str | None,
+        envelope: bool,
+        timestamp: datetime | str | None,
     ) -> Operation[Accepted]:
+        timestamp = envelope_time(envelope=envelope, timestamp=timestamp, has_own_key=key is not None)
+        content = encode_payload(
+            event_type, payload, encoder=self.encoder, envelope=envelope, timestamp=timestamp, content_type=content_type
+        )
         key = new_key() if key is None else key
         # Relay reads a key that starts with a quote as a quoted string.
         header = encode(key).decode() if str(key).startswith('"') else key
@@ -75,15 +89,14 @@ class Operations:
             "Idempotency-Key": header,
             "Relay-Event-Type": event_type or "",
             "Relay-Ordering-Key": ordering_key,
+            "Relay-Schema": schema,
             "Relay-Subject": subject,
             "Relay-Tenant": tenant,
         }
         try:
-            body, _ = yield from self._call(
-                self._build("POST", "/v1/events", encode(payload), headers), repeatable=True
-            )
+            body, _ = yield from self._call(self._build("POST", "/v1/events", content, headers), repeatable=True)
         except RelayError as error:
-            error.idempotency_key = key
+            error.idempotency_key, error.timestamp = key, timestamp
             raise
         return _accepted(body)
 
@@ -92,13 +105,14 @@ class Operations:
         events = list(events)
         if not events:
             return []
-        request = self._build("POST", "/v1/events/batch", b"[%b]" % b",".join(map(_batch_item, events)), {})
+        items = b",".join(_batch_item(event, self.encoder) for event in events)
+        request = self._build("POST", "/v1/events/batch", b"[%b]" % items, {})
         body, retry_after = yield from self._call(request, repeatable=True)
         results: list[Accepted | APIError] = []
         for event, item in zip(events, body["data"], strict=True):
             if "error" in item:
                 error = api_error(item["error"]["status"], item["error"], retry_after)
-                error.idempotency_key = event.idempotency_key
+                error.idempotency_key, error.timestamp = event.idempotency_key, event.timestamp
                 results.append(error)
             else:
                 results.append(_accepted(item))
@@ -107,7 +121,7 @@ class Operations:
     def request(
         self, method: str, path: str, json: object, params: Mapping[str, Any] | None, tenant: str | None
     ) -> Operation[Any]:
-        content = None if json is None else encode(json)
+        content = None if json is None else encode(json, self.encoder)
         request = self._build(method, path, content, {"Relay-Tenant": tenant})
         query = {
             name: value.isoformat() if isinstance(value, datetime) else value
@@ -172,7 +186,9 @@ class Operations:
     def _build(self, method: str, path: str, content: bytes | None, headers: Mapping[str, str | None]) -> httpx.Request:
         defaults = {
             "Authorization": f"Bearer {self.api_key}" if self.api_key else None,
+            "Connection": None if self.keep_alive else "close",
             "Content-Type": None if content is None else "application/json",
+            "Relay-Content-Digest": _digest(content) if content is not None and _INGEST_PATH.match(path) else None,
             "Relay-Tenant": self.tenant,
         }
         encoded = {
@@ -205,13 +221,17 @@ class Operations:
                     body if isinstance(body, dict) else {"detail": f"Unexpected response: {response.text[:200]!r}"}
                 )
                 error = api_error(response.status_code, problem, retry_after)
-                had_no_effect = response.status_code == 429
+                had_no_effect = response.status_code == 429 or error.code == "digest_mismatch"
             delay = max(error.retry_after or 0.0, backoff(failures))
             may_retry = error.retryable and (repeatable or had_no_effect)
             if not may_retry or failures >= self.max_retries or delay > MAX_RETRY_AFTER_SECONDS:
                 raise error
             failures += 1
             yield delay
+
+
+def _digest(content: bytes) -> str:
+    return f"sha-256=:{b64encode(sha256(content).digest()).decode()}:"
 
 
 def _header_value(name: str, value: object) -> bytes:
@@ -238,18 +258,22 @@ def _retry_after(header: str) -> float | None:
     return max(0.0, mktime_tz(date) - time.time()) if date and date[0] <= 9999 else None
 
 
-def _batch_item(event: Event) -> bytes:
+def _batch_item(event: Event, encoder: Encoder | None) -> bytes:
     fields = {
         "type": event.type,
         "event_id": event.idempotency_key,
         "tenant": event.tenant,
         "ordering_key": event.ordering_key,
         "subject": event.subject,
+        "schema": event.schema,
     }
     if fields["event_id"] is None:
         raise ValueError("An event's `idempotency_key` must be a string. Omit it to generate one.")
     head = encode({name: value for name, value in fields.items() if value is not None})
-    return b'%b,"payload":%b}' % (head[:-1], encode_json(event.payload))
+    payload = encode_payload(
+        event.type, event.payload, encoder=encoder, envelope=event.envelope, timestamp=event.timestamp
+    )
+    return b'%b,"payload":%b}' % (head[:-1], payload)
 
 
 def _accepted(item: Mapping[str, Any]) -> Accepted:

@@ -41,8 +41,10 @@ def verify(
     headers determine the signature profile, unless you restrict it with `profile`.
     """
     secrets: list[Any] = [secret] if isinstance(secret, str) else list(secret or ())
-    if not secrets or not all(isinstance(each, str) and each for each in secrets):
+    if not secrets or not all(isinstance(each, str) and each.strip() for each in secrets):
         raise ValueError("`secret` must be a non-empty string, or a list of them.")
+    # A secret from a file often ends in a newline, or starts with a byte order mark.
+    secrets += [bare for each in secrets if (bare := each.lstrip("\ufeff").strip()) not in (each, "")]
     if not isinstance(body, bytes | bytearray | memoryview | str):
         raise TypeError("`body` must be the raw request body, not parsed JSON.")
     raw = body.encode(errors="surrogatepass") if isinstance(body, str) else bytes(body)

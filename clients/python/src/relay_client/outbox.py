@@ -14,7 +14,8 @@ from typing import Any, overload
 
 from relay_client._client import Relay
 from relay_client._database import AsyncConnection, check_text, execute, libpq_url
-from relay_client._models import encode_json, new_key
+from relay_client._models import new_key
+from relay_client._payload import encode_payload
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
 
@@ -90,7 +91,7 @@ def enqueue(
     for name, value in fields.items():
         if value is not None or name == "type":
             check_text(name, value)
-    return execute(connection, [_INSERT], {**fields, "payload": encode_json(payload)}, lambda _: key)
+    return execute(connection, [_INSERT], {**fields, "payload": encode_payload(type, payload)}, lambda _: key)
 
 
 def forward(

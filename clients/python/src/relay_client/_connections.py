@@ -1,0 +1,187 @@
+"""Give each process and each event loop its own connections.
+
+Two processes that write to one socket mix their requests, so one's headers can become the other's payload. The rules:
+
+- A connection is used and closed only by the process and the event loop that opened it.
+- Every request checks the process ID, because servers such as uWSGI fork without running Python's hooks.
+- A child takes no inherited lock, because the thread that held it at the fork does not exist in the child.
+
+httpx has no public way to copy a client or empty its pool, so this module replaces the pool inside each transport.
+That also protects a client that the user configured.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import os
+import threading
+from collections.abc import AsyncGenerator, Iterator
+from http.cookiejar import CookieJar
+from typing import Any, NamedTuple, Self
+
+import httpx
+
+_MAX_STOPPED_LOOPS = 32
+"""Limits the sockets of an application that abandons event loops without closing them."""
+
+_inherited: list[object] = []
+"""The parent's pools. Finalizing one would close descriptors whose numbers the child may have reused."""
+
+_forks: list[None] = []
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=lambda: _forks.append(None))
+
+
+def _process() -> tuple[int, int]:
+    """Identify this process. The number of forks distinguishes it from an ancestor that had the same ID."""
+    return os.getpid(), len(_forks)
+
+
+class DefaultClient(httpx.Client):
+    """An HTTP client whose pickle or deep copy is a new client."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        isolate(self)
+
+    def __reduce__(self) -> tuple[type[Self], tuple[()]]:
+        return type(self), ()
+
+
+class DefaultAsyncClient(httpx.AsyncClient):
+    """The asyncio version of `DefaultClient`."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        isolate(self)
+
+    def __reduce__(self) -> tuple[type[Self], tuple[()]]:
+        return type(self), ()
+
+
+def isolate(client: httpx.Client | httpx.AsyncClient) -> bool:
+    """Separate the client's connections by process and event loop. Return whether that worked for all of them."""
+    for transport in _pooled_transports(client, set()):
+        if not isinstance(transport._pool, _Pools):
+            kind = _SyncPools if isinstance(transport, httpx.HTTPTransport) else _AsyncPools
+            transport._pool = kind(transport._pool, client.cookies.jar)
+    routes = [getattr(client, "_transport", client), *getattr(client, "_mounts", {}).values()]
+    return all(any(_pooled_transports(each, set())) for each in routes if each is not None)
+
+
+def _pooled_transports(value: object, seen: set[int]) -> Iterator[Any]:
+    """Find httpx's own transports, including those inside wrappers that add retries or tracing."""
+    if id(value) in seen:
+        return
+    seen.add(id(value))
+    if isinstance(value, httpx.HTTPTransport | httpx.AsyncHTTPTransport) and hasattr(value, "_pool"):
+        yield value
+    if isinstance(value, httpx.Client | httpx.AsyncClient | httpx.BaseTransport | httpx.AsyncBaseTransport):
+        value = vars(value)
+    if isinstance(value, dict | list | tuple):
+        for member in list(value.values() if isinstance(value, dict) else value):
+            yield from _pooled_transports(member, seen)
+
+
+class _Pools:
+    """A stand-in for an httpcore pool. The original only supplies settings, since it may already be inherited."""
+
+    def __init__(self, original: Any, cookies: CookieJar) -> None:
+        self._original = original
+        self._cookies = cookies
+        self._creator = _process()
+        self._by_process: dict[tuple[int, int], dict[Any, Any]] = {}
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_original"), name)
+
+    def _own(self) -> dict[Any, Any]:
+        """Return this process's pools, by event loop."""
+        process = _process()
+        pools: dict[Any, Any] = {}
+        if self._by_process.setdefault(process, pools) is pools and process != self._creator:
+            _inherited.append(self)
+            vars(self._cookies)["_cookies_lock"] = threading.RLock()  # httpx takes it for every response.
+        return self._by_process[process]
+
+    def _new_pool(self) -> Any:
+        pool = copy.copy(self._original)
+        pool._connections, pool._requests = [], []
+        pool._optional_thread_lock = type(pool._optional_thread_lock)()
+        return pool
+
+
+class _SyncPools(_Pools):
+    def handle_request(self, request: object) -> Any:
+        pools = self._own()
+        pool = pools.get(None) or pools.setdefault(None, self._new_pool())
+        return pool.handle_request(request)
+
+    def close(self) -> None:
+        if pool := self._own().pop(None, None):
+            pool.close()
+        if _process() == self._creator:
+            for connection in self._original.connections:
+                connection.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+class _LoopPool(NamedTuple):
+    pool: Any
+    closer: AsyncGenerator[None, None]
+
+
+async def _closer(pool: Any) -> AsyncGenerator[None, None]:
+    """Close the pool on its own loop. asyncio finishes a started generator at shutdown, or when it is discarded."""
+    process = _process()
+    try:
+        yield
+    finally:
+        if _process() == process:
+            await pool.aclose()
+
+
+def _running_loop() -> asyncio.AbstractEventLoop | None:
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:  # httpx also runs on Trio.
+        return None
+
+
+class _AsyncPools(_Pools):
+    async def handle_async_request(self, request: object) -> Any:
+        pools, loop = self._own(), _running_loop()
+        if (entry := pools.get(loop)) is None:
+            self._discard_finished()
+            pool = self._new_pool()
+            entry = pools[loop] = _LoopPool(pool, _closer(pool))
+            await anext(entry.closer)
+        return await entry.pool.handle_async_request(request)
+
+    def _discard_finished(self) -> None:
+        pools = self._own()
+        stopped = [(loop, entry) for loop, entry in pools.copy().items() if loop and not loop.is_running()]
+        for age, (loop, entry) in enumerate(reversed(stopped)):
+            if loop.is_closed() or (age >= _MAX_STOPPED_LOOPS and not entry.pool._requests):
+                pools.pop(loop, None)
+
+    async def aclose(self) -> None:
+        pools = self._own()
+        entry = pools.get(_running_loop())
+        pools.clear()
+        if entry is not None:
+            await entry.closer.aclose()
+        if _process() == self._creator:
+            await self._original.aclose()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()

@@ -1,0 +1,176 @@
+"""Serialize values as JSON without changing their meaning.
+
+Equal input gives equal bytes in every process, because Relay compares the bytes when an idempotency key is reused.
+For the same reason, JSON's own types must stay exactly as a compact `json.dumps` writes them. That function cannot
+write a `Decimal` as a number and does not notice colliding keys, so this module walks the value itself.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import math
+from collections import deque
+from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Set as AbstractSet
+from datetime import date, time, timedelta
+from decimal import Decimal
+from enum import Enum
+from json.encoder import encode_basestring
+from typing import Any, TypeAlias
+from uuid import UUID
+
+Encoder: TypeAlias = Callable[[Any], object] | type[json.JSONEncoder]
+"""A function like the `default` of `json.dumps`, or a class that has one."""
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class _Unordered:
+    """The members of a set, which are sorted by their JSON text."""
+
+    members: Iterable[object]
+
+
+def dumps(value: object, encoder: Encoder | None = None) -> bytes:
+    """Return compact JSON in UTF-8. Raise `TypeError` or `ValueError` if the value has no JSON form."""
+    if encoder is not None and not callable(encoder):
+        raise TypeError("`encoder` must be a function or a subclass of json.JSONEncoder.")
+    is_class = isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder)
+    default: Any = encoder
+    try:
+        text = _write(value, default().default if is_class else default)
+    except RecursionError:
+        raise ValueError("The value contains itself or is nested too deeply.") from None
+    return text.encode(errors="backslashreplace")  # This turns a lone surrogate into its JSON escape.
+
+
+def _write(value: object, default: Callable[[Any], object] | None) -> str:
+    if isinstance(value, str):
+        return encode_basestring(value)
+    if value is None or isinstance(value, (int, float)):
+        return _literal(value)
+    if isinstance(value, dict):
+        members: dict[str, str] = {}
+        for key, member in value.items():
+            name = encode_basestring(key) if isinstance(key, str) else _key(key, default)
+            if name in members:
+                raise ValueError(f"Two keys of one dictionary both become {name} in JSON. Rename one.")
+            members[name] = f"{name}:{_write(member, default)}"
+        return f"{{{','.join(members.values())}}}"
+    if isinstance(value, (list, tuple)):
+        items = []
+        for item in value:
+            items.append(_write(item, default))  # noqa: PERF401 - a comprehension halves the depth limit on Python 3.11
+        return f"[{','.join(items)}]"
+    return _write_other(value, default)
+
+
+def _write_other(value: object, default: Callable[[Any], object] | None) -> str:
+    if isinstance(value, _Unordered):
+        return f"[{','.join(sorted(_write(member, default) for member in value.members))}]"
+    replacement, declined = None, None
+    if default is not None:
+        try:
+            replacement = default(value)
+        except TypeError as error:
+            declined = error
+    if type(replacement) is type(value):  # For example, a rounded Decimal. It must not go to the encoder again.
+        value = replacement
+    elif replacement is not None:
+        return _write(replacement, default)
+    if isinstance(value, Decimal):
+        return _literal(value)
+    converted = _convert(value)
+    if converted is NotImplemented:
+        raise TypeError(
+            f"A value of type {type(value).__name__} has no JSON form. Convert it, or pass an `encoder` that does."
+        ) from declined
+    return _write(converted, default)
+
+
+def _literal(value: float | Decimal | None) -> str:
+    if value is None:
+        return "null"
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, int):
+        return int.__repr__(value)
+    if isinstance(value, float) and math.isfinite(value):
+        return float.__repr__(value)
+    if isinstance(value, Decimal) and value.is_finite():
+        return Decimal.__str__(value)
+    raise ValueError(f"JSON has no {value}. Send None or a string instead.")
+
+
+def _key(key: object, default: Callable[[Any], object] | None) -> str:
+    text = _write(key, default)
+    if text[0] in "[{":
+        raise TypeError(f"A value of type {type(key).__name__} cannot be a key in JSON. Convert it to a string.")
+    return text if text[0] == '"' else f'"{text}"'
+
+
+def _convert(value: Any) -> object:
+    """Return a simpler value with the same meaning, or `NotImplemented`."""
+    if isinstance(value, Enum):
+        return value.value
+    if isinstance(value, UUID):
+        return str(value)
+    if isinstance(value, date | time) and value == value:  # noqa: PLR0124 - pandas' NaT is a datetime, but like NaN
+        return value.isoformat()
+    if isinstance(value, timedelta):
+        seconds, rest = divmod(abs(value), timedelta(seconds=1))
+        fraction = f".{rest.microseconds:06}".rstrip(".0")
+        return f"{'-' if value.days < 0 else ''}PT{seconds}{fraction}S"
+    if isinstance(value, AbstractSet):
+        return _Unordered(value)
+    if isinstance(value, Mapping):
+        return dict(value)
+    if isinstance(value, deque):
+        return list(value)
+    if hasattr(type(value), "model_dump"):
+        return _dump_model(value)
+    if dataclasses.is_dataclass(type(value)):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    return NotImplemented
+
+
+def _dump_model(model: Any) -> object:
+    """Convert a Pydantic model with its own JSON serializers."""
+    _load_fields(model)
+    exact = model.model_dump()
+    try:
+        dumped = _restore(model.model_dump(mode="json"), exact)
+    except ValueError as error:
+        if "unknown type" not in str(error):
+            raise
+        dumped = exact  # The caller passes the value of that type to the encoder, or reports it.
+    fields = getattr(type(model), "model_fields", ())
+    if isinstance(dumped, dict):  # SQLModel loads fields in an order that differs between processes.
+        return {name: dumped[name] for name in fields if name in dumped} | dumped
+    return dumped
+
+
+def _load_fields(value: Any) -> None:
+    """Read every model's fields. SQLModel unloads them at a commit, and Pydantic would then dump `{}`."""
+    if isinstance(value, dict | list | tuple):
+        for member in value.values() if isinstance(value, dict) else value:
+            _load_fields(member)
+    for name in getattr(type(value), "model_fields", ()):
+        _load_fields(vars(value)[name] if name in vars(value) else getattr(value, name, None))
+
+
+def _restore(dumped: object, exact: object) -> object:
+    """Undo three effects of Pydantic's JSON mode: quoted decimals, NaN as null, and sets in an arbitrary order."""
+    if isinstance(exact, Decimal) and dumped == str(exact):
+        return exact
+    if isinstance(exact, float) and dumped is None and not math.isfinite(exact):
+        return exact
+    if isinstance(dumped, dict) and isinstance(exact, dict) and len(dumped) == len(exact):
+        pairs = zip(dumped.items(), exact.values(), strict=True)
+        return {key: _restore(member, original) for (key, member), original in pairs}
+    if isinstance(dumped, list) and isinstance(exact, AbstractSet):
+        originals = {str(member): member for member in exact}
+        return _Unordered([_restore(member, originals.get(str(member))) for member in dumped])
+    if isinstance(dumped, list) and isinstance(exact, list | tuple | deque) and len(dumped) == len(exact):
+        return list(map(_restore, dumped, exact))
+    return dumped
