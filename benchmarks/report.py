@@ -15,12 +15,14 @@ from relay.tools.loadtest.measurement.machine import MachineInfo
 
 BEGIN, END = "<!-- figures: begin -->", "<!-- figures: end -->"
 SECTION = re.compile(f"{BEGIN}.*?{END}", re.DOTALL)
+MAX_COLUMNS = 5
 
 
 def tables(name: str, results: Results) -> str:
     """Compare the versions in one table per case. With a single version, compare the cases."""
     if all(len(versions) == 1 for versions in results.values()):
-        return table(name, {case or WORKING_TREE.name: each[WORKING_TREE.name] for case, each in results.items()})
+        cases = {case or WORKING_TREE.name: each[WORKING_TREE.name] for case, each in results.items()}
+        return table(name, cases) if len(cases) <= MAX_COLUMNS else _row_per_case(name, cases)
     return "\n\n".join(table(_title(name, case), versions) for case, versions in results.items())
 
 
@@ -50,6 +52,12 @@ def write_page(page: Path, results: Mapping[str, Results], machine: MachineInfo,
         f"{'' if machine.is_idle else ', **too high for reliable times**'}.\n\n{_markdown(rows)}\n\n{END}"
     )
     page.write_text(SECTION.sub(lambda _: section, page.read_text(encoding="utf-8")), encoding="utf-8")
+
+
+def _row_per_case(title: str, cases: Mapping[str, Samples]) -> str:
+    figures = list(dict.fromkeys(figure for samples in cases.values() for figure in samples))
+    rows = [[case, *(_summary(samples.get(figure, [])) for figure in figures)] for case, samples in cases.items()]
+    return _markdown([[title, *figures], *rows])
 
 
 def _title(name: str, case: str) -> str:

@@ -10,7 +10,7 @@ import sys
 import pytest
 
 from benchmarks.__main__ import main, parse_options
-from benchmarks.report import BEGIN, END, table
+from benchmarks.report import BEGIN, END, table, tables
 from benchmarks.runner import Scenario, find_scenarios, run_scenario
 from benchmarks.versions import ROOT, WORKING_TREE, Version, find_version
 
@@ -35,6 +35,11 @@ def test_table_shows_medians_ranges_and_their_ratio():
         ["idle", "0", "0.250", ""],
         ["added", "", "1.23", ""],
     ]
+
+
+def test_many_cases_get_a_row_each():
+    results = {case: {"current": {"p50": [100], "p99": [200]}} for case in "abcdef"}
+    assert cells(tables("noisy", results)) == [[case, "100", "200"] for case in "abcdef"]
 
 
 async def test_rounds_alternate_and_the_counting_round_gives_only_calls():
