@@ -85,6 +85,17 @@ def test_silent_endpoint_gets_no_more_slots() -> None:
     assert window(queues, CRM, now=1.0) == 0
 
 
+def test_silent_endpoint_borrows_one_slot_per_second_up_to_the_initial_window():
+    queues = EndpointQueues(LIMIT)
+    queues.acquire(CRM, 0.0)
+    queues.mark_suspect([CRM])
+    borrowed_at = []
+    for now in (step / 2 for step in range(20)):
+        queues.lend_slot(CRM, now)
+        borrowed_at += [now for _ in fill(queues, CRM, now)]
+    assert borrowed_at == [1, 2, 3]
+
+
 def test_recent_results_override_the_standing_in_the_database() -> None:
     queues, stored = EndpointQueues(LIMIT), {CRM: Holder("acct_a", Standing.UNTESTED)}
     queues.identify(stored, 0.0)

@@ -5,6 +5,7 @@ Each test runs with and without a broker. With one, deliveries are enqueued only
 
 from __future__ import annotations
 
+import asyncio
 import socket
 from collections import Counter
 from collections.abc import AsyncIterator
@@ -17,7 +18,7 @@ import pytest
 
 from relay.dispatcher import ClaimConfig
 from relay.dispatcher.broker.consumer import ConsumerTuning
-from relay.dispatcher.pipeline.endpoint_queues import INITIAL_WINDOW
+from relay.dispatcher.pipeline.endpoint_queues import INITIAL_WINDOW, SILENT_SECONDS
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
 from relay.services.receipts.views import waiting_for
@@ -256,3 +257,19 @@ async def test_rate_limit_deferrals_cost_no_attempts(
         receipts = await harness.events(12, endpoint)
         await until_closed(harness, 12)
     assert {(await harness.delivery(receipt)).attempts for receipt in receipts} == {1}
+
+
+@pytest.mark.parametrize("earlier_responses", [0, 1])
+async def test_hanging_request_does_not_hold_up_its_endpoint(harness, stream, earlier_responses):
+    async with ManualReceiver() as receiver, dispatching(harness, stream, MANY, **HANGING):
+        endpoint = await harness.endpoint(receiver.url)
+        for _ in range(earlier_responses):
+            await harness.event(endpoint)
+            (await receiver.next_request(DEADLINE)).respond(200)
+        await harness.event(endpoint)
+        await receiver.next_request(DEADLINE)
+        await asyncio.sleep(SILENT_SECONDS)
+        await harness.events(10, endpoint)
+        for _ in range(10):
+            (await receiver.next_request(DEADLINE)).respond(200)
+        await until_closed(harness, earlier_responses + 10)

@@ -12,6 +12,7 @@ from __future__ import annotations
 import math
 from collections import OrderedDict
 from collections.abc import Collection, Mapping
+from dataclasses import dataclass
 from uuid import UUID
 
 from relay.dispatcher.pipeline.directory import Directory, Profile
@@ -22,7 +23,7 @@ INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
-"""An endpoint with deliveries in flight gets no more slots after this long without a result."""
+"""An endpoint with deliveries in flight is silent after this long without a result. It then only borrows slots."""
 
 STUCK_SECONDS = 0.1
 """Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
@@ -39,23 +40,26 @@ MAX_IDLE_QUEUES = 512
 """How long an idle endpoint's concurrency limit is remembered, and for how many endpoints at most."""
 
 
+@dataclass(slots=True, eq=False)
 class EndpointQueue:
     """One endpoint's concurrency state in this process. `window` is its current concurrency limit."""
 
-    __slots__ = ("endpoint", "full_since", "in_flight", "last_activity_at", "limited", "peak", "suspect", "window")
-
-    def __init__(self, endpoint: UUID) -> None:
-        self.endpoint = endpoint
-        # `peak` is the highest number of deliveries in flight so far.
-        self.in_flight = self.peak = 0
-        self.window = INITIAL_WINDOW
-        self.suspect = False
-        # Whether the most recently admitted delivery took the last free slot. The limit grows only if it did.
-        self.limited = False
-        # When a send last finished, or when the endpoint stopped being idle.
-        self.last_activity_at = 0.0
-        # When the endpoint reached its limit, or None while a slot is free.
-        self.full_since: float | None = None
+    endpoint: UUID
+    in_flight: int = 0
+    # The highest number of deliveries in flight so far.
+    peak: int = 0
+    window: int = INITIAL_WINDOW
+    suspect: bool = False
+    # Whether the most recently admitted delivery took the last free slot. The limit grows only if it did.
+    limited: bool = False
+    # When a send last finished, or when the endpoint stopped being idle.
+    last_activity_at: float = 0.0
+    # When the latest send started.
+    last_sent_at: float = 0.0
+    # When the endpoint reached its limit, or None while a slot is free.
+    full_since: float | None = None
+    # Whether the endpoint may take one more slot although it is silent.
+    may_borrow: bool = False
 
 
 class EndpointQueues:
@@ -86,6 +90,7 @@ class EndpointQueues:
             queue.last_activity_at = now
             self._active[endpoint] = queue
         queue.in_flight += 1
+        queue.last_sent_at, queue.may_borrow = now, False
         queue.peak = max(queue.peak, queue.in_flight)
         queue.limited = queue.in_flight >= queue.window
         if queue.limited and queue.full_since is None:
@@ -100,6 +105,13 @@ class EndpointQueues:
             self._idle[queue.endpoint] = queue
             if len(self._idle) > MAX_IDLE_QUEUES:
                 self._idle.popitem(last=False)
+
+    def lend_slot(self, endpoint: UUID, now: float) -> None:
+        """Allow a silent endpoint one more request, in case it hangs only on the messages that are in flight."""
+        queue = self._active.get(endpoint)
+        if queue is not None and _is_silent(queue, now) and now - queue.last_sent_at >= SILENT_SECONDS:
+            queue.may_borrow = True
+            queue.window = max(queue.window, min(queue.in_flight + 1, INITIAL_WINDOW))
 
     def mark_suspect(self, endpoints: Collection[UUID]) -> None:
         """Mark endpoints as unresponsive, which limits each to one send at a time until it responds."""
@@ -194,7 +206,7 @@ class EndpointQueues:
 
 def _window(queue: EndpointQueue, now: float) -> int:
     """Return the endpoint's concurrency limit for the next claim."""
-    return min(queue.window, queue.in_flight) if _is_silent(queue, now) else queue.window
+    return min(queue.window, queue.in_flight + queue.may_borrow) if _is_silent(queue, now) else queue.window
 
 
 def _is_silent(queue: EndpointQueue, now: float) -> bool:

@@ -134,6 +134,7 @@ class Turns:
         line.ticket = next(self._tickets)
         self._lines_like(profile).move_to_end(profile)
         endpoints = list(islice(line.endpoints, min(visits, share)))
+        has_spare_slots = self._slots.held(profile.holder) + len(endpoints) < self._slots.headroom(profile.holder)
         for index, endpoint in enumerate(endpoints):
             self._remove(endpoint)
             current = self._queues.directory.get(endpoint) or profile
@@ -141,6 +142,8 @@ class Turns:
             if current != profile:
                 self.add(endpoint, current, now)
                 continue
+            if has_spare_slots:
+                self._queues.lend_slot(endpoint, now)
             most = _divide_up(left, len(endpoints) - index) if profile.holder.standing is Standing.RESPONSIVE else 1
             plan.shares[endpoint] = granted = min(most, self._queues.free_slots(endpoint, now))
             plan.holders[endpoint] = profile.holder
