@@ -19,7 +19,7 @@ from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
 from relay.domain.files.json_text import decode_batch, decode_json, looks_like_json
 from relay.domain.files.text import InvalidFile, decode_lines, decode_pem, decode_secret
 from relay.domain.url_authority import parse_authority
-from relay.gateway.parsing import cloudevents, headers, payload
+from relay.gateway.parsing import cloudevents, digest, headers, payload
 from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines
 from relay.settings import parsers
@@ -93,6 +93,7 @@ def ingest_headers(data):
             headers.read_idempotency_key,
             headers.read_schema,
             headers.read_trace_context,
+            lambda given: digest.check_digest(given, body),
         ):
             with suppress(ProblemError):
                 read(found)

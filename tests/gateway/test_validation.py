@@ -432,3 +432,12 @@ async def test_invalid_utf8_is_malformed_with_or_without_schema(harness: Harness
     assert (await harness.post(body)).code == "malformed"
     await harness.put_schema("t/v1", True)
     assert (await harness.post(body)).code == "malformed"
+
+
+async def test_batch_item_selects_its_schema(harness: Harness) -> None:
+    await harness.put_schema("a/v1", {"required": ["amount"]})
+    await harness.put_schema("a/v2", {"required": ["total"]})
+    items = [event("a", payload={"amount": 1}, schema=name) for name in ("a/v1", None, "a/v2", "a/v3", "b/v1")]
+    _, *rejected = (await harness.post_batch(items)).json()["data"]
+    assert [each["error"]["code"] for each in rejected] == ["schema_violation"] * 4
+    assert await stored_schemas(harness) == ["a/v1"]

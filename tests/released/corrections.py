@@ -26,6 +26,8 @@ class Corrections:
 _TYPE = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
 _TENANT_ID = r"^acct_[A-Za-z0-9_-]{1,64}$"
 _OBJECT = {"type": "object", "additionalProperties": False}
+_BATCH_ITEM = "/v1/events/batch POST request application/json $[]"
+_TEXT_OR_NULL = {"type": "string", "nullable": True}
 
 CORRECTIONS = {
     "0.2.0": Corrections(
@@ -60,6 +62,16 @@ CORRECTIONS = {
             r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$": f"^{_TYPE}$",
             r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$": rf"^(\*|{_TYPE}([./:]\*)?|\*[./:]{_TYPE})$",
             _TENANT_ID: r"^[!-.0-~]{1,256}$",
+        },
+    ),
+    "0.3.0": Corrections(
+        facts={
+            "openapi": {
+                # Null in a batch item's optional field means absent. It used to fail the item.
+                f"{_BATCH_ITEM}.event_id": _TEXT_OR_NULL | {"pattern": "^[!-~]{1,255}$"},
+                f"{_BATCH_ITEM}.ordering_key": _TEXT_OR_NULL | {"pattern": "^[!-~]([ -~]{0,253}[!-~])?$"},
+                f"{_BATCH_ITEM}.subject": _TEXT_OR_NULL | {"minLength": 1, "maxLength": 255},
+            },
         },
     ),
 }

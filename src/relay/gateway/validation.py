@@ -152,7 +152,7 @@ class PayloadValidator:
                 )
             requested_schema = SchemaName(request.type, versions[-1])
         elif requested_schema.type != request.type:
-            return violation(f"Relay-Schema is {requested_schema}, but the event type is {request.type}.")
+            return violation(f"The requested schema is {requested_schema}, but the event type is {request.type}.")
         elif requested_schema.number not in versions:
             available = ", ".join(map(format_version, versions[-MAX_FIELD_ERRORS:])) or "none"
             return violation(f"Schema {requested_schema} does not exist. Available versions: {available}.")

@@ -34,6 +34,7 @@ class ErrorCode(StrEnum):
 
     MALFORMED = "malformed"
     TYPE_MISSING = "type_missing"
+    DIGEST_MISMATCH = "digest_mismatch"
     BAD_CURSOR = "bad_cursor"
     BAD_FILTER = "bad_filter"
     RELAY_LOOP = "relay_loop"
@@ -92,6 +93,12 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         400,
         "Event type missing",
         "The event has neither a top-level string `type` nor a `Relay-Event-Type` header.",
+        _R.MALFORMED,
+    ),
+    ErrorCode.DIGEST_MISMATCH: ErrorKind(
+        400,
+        "Digest mismatch",
+        "The body does not match `Relay-Content-Digest`. Nothing was stored. Send the request again.",
         _R.MALFORMED,
     ),
     ErrorCode.BAD_CURSOR: ErrorKind(

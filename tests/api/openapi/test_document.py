@@ -113,7 +113,7 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
             path = operation["path"].format(id=(await harness.create(transport="pull", url=None))["id"])
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"]}
-        if name == "create_portal_session":
+        if name in ("create_portal_session", "put_customer"):
             await harness.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
             await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": "ada"})
             path = operation["path"].format(id="ada")

@@ -123,6 +123,11 @@ async def replay_cancel_case(harness: Harness) -> Change:
     return Change(f"/v1/replays/{replay}", "replay.cancel", replay)
 
 
+async def put_customer_case(harness: Harness) -> Change:
+    await harness.send("PATCH", f"/v1/tenants/{TENANT}", {"kind": "organization"})
+    return Change("/v1/tenants/ada", "tenant.create", None, {"name": "Ada"})
+
+
 def portal_sessions_case(action: str) -> Case:
     async def prepare(harness: Harness) -> Change:
         await harness.send("PATCH", f"/v1/tenants/{TENANT}", {"kind": "organization"})
@@ -153,6 +158,7 @@ CASES: dict[tuple[str, str], Case] = {
     ("POST", "/v1/sources/{id}/rotate"): credential_case("sources", "source.rotate", SOURCE, "/rotate"),
     ("DELETE", "/v1/sources/{id}"): credential_case("sources", "source.remove", SOURCE),
     ("POST", "/v1/tenants"): plain_case("/v1/tenants", "tenant.create", OTHER, {"id": OTHER, "name": "Other"}),
+    ("PUT", "/v1/tenants/{id}"): put_customer_case,
     ("PATCH", "/v1/tenants/{id}"): plain_case(
         f"/v1/tenants/{TENANT}", "tenant.change", TENANT, {"strict_schemas": True}
     ),
@@ -253,7 +259,7 @@ async def test_change_to_unknown_resource_is_not_audited(harness: Harness, metho
     kind = route.split("/")[2]
     unknown_id = prefixes[kind] + UNKNOWN_ID if kind in prefixes else "00000000-0000-7000-8000-000000000000"
     bodies = {"endpoints": {"burst": 7}, "sources": {"auth": ["hmac"]}, "tenants": {"strict_schemas": True}}
-    body = bodies[kind] if method == "PATCH" else REPLAY if route.endswith("/replays") else None
+    body = bodies[kind] if method in ("PATCH", "PUT") else REPLAY if route.endswith("/replays") else None
     assert (await harness.send(method, route.replace("{id}", unknown_id), body)).status == 404
     assert await entries(harness) == []
 

@@ -70,8 +70,9 @@ async def test_invalid_subject_is_rejected(harness):
     for values in ([""], ["x" * 256], ["ada", "bob"]):
         reply = await post(harness, "/v1/events", item, JSON, *(("Relay-Subject", each) for each in values))
         assert (reply.status, reply.json()["code"]) == (400, "malformed")
-    for value in (None, 7, "", " ada", "a\x00", "\ud800", "x" * 256):
+    for value in (7, "", " ada", "a\x00", "\ud800", "x" * 256):
         (result,) = (await post(harness, "/v1/events/batch", [{**item, "subject": value}], JSON)).json()["data"]
         assert result["error"]["code"] == "malformed"
         assert (await harness.send("POST", "/v1/erasures", {"subject": value})).status in {400, 422}
+    assert (await harness.send("POST", "/v1/erasures", {"subject": None})).status == 422
     assert await harness.count("journal") == await harness.count("erasures") == 0

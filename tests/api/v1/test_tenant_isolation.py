@@ -89,6 +89,7 @@ CREATES: dict[str, Any] = {
 
 OPERATOR_ONLY: dict[str, object] = {
     "create_tenant": {"name": "x"},
+    "put_customer": {"strict_schemas": True},
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }

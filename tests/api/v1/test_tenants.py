@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.support.credentials import bearer
@@ -135,3 +137,42 @@ async def test_lists_span_the_organizations_customers(harness, organization):
     assert await tenants_in("endpoints?tenant=bob") == await tenants_in("dead-letters?tenant=bob") == [bob]
     await act_as_operator(harness)
     assert await tenants_in("endpoints?tenant=*") == [bob, zed, ada]
+
+
+async def test_concurrent_puts_create_one_customer_and_keep_omitted_fields(harness, organization):
+    bodies = [{"name": "Dee"}, {"metadata": {"plan": "pro"}}, {"limits": {"max_endpoints": 2}}, {"uid": "dee"}, {}]
+    replies = await asyncio.gather(*(harness.send("PUT", f"{TENANTS}/dee", each) for each in bodies))
+    assert sorted(each.status for each in replies) == [200, 200, 200, 200, 201]
+    (tenant,) = {each.json()["id"] for each in replies}
+    shown = (await harness.send("PUT", f"{TENANTS}/{tenant}", {})).json()
+    assert (shown["name"], shown["metadata"], shown["limits"]["max_endpoints"]) == ("Dee", {"plan": "pro"}, 2)
+    assert (shown["uid"], shown["parent"], shown["unrouted"]) == ("dee", organization.id, "close")
+    entries = (await harness.get(f"/v1/audit?subject={tenant}")).json()["data"]
+    assert {each["action"] for each in entries} == {"tenant.create", "tenant.change"}
+
+
+async def test_put_during_a_deletion_creates_a_new_customer(harness, organization):
+    deleted = organization.customers["ada"]
+    await harness.send("DELETE", f"{TENANTS}/ada")
+    assert (await harness.send("PUT", f"{TENANTS}/{deleted}", {})).status == 404
+    reply = await harness.send("PUT", f"{TENANTS}/ada", {})
+    assert (reply.status, reply.json()["name"]) == (201, "ada")
+    assert reply.json()["id"] != deleted
+
+
+async def test_put_changes_only_the_organizations_customers(harness, organization):
+    for uid, body, pointer in [
+        ("ada", {"uid": "other"}, "/uid"),
+        ("new", {"uid": None}, "/uid"),
+        ("*", {}, "/uid"),
+        ("new", {"kind": "organization"}, "/kind"),
+        (organization.id, {"limits": None}, "/kind"),
+    ]:
+        assert pointers(await harness.send("PUT", f"{TENANTS}/{uid}", body)) == [pointer]
+    organization.act_in("ada")
+    assert (await harness.send("PUT", f"{TENANTS}/ada", {})).status == 403
+    await create_organization(harness, "acct_rival", ())
+    assert (await harness.send("PUT", f"{TENANTS}/{organization.customers['ada']}", {})).status == 404
+    assert (await harness.send("PUT", f"{TENANTS}/ada", {})).status == 201
+    await act_as_operator(harness)
+    assert pointers(await harness.send("PUT", f"{TENANTS}/ada", {})) == ["/uid"]

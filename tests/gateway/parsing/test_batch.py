@@ -110,7 +110,9 @@ def test_element_has_type_event_id_and_payload() -> None:
         (b'{"type":"a","payload":1,"id":"x"}', "malformed"),
         (b'{"type":"a","payload":1,"Event_id":"x"}', "malformed"),
         (b'{"type":"a","payload":1,"event_id":7}', "malformed"),
-        (b'{"type":"a","payload":1,"event_id":null}', "malformed"),
+        (b'{"type":"a","payload":1,"tenant":null}', "malformed"),
+        (b'{"type":"a","payload":1,"schema":"a"}', "malformed"),
+        (b'{"type":"a","payload":1,"schema":1}', "malformed"),
         (b'{"type":"a","payload":1,"event_id":""}', "malformed"),
         (b'{"type":"a","payload":1,"event_id":"a b"}', "malformed"),
         (b'{"type":"a","payload":1,"event_id":"\xc3\xa9"}', "malformed"),
@@ -248,9 +250,16 @@ def test_last_duplicate_member_wins(members: list[tuple[bytes, bytes]]) -> None:
     body = b"{%b}" % b",".join(b'"%b": %b' % each for each in [*members, (b"payload", b"{}")])
     read = json.loads(body, parse_int=ignore_integer)
     (found,) = parse_batch(b"[%b]" % body, LIMIT)
-    if read.get("type") in ("a", "b") and read.get("event_id", "a") in ("a", "b"):
+    if read.get("type") in ("a", "b") and read.get("event_id") in ("a", "b", None):
         assert found == BatchEvent(read["type"], read.get("event_id"), b"{}")
     else:
         assert isinstance(found, Problem)
         is_missing = not isinstance(read.get("type"), str) or read["type"] == ""
         assert (found.code is ErrorCode.TYPE_MISSING) is is_missing
+
+
+@pytest.mark.parametrize("field", [b"event_id", b"ordering_key", b"subject", b"schema"])
+def test_null_in_an_optional_field_means_absent(field: bytes) -> None:
+    for repeated in (b"", b'"type":5,'):
+        body = b'[{%b"type":"a","payload":null,"%b": null }]' % (repeated, field)
+        assert parse_batch(body, LIMIT) == [BatchEvent("a", None, b"null")]

@@ -114,6 +114,10 @@ _HEADERS: Mapping[str, Header] = {
         "The person or record that the event is about, for erasure. In a batch, it is the default for all events.",
         "user_4711",
     ),
+    "Relay-Content-Digest": (
+        "The SHA-256 digest of the request body, in the syntax of RFC 9530. Relay rejects a body that does not match.",
+        "sha-256=:RBNvo1WzZ4oRRq0W9+hknpT7T8If536DEMBg9hyq/4o=:",
+    ),
     "tracestate": ("W3C trace context.", "vendor=value"),
     "Relay-Hops": ("How many Relay installations the event has passed through. Values above 8 are rejected.", "1"),
 }
@@ -125,6 +129,7 @@ _ERRORS = (
     ErrorCode.SCOPE_MISSING,
     ErrorCode.MALFORMED,
     ErrorCode.TYPE_MISSING,
+    ErrorCode.DIGEST_MISMATCH,
     ErrorCode.RELAY_LOOP,
     ErrorCode.BODY_TIMEOUT,
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -155,6 +160,10 @@ def _header_parameters(headers: Mapping[str, Header]) -> list[dict[str, Any]]:
         }
         for name, (about, example) in headers.items()
     ]
+
+
+def _optional_text(description: str, **keywords: object) -> dict[str, Any]:
+    return {"anyOf": [{"type": "string", **keywords}, {"type": "null"}], "description": description}
 
 
 def _ingest() -> dict[str, Any]:
@@ -210,22 +219,23 @@ def _ingest_batch() -> dict[str, Any]:
                 "type": "string",
                 "description": "The customer's id or uid, for an organization's credential. It overrides Relay-Tenant.",
             },
-            "event_id": {
-                "type": "string",
-                "pattern": "^[!-~]{1,255}$",
-                "description": "The event's id, which is also its idempotency key.",
-            },
-            "ordering_key": {
-                "type": "string",
-                "pattern": "^[!-~]([ -~]{0,253}[!-~])?$",
-                "description": "Ordered endpoints receive events with the same key one at a time.",
-            },
-            "subject": {
-                "type": "string",
-                "minLength": 1,
-                "maxLength": 255,
-                "description": "The person or record that the event is about, for erasure.",
-            },
+            "event_id": _optional_text(
+                pattern="^[!-~]{1,255}$",
+                description="The event's id, which is also its idempotency key.",
+            ),
+            "ordering_key": _optional_text(
+                pattern="^[!-~]([ -~]{0,253}[!-~])?$",
+                description="Ordered endpoints receive events with the same key one at a time.",
+            ),
+            "subject": _optional_text(
+                minLength=1,
+                maxLength=255,
+                description="The person or record that the event is about, for erasure.",
+            ),
+            "schema": _optional_text(
+                description="The schema to validate the payload against. Defaults to the event type's newest one.",
+                examples=["invoice.paid/v3"],
+            ),
             "payload": {"description": "Any JSON value. It is stored exactly as it appears in the request."},
         },
         "additionalProperties": False,

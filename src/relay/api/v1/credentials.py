@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from fastapi import Query, Response
+from fastapi import Path, Query, Response
 
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, KeyId, PageParams, Router, SourceId, TenantInPath
 from relay.services import audit
@@ -132,6 +132,30 @@ async def list_tenants(client: ApiClient, params: Annotated[TenantQuery, Query()
 async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
     """Get a tenant by its id, or a customer by its uid."""
     return await tenants.get_tenant(client, tenant)
+
+
+@router.operation(
+    "put_customer",
+    "PUT /tenants/{id}",
+    tenants.put_customer.permission,
+    ErrorCode.NOT_FOUND,
+    *_ERRORS,
+    status=201,
+    responses={200: {"description": "The customer already existed.", "model": TenantShown}},
+)
+async def put_customer(
+    client: ApiClient,
+    uid: Annotated[str, Path(alias="id", description="The customer's uid.", examples=["cus_42"])],
+    body: TenantChange,
+    response: Response,
+) -> TenantShown:
+    """Create or update a customer by its uid. Omitted fields keep their values.
+
+    A new customer's `name` defaults to its uid. You can safely repeat this call, or make it concurrently.
+    """
+    customer, is_new = await tenants.put_customer(client, uid, body)
+    response.status_code = 201 if is_new else 200
+    return customer
 
 
 @router.operation(

@@ -1,6 +1,7 @@
 """Parse the JSON array of a batch request, in Relay's format or the CloudEvents batch format.
 
-Each payload is a byte-for-byte slice of the request. An invalid element fails only that element.
+Each payload is a byte-for-byte slice of the request. An invalid element fails only that element. Null in an optional
+field means absent, except in `tenant`, where that would send a customer's event to another tenant.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempoten
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.subject import InvalidSubject, subject_digest
+from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.gateway.parsing.cloudevents import read_structured_event
 from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -23,13 +25,14 @@ from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 MAX_EVENTS = 1_000
 
 _ABSENT = msgspec.Raw(b"")
+_NULL = msgspec.Raw(b"null")
 
 # Separators are skipped with a regex for speed, because a body can contain millions of spaces.
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 
 _FORMAT_HINT = (
-    'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "subject" and '
-    '"tenant".'
+    'Each event must be an object with "type", "payload" and optionally "event_id", "ordering_key", "schema", '
+    '"subject" and "tenant".'
 )
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
@@ -52,6 +55,7 @@ class BatchEvent(NamedTuple):
     tenant: str | None = None
     subject_digest: bytes | None = None
     ordering_key: str | None = None
+    schema: SchemaName | None = None
 
 
 class BatchCloudEvent(NamedTuple):
@@ -63,20 +67,22 @@ class BatchCloudEvent(NamedTuple):
 
 class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: str | msgspec.UnsetType = msgspec.UNSET
-    event_id: str | msgspec.UnsetType = msgspec.UNSET
+    event_id: str | None = None
     payload: msgspec.Raw = _ABSENT
     tenant: str | msgspec.UnsetType = msgspec.UNSET
-    subject: msgspec.Raw = _ABSENT
-    ordering_key: msgspec.Raw = _ABSENT
+    subject: msgspec.Raw = _NULL
+    ordering_key: msgspec.Raw = _NULL
+    schema: msgspec.Raw = _NULL
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: msgspec.Raw = _ABSENT
-    event_id: msgspec.Raw = _ABSENT
+    event_id: msgspec.Raw = _NULL
     payload: msgspec.Raw = _ABSENT
     tenant: msgspec.Raw = _ABSENT
-    subject: msgspec.Raw = _ABSENT
-    ordering_key: msgspec.Raw = _ABSENT
+    subject: msgspec.Raw = _NULL
+    ordering_key: msgspec.Raw = _NULL
+    schema: msgspec.Raw = _NULL
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -167,29 +173,30 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
             return fields
         members = fields
     payload = bytes(members.payload)
-    event_id = None if members.event_id is msgspec.UNSET else members.event_id
+    event_id = members.event_id
     if members.type is msgspec.UNSET or not members.type:
         return _NO_TYPE
     try:
         check_event_type(members.type)
         if event_id is not None:
             check_key(event_id)
-        subject = None if members.subject is _ABSENT else subject_digest(decode_string(members.subject) or "")
-        key = None if members.ordering_key is _ABSENT else check_ordering_key(decode_string(members.ordering_key) or "")
+        subject = None if members.subject == _NULL else subject_digest(decode_string(members.subject) or "")
+        key = None if members.ordering_key == _NULL else check_ordering_key(decode_string(members.ordering_key) or "")
+        schema = None if members.schema == _NULL else parse_schema_name(decode_string(members.schema) or "")
     except (InvalidSubject, InvalidOrderingKey) as error:
         name = "subject" if isinstance(error, InvalidSubject) else "ordering_key"
         return Problem(ErrorCode.MALFORMED, f"Invalid `{name}`. {error}.")
-    except InvalidEventType as error:
-        return Problem(ErrorCode.MALFORMED, f"Invalid type: {error}.")
+    except (InvalidEventType, InvalidSchemaName) as error:
+        name = "type" if isinstance(error, InvalidEventType) else "`schema`"
+        return Problem(ErrorCode.MALFORMED, f"Invalid {name}: {error}.")
     except InvalidIdempotencyKey:
         return _BAD_ID
     if not payload:
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
-    return BatchEvent(
-        members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant, subject, key
-    )
+    tenant = None if members.tenant is msgspec.UNSET else members.tenant
+    return BatchEvent(members.type, event_id, payload, tenant, subject, key, schema)
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
@@ -204,18 +211,19 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
     event_type, event_id = decode_string(members.type), decode_string(members.event_id)
     if not event_type:
         return _NO_TYPE
-    if event_id is None and members.event_id:
+    if event_id is None and members.event_id != _NULL:
         return _BAD_ID
     tenant = decode_string(members.tenant)
     if tenant is None and members.tenant:
         return _BAD_TENANT
     return _EventFields(
         event_type,
-        msgspec.UNSET if event_id is None else event_id,
+        event_id,
         members.payload,
         msgspec.UNSET if tenant is None else tenant,
         members.subject,
         members.ordering_key,
+        members.schema,
     )
 
 

@@ -23,6 +23,7 @@ from relay.web.problems import ErrorCode, reject
 
 CONTENT_TYPE = b"content-type"
 CONTENT_LENGTH = b"content-length"
+CONTENT_DIGEST = b"relay-content-digest"
 CONTENT_ENCODING = b"content-encoding"
 TRANSFER_ENCODING = b"transfer-encoding"
 EVENT_TYPE = b"relay-event-type"
@@ -47,6 +48,7 @@ _INGEST_HEADERS = frozenset(
     {
         CONTENT_TYPE,
         CONTENT_LENGTH,
+        CONTENT_DIGEST,
         CONTENT_ENCODING,
         TRANSFER_ENCODING,
         EVENT_TYPE,

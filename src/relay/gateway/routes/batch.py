@@ -19,6 +19,7 @@ from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
 from relay.gateway.parsing.batch import BatchCloudEvent, BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.gateway.parsing.cloudevents import STRUCTURED_CONTENT_TYPE, is_cloudevents_batch
+from relay.gateway.parsing.digest import check_digest
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
@@ -53,7 +54,7 @@ VALIDATION_TIMEOUT_SECONDS = 10.0
 _SINGLE_EVENT_HEADERS = {
     IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event its own id instead.",
     EVENT_TYPE: "A batch cannot have a Relay-Event-Type header. Give each event a `type` instead.",
-    SCHEMA: "A batch cannot have a Relay-Schema header. Each event is validated against its type's latest schema.",
+    SCHEMA: "A batch cannot have a Relay-Schema header. Give each event a `schema` instead.",
     CLOUDEVENT: "A batch cannot have ce- headers. Send CloudEvents as application/cloudevents-batch+json.",
 }
 
@@ -74,7 +75,9 @@ class BatchHandler(IngestHandler):
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
         options = read_options(headers)
-        body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
+        body = authenticated.body
+        if body is None:
+            body = check_digest(headers, await self._body_reader.read(request_body))
         limit, sleep = self._max_payload_bytes, self._runtime.sleep
         elements = await read_cloudevents(body, limit, sleep) if is_cloudevents else parse_batch(body, limit)
         del body
@@ -217,6 +220,7 @@ def _posted_event(
             "application/json",
             element.payload,
             with_ordering_key(forwarded, element.ordering_key or ordering_key),
+            requested_schema=element.schema,
             subject_digest=element.subject_digest or subject,
         )
     if isinstance(element, BatchCloudEvent):

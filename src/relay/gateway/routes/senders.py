@@ -13,6 +13,7 @@ from msgspec import structs
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
 from relay.domain.auth.tenants import Customer
+from relay.gateway.parsing.digest import check_digest
 from relay.gateway.parsing.headers import Headers
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.errors import StoreUnavailable
@@ -50,10 +51,12 @@ class IngestAuth:
         self, peer: Peer | None, headers: Headers, request_body: RequestBody, body_reader: BodyReader
     ) -> Authenticated:
         """Identify the sender. Raise `ProblemError` unless it has a valid credential with the ingest scope."""
+
+        async def read_signed_body() -> bytes:
+            return check_digest(headers, await body_reader.read(request_body))
+
         try:
-            authenticated = await self._authenticator.authenticate(
-                peer, headers, lambda: body_reader.read(request_body)
-            )
+            authenticated = await self._authenticator.authenticate(peer, headers, read_signed_body)
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         require_scope(authenticated.caller, Scope.INGEST)

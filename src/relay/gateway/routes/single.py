@@ -18,6 +18,7 @@ from relay.gateway.parsing.cloudevents import (
     read_cloudevents_content_type,
     read_mode,
 )
+from relay.gateway.parsing.digest import check_digest
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     EVENT_TYPE,
@@ -100,7 +101,7 @@ class EventHandler(IngestHandler):
         options = read_options(headers)
         key = event_id = read_idempotency_key(headers)
         if request.payload is None:
-            request.payload = await self._body_reader.read(request.body)
+            request.payload = check_digest(headers, await self._body_reader.read(request.body))
         payload = request.payload
         forwarded = options.trace_context
         if request.trace is not None:

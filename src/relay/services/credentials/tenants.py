@@ -11,8 +11,16 @@ from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalSettings
-from relay.domain.auth.source_names import check_tenant_id
-from relay.domain.auth.tenants import ID_PREFIX, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
+from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_tenant_id
+from relay.domain.auth.tenants import (
+    ID_PREFIX,
+    InvalidTenant,
+    TenantConfig,
+    TenantKind,
+    Unrouted,
+    check_config,
+    check_uid,
+)
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
 from relay.services.credentials.tenant_models import (
@@ -24,7 +32,7 @@ from relay.services.credentials.tenant_models import (
     TenantShown,
 )
 from relay.services.endpoints.defaults import changed_defaults
-from relay.services.parsing import invalid_field, not_found
+from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.web import paging
@@ -33,6 +41,9 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 
 _BY_ID = paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode()))
 
+_MAX_PUT_RACES = 5
+
+_NEEDS_ORGANIZATION = "To create a customer, use an organization's key or name the organization in Relay-Tenant."
 _TAKEN = {
     "id": "A current or removed tenant already has this id.",
     "uid": "Another customer of this organization already has this uid.",
@@ -47,6 +58,43 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
         raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
     tenant, config = new.id or ID_PREFIX + ctx.new_id().hex, _with_fields(ctx, _initial_config(ctx, new), new)
     return await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
+
+
+@command()
+async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tuple[TenantShown, bool]:
+    """Create or update the customer with this uid, and return whether it is new. A customer's id only updates."""
+    require_manager(ctx)
+
+    def apply(config: TenantConfig) -> TenantConfig:
+        if config.kind is not TenantKind.CUSTOMER:
+            raise invalid_field("kind", "This tenant is not a customer. Use PATCH to change it.")
+        if "uid" in change.model_fields_set and change.uid != config.uid:
+            raise invalid_field("uid", "The uid differs from the customer's. Omit it, or use PATCH to change it.")
+        return _with_fields(ctx, config, change)
+
+    initial = None if reference.startswith(ID_PREFIX) else _initial_customer(ctx, reference)
+    for _ in range(_MAX_PUT_RACES):
+        try:
+            if initial is None:
+                tenant = await find_tenant(ctx, parse_tenant_id(reference))
+            elif found := await ctx.tenants.get(reference, ctx.tenant):
+                tenant = found
+            else:
+                return TenantShown.of(await ctx.tenants.create(ID_PREFIX + ctx.new_id().hex, apply(initial))), True
+            return TenantShown.of(await ctx.tenants.change(tenant.id, apply)), False
+        except (NameTaken, NoSuchTenant):
+            continue  # Another request created or deleted the customer after the lookup.
+    raise reject(ErrorCode.OVERLOADED, "Other requests keep creating and deleting this customer. Try again.")
+
+
+def _initial_customer(ctx: Context, uid: str) -> TenantConfig:
+    try:
+        check_uid(uid)
+    except InvalidName as error:
+        raise invalid_field("uid", f"Invalid uid in the path: {error}.") from None
+    if not ctx.is_organization:
+        raise invalid_field("uid", _NEEDS_ORGANIZATION)
+    return TenantConfig(uid[:MAX_NAME_LENGTH], TenantKind.CUSTOMER, ctx.tenant, uid, unrouted=Unrouted.CLOSE)
 
 
 @query()
@@ -142,8 +190,7 @@ def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
         require_scope(ctx.caller, Scope.OPERATOR)
         return TenantConfig(new.name, kind)
     if not ctx.is_organization:
-        detail = "To create a customer, use an organization's key or name the organization in Relay-Tenant."
-        raise invalid_field("uid" if new.kind is None else "kind", detail)
+        raise invalid_field("uid" if new.kind is None else "kind", _NEEDS_ORGANIZATION)
     return TenantConfig(new.name, kind, parent=ctx.tenant, unrouted=Unrouted.CLOSE)
 
 
