@@ -15,6 +15,7 @@ from typing import Any, Self, TypeVar, cast
 import httpx
 
 from relay_client._connections import DefaultAsyncClient, DefaultClient, isolate
+from relay_client._consumer import consume
 from relay_client._errors import APIError
 from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message
@@ -153,7 +154,7 @@ class Relay:
         if inspect.iscoroutinefunction(handler):
             raise TypeError("An async handler needs AsyncRelay.")
         stopped = stop.is_set if stop else lambda: False
-        self._run(self._operations.consume(endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+        self._run(consume(self._operations, endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
 
     def close(self) -> None:
         if self._owns_http:
@@ -294,7 +295,7 @@ class AsyncRelay:
         visibility_seconds: float = 30,
     ) -> None:
         stopped = stop.is_set if stop else lambda: False
-        await self._run(self._operations.consume(endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+        await self._run(consume(self._operations, endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
 
     async def aclose(self) -> None:
         if self._owns_http:

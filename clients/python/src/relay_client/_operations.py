@@ -15,7 +15,6 @@ from collections.abc import Callable, Generator, Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
 from email.utils import mktime_tz, parsedate_tz
-from functools import partial
 from hashlib import sha256
 from typing import Any, TypeAlias, TypeVar
 from urllib.parse import quote
@@ -142,41 +141,6 @@ class Operations:
     ) -> Operation[None]:
         if leases := [message.lease for message in messages]:
             yield from self._pull(endpoint_id, action, {"leases": leases, **options})
-
-    def consume(
-        self,
-        endpoint_id: str,
-        handler: Callable[[Message], object],
-        stopped: Callable[[], bool],
-        limit: int,
-        wait: float,
-        visibility: float,
-    ) -> Operation[None]:
-        while not stopped():
-            try:
-                messages = yield from self.receive(endpoint_id, limit, wait, visibility)
-                yield from self._handle(endpoint_id, handler, messages, visibility)
-            except RelayError as error:
-                if not error.retryable:
-                    raise
-                log.warning("Could not pull from %s, and will try again: %s", endpoint_id, error)
-                yield min(error.retry_after or 1.0, MAX_RETRY_AFTER_SECONDS)
-
-    def _handle(
-        self, endpoint_id: str, handler: Callable[[Message], object], messages: list[Message], visibility: float
-    ) -> Operation[None]:
-        leased_at = time.monotonic()
-        for index, message in enumerate(messages):
-            if time.monotonic() - leased_at > visibility / 10:
-                leased_at = time.monotonic()
-                yield from self.update_leases(endpoint_id, "extend", messages[index:], visibility_seconds=visibility)
-            action = "ack"
-            try:
-                yield partial(handler, message)
-            except Exception:
-                log.exception("The handler failed on delivery %s.", message.delivery_id)
-                action = "nack"
-            yield from self.update_leases(endpoint_id, action, [message])
 
     def _pull(self, endpoint_id: str, action: str, options: Mapping[str, object]) -> Operation[Any]:
         request = self._build("POST", f"/v1/endpoints/{quote(endpoint_id, safe='')}/{action}", encode(options), {})
