@@ -2,9 +2,16 @@
 
 # ruff: noqa: PLC0415 - only the slow tests pay for importing SQLAlchemy and Django
 
-from contextlib import asynccontextmanager, contextmanager, suppress
+import asyncio
+import inspect
+import sqlite3
+from contextlib import asynccontextmanager, closing, contextmanager, suppress
+from datetime import UTC, datetime
+from fractions import Fraction
 from urllib.parse import quote, urlencode
 
+import aiosqlite
+import asyncpg
 import psycopg
 import pytest
 
@@ -66,7 +73,6 @@ async def with_async_psycopg(dsn):
 
 @asynccontextmanager
 async def with_async_sqlalchemy(dsn):
-    import asyncpg
     from sqlalchemy import NullPool
     from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
@@ -75,6 +81,12 @@ async def with_async_sqlalchemy(dsn):
     )
     async with AsyncSession(engine) as session, session.begin():
         yield session, await session.connection()
+
+
+@asynccontextmanager
+async def with_asyncpg(dsn):
+    async with asyncpg.create_pool(dsn, min_size=1) as pool, pool.acquire() as connection, connection.transaction():
+        yield (connection,)
 
 
 def slow(transaction):
@@ -103,7 +115,7 @@ def test_only_a_commit_counts(db, shared_dsn, transaction):
     assert_stored(db, keys)
 
 
-@pytest.mark.parametrize("transaction", [with_async_psycopg, slow(with_async_sqlalchemy)])
+@pytest.mark.parametrize("transaction", [with_async_psycopg, with_asyncpg, slow(with_async_sqlalchemy)])
 async def test_only_an_async_commit_counts(db, shared_dsn, transaction):
     with suppress(Rollback):
         async with transaction(shared_dsn) as handles:
@@ -134,3 +146,65 @@ def test_the_forwarder_accepts_a_sqlalchemy_url(db, shared_dsn):
     url = "postgresql+psycopg://?" + urlencode(psycopg.conninfo.conninfo_to_dict(shared_dsn), quote_via=quote)
     with Relay("http://127.0.0.1") as relay:  # The outbox is empty, so nothing is sent.
         assert outbox.forward(url, relay, once=True) == 0
+
+
+def test_an_envelope_and_an_encoder_shape_the_stored_bytes(db):
+    options = {"envelope": True, "idempotency_key": "k", "encoder": str}
+    with pytest.raises(ValueError, match="timestamp"):
+        outbox.enqueue(db, "a", {}, **options)
+    outbox.enqueue(db, "a", Fraction(1, 3), timestamp=datetime(2026, 1, 2, tzinfo=UTC), **options)
+    expected = b'{"type":"a","timestamp":"2026-01-02T00:00:00Z","data":"1/3"}'
+    assert db.execute("select payload from relay_outbox").fetchall() == [(expected,)]
+
+
+@pytest.mark.parametrize("driver", ["psycopg", "sqlite3"])
+def test_a_claim_warns_only_outside_a_transaction(db, driver):
+    with closing(db if driver == "psycopg" else sqlite3.connect(":memory:", isolation_level=None)) as connection:
+        inbox.create_table(connection)
+        with pytest.raises(inbox.NoTransactionWarning):  # A warning that is an error must not record the claim.
+            inbox.claim(connection.cursor(), "a")
+        with pytest.warns(inbox.NoTransactionWarning) as caught:
+            assert inbox.claim(connection, "a")
+        assert caught[0].filename == __file__
+        connection.execute("begin")
+        assert not inbox.claim(connection, "a")
+
+
+@pytest.mark.parametrize(
+    "connect",
+    [
+        asyncpg.connect,
+        lambda dsn: psycopg.AsyncConnection.connect(dsn, autocommit=True),
+        lambda _: aiosqlite.connect(":memory:", isolation_level=None),
+    ],
+    ids=["asyncpg", "psycopg", "aiosqlite"],
+)
+async def test_an_async_claim_needs_a_transaction_and_an_await(db, shared_dsn, connect):
+    connection = await connect(shared_dsn)
+    try:
+        await inbox.create_table(connection)
+        with pytest.raises(TypeError):
+            bool(inbox.claim(connection, "a"))
+        with pytest.warns(inbox.NoTransactionWarning) as caught:
+            assert await inbox.claim(connection, "a")
+        assert caught[0].filename == __file__
+        await connection.execute("begin")
+        claim = inbox.claim(connection, "a")
+        assert inspect.iscoroutine(claim)
+        assert await asyncio.create_task(claim) is False
+    finally:
+        await connection.close()
+
+
+async def test_a_pool_is_rejected(shared_dsn):
+    async with asyncpg.create_pool(shared_dsn, min_size=0) as pool:
+        with pytest.raises(TypeError):
+            outbox.enqueue(pool, "a", {})
+
+
+def test_only_a_commit_counts_on_sqlite():
+    with closing(sqlite3.connect(":memory:")) as connection:
+        outbox.create_table(connection)
+        outbox.enqueue(connection, "a", {})
+        connection.rollback()
+        assert_stored(connection, [outbox.enqueue(connection, "a", "%s :a\0")])

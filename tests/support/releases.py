@@ -32,10 +32,10 @@ RELEASES = [
 class ReleasedCode:
     """A release's source, unpacked into a directory."""
 
-    def __init__(self, release, directory):
+    def __init__(self, release, directory, path="src"):
         self.release = release
-        self._source = str(directory / "src")
-        command = ["git", "archive", "--format=zip", "-0", release.commit, "src"]
+        self._source = str(directory / path)
+        command = ["git", "archive", "--format=zip", "-0", release.commit, path]
         archive = subprocess.run(command, cwd=ROOT, capture_output=True, timeout=TIMEOUT_SECONDS, check=False)
         if archive.returncode:
             pytest.skip(f"missing tool: the Git history of {release.version}; run `git fetch --unshallow`")

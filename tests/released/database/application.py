@@ -22,14 +22,16 @@ def write(scenario, dsn):
     with psycopg.connect(dsn, autocommit=True) as db, Relay(str(scenario.client.base_url), key) as relay:
         outbox.create_table(db)
         inbox.create_table(db)
-        inbox.claim(db, "seen")
+        with db.transaction():
+            inbox.claim(db, "seen")
 
         def enqueue(event, ordering_key="cart-1"):
             options = {"tenant": TENANT, "idempotency_key": event.get("event_id"), "ordering_key": ordering_key}
             return outbox.enqueue(db, event["type"], event["payload"].encode(), subject="ada", **options)
 
         # Relay rejects the first row, which blocks the second.
-        held = [enqueue({"type": kind, "payload": "{}"}, "cart-2") for kind in ("invalid on purpose", "cart.held")]
+        held = [enqueue({"type": kind, "payload": "{}"}, "cart-2") for kind in ("cart.bad", "cart.held")]
+        db.execute("update relay_outbox set type = 'invalid on purpose' where type = 'cart.bad'")
         # The first event is forwarded and then stored again, as if the forwarder had crashed before deleting it.
         events[0]["event_id"] = enqueue(events[0])
         assert outbox.forward(dsn, relay, once=True) == 1

@@ -51,8 +51,9 @@ async def test_the_command_forwards_only_committed_events(db, shared_dsn, runnin
 @pytest.mark.slow
 async def test_a_rejected_row_blocks_only_its_key(db, shared_dsn, running, relay, receiver):
     add_endpoint(running.gateway, receiver.url(), ordering="endpoint")
-    for number, (event_type, key) in enumerate([("a", "k"), ("not a type", "k"), ("a", "k"), ("a", "j"), ("a", None)]):
+    for number, (event_type, key) in enumerate([("a", "k"), ("bad", "k"), ("a", "k"), ("a", "j"), ("a", None)]):
         outbox.enqueue(db, event_type, number, ordering_key=key)
+    db.execute("update relay_outbox set type = 'not a type' where type = 'bad'")
     outbox.enqueue(db, "huge", "x" * 20_000_000)
     outbox.enqueue(db, "large", "x" * 2_000_000)
     outbox.enqueue(db, "foreign", {}, tenant="nobody")

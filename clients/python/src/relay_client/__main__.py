@@ -5,24 +5,54 @@ from __future__ import annotations
 import argparse
 import logging
 import os
+import re
 import signal
 import sys
 import threading
+from typing import NoReturn
+
+import httpx
 
 from relay_client import Relay, RelayError, inbox, outbox
-from relay_client._database import libpq_url
 from relay_client._operations import log
 
 
+class _Parser(argparse.ArgumentParser):
+    """A parser whose errors do not repeat a misplaced database URL."""
+
+    def error(self, message: str) -> NoReturn:
+        if message.startswith(("unrecognized arguments", "ambiguous option")):
+            problem, _, arguments = message.partition(":")
+            message = " ".join([problem, *re.findall(r"(?<= )--[a-z-]+", arguments)])
+        super().error(re.sub(r"""(?s):? ['"].*[:=@].*""", "", message))
+
+
+def positive_integer(text: str) -> int:
+    if not 0 < int(text) < 2**63:
+        raise ValueError(text)
+    return int(text)
+
+
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="relay-outbox", description="Forward a transactional outbox to Relay.")
+    parser = _Parser(prog="relay-outbox", description="Forward a transactional outbox to Relay.")
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("schema", help="print the SQL that creates the outbox and inbox tables")
     create = commands.add_parser("create-tables", help="create the outbox and inbox tables unless they exist")
     forward = commands.add_parser(
         "forward", help="post committed events to Relay", epilog="The API key is read from RELAY_API_KEY."
     )
-    for command in (create, forward):
+    status = commands.add_parser("status", help="count the rows, and list the rejected ones")
+    status.add_argument("--json", action="store_true", help="print JSON")
+    status.add_argument("--limit", type=positive_integer, default=20, help="rejected rows to list (default: 20)")
+    retry = commands.add_parser("retry", help="make the forwarder post rejected rows again now")
+    discard = commands.add_parser("discard", help="delete rejected rows, so that their events are never sent")
+    for command in (retry, discard):
+        rows = command.add_mutually_exclusive_group(required=True)
+        rows.add_argument("ids", nargs="*", type=positive_integer, default=[], metavar="ID", help="rows from `status`")
+        rows.add_argument("--tenant", help="every rejected row of this tenant")
+        rows.add_argument("--all", action="store_true", help="every rejected row")
+    discard.add_argument("--blocked", action="store_true", help="also match rows that wait behind a rejected row")
+    for command in (create, forward, status, retry, discard):
         command.add_argument(
             "--database-url",
             default=os.environ.get("DATABASE_URL"),
@@ -54,6 +84,23 @@ def _forward(args: argparse.Namespace) -> None:
     log.info("Stopped after forwarding %d events.", count)
 
 
+def _run(args: argparse.Namespace) -> None:
+    from relay_client import _outbox_commands as commands  # noqa: PLC0415 - psycopg is optional
+
+    url = args.database_url
+    match args.command:
+        case "forward":
+            _forward(args)
+        case "create-tables":
+            commands.create_tables(url)
+        case "status":
+            sys.stdout.write(commands.status(url, args.limit, as_json=args.json) + "\n")
+        case "retry":
+            sys.stdout.write(commands.retry(url, args.ids, args.tenant) + "\n")
+        case _:
+            sys.stdout.write(commands.discard(url, args.ids, args.tenant, blocked=args.blocked) + "\n")
+
+
 def main() -> None:
     args = _parser().parse_args()
     if args.command == "schema":
@@ -64,12 +111,9 @@ def main() -> None:
     except ImportError:
         sys.exit("This command needs psycopg. Install it with: pip install 'psycopg[binary]'")
     try:
-        if args.command == "forward":
-            _forward(args)
-        else:
-            with psycopg.connect(libpq_url(args.database_url), connect_timeout=10) as connection:
-                outbox.create_table(connection)
-                inbox.create_table(connection)
+        _run(args)
+    except httpx.InvalidURL:  # Its message can quote part of a password.
+        sys.exit("Error: Relay's URL is malformed. Check --url or RELAY_URL.")
     except psycopg.errors.UndefinedTable:
         sys.exit("This database has no outbox. Check --database-url, or run: relay-outbox create-tables")
     except (psycopg.Error, RelayError, ValueError) as error:

@@ -4,21 +4,28 @@
 - Each pass starts at the oldest row. IDs do not commit in order, so a saved position would skip rows.
 - A request has at most one row of each ordering key. Relay accepts or rejects each event of a batch independently, so a
   second row could overtake a first one that failed.
-- An advisory lock makes forwarders take turns, so that they do not post the same rows.
+- Rejected rows are retried in passes of their own, so that no number of them can fill the batches of pending rows.
 """
 
 from __future__ import annotations
 
 import threading
 import time
-from dataclasses import replace
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from typing import cast
 
 import psycopg
 
+from relay_client import _outbox_sql as sql
 from relay_client._client import Relay
-from relay_client._errors import APIError, RateLimitError, RelayError
+from relay_client._errors import APIError, NotFoundError, PermissionDeniedError, RateLimitError, RelayError
+from relay_client._forwarder_connection import ForwarderConnection
 from relay_client._models import Accepted, Event
 from relay_client._operations import MAX_RETRY_AFTER_SECONDS, backoff, log
+from relay_client._outbox_rows import to_event
 from relay_client._payload import InvalidPayload
 
 PASS_SECONDS = 2.0
@@ -26,41 +33,50 @@ PASS_SECONDS = 2.0
 
 PASS_BYTES = 4 * 1024 * 1024
 
-# The timeouts free the lock if its holder freezes, and bound the wait for it.
-_LOCK = """
-set transaction isolation level read committed;
-set local idle_in_transaction_session_timeout = '2min';
-set local statement_timeout = '3min';
-select pg_advisory_xact_lock(hashtext('relay_outbox'), 'relay_outbox'::regclass::oid::int)
-"""
-
-_SELECT = """
-select id, type, payload, tenant, idempotency_key, ordering_key, subject
-from (
-    select *, sum(octet_length(payload)) over (order by id) - octet_length(payload) as bytes_before
-    from relay_outbox as pending
-    where rejected_at is null
-      and coalesce(tenant, '') <> all (%(paused)s::text[])
-      and not exists (
-          select from relay_outbox as rejected
-          where rejected.rejected_at is not null and rejected.ordering_key = pending.ordering_key
-            and rejected.tenant is not distinct from pending.tenant and rejected.id < pending.id)
-    order by id
-    limit %(rows)s
-) as oldest
-where bytes_before < %(bytes)s
-order by id
-"""
+# `InternalError` includes a read-only server and a transaction that the server ended for idling.
+_OUTAGES = (psycopg.OperationalError, psycopg.InternalError, RelayError)
 
 Result = Accepted | APIError | InvalidPayload
+
+
+@dataclass(slots=True)
+class _Pass:
+    """The rows and results of one transaction. Tenants are named as in the rows, with "" for the default."""
+
+    is_retry: bool
+    rows: dict[int, Event] = field(default_factory=dict)
+    accepted: int = 0
+    unknown_tenants: dict[str, float] = field(default_factory=dict)
+    """The tenants that the API key cannot reach, and the seconds until their next retry."""
+
+    def backlogs(self, batch_size: int) -> tuple[set[str], set[str]]:
+        """Return the unknown tenants and the ordering keys that took over a tenth of a full batch."""
+        size = sum(len(cast("bytes", event.payload)) for event in self.rows.values())
+        if len(self.rows) < batch_size and size < PASS_BYTES:
+            return set(), set()
+        share = len(self.rows) / 10
+        tenants = Counter(event.tenant or "" for event in self.rows.values())
+        keys = Counter(event.ordering_key for event in self.rows.values())
+        return (
+            {tenant for tenant in self.unknown_tenants if tenants[tenant] > share},
+            {key for key, count in keys.items() if key and count > max(share, 10)},  # Each row needs its own request.
+        )
 
 
 class Forwarder:
     """The state of one call of `outbox.forward`."""
 
     def __init__(
-        self, relay: Relay, batch_size: int, poll_seconds: float, stop: threading.Event, *, once: bool
+        self,
+        db: ForwarderConnection,
+        relay: Relay,
+        batch_size: int,
+        poll_seconds: float,
+        stop: threading.Event,
+        *,
+        once: bool,
     ) -> None:
+        self._db = db
         self._relay = relay
         # Retry in the next pass, instead of sleeping inside a transaction.
         self._operations = replace(relay._operations, max_retries=0)
@@ -68,17 +84,22 @@ class Forwarder:
         self._poll_seconds = poll_seconds
         self._stop = stop
         self._once = once
-        self._paused_until: dict[str, float] = {}  # by tenant, with "" for the default
+        self._started: datetime | None = None  # by the database's clock
+        self._next_retry = 0.0
+        self._paused_until: dict[str, float] = {}  # by tenant, for all rows
+        self._unknown_until: dict[str, float] = {}  # by tenant, for rejected rows
+        self._yielding_tenants: set[str] = set()
+        self._yielding_keys: set[str] = set()
         self._accepted = 0
         self._failures = 0
 
-    def run(self, database_url: str) -> int:
+    def run(self) -> int:
         while not self._stop.is_set():
             try:
-                with psycopg.connect(database_url, autocommit=True, prepare_threshold=None, connect_timeout=10) as db:
-                    self._poll(db)
+                with self._db.open():
+                    self._poll()
                 break
-            except (psycopg.OperationalError, psycopg.errors.IdleInTransactionSessionTimeout, RelayError) as error:
+            except _OUTAGES as error:
                 if self._once:
                     raise
                 log.warning("Could not forward events, and will try again: %s", error)
@@ -87,70 +108,122 @@ class Forwarder:
                 self._failures += 1
         return self._accepted
 
-    def _poll(self, db: psycopg.Connection) -> None:
+    def _poll(self) -> None:
         while not self._stop.is_set():
-            found_rows = self._pass(db)
+            self._paused_until = _unexpired(self._paused_until)
+            retried = (self._once or time.monotonic() >= self._next_retry) and self._retry_rejected()
+            has_more = self._forward_pending()
             self._failures = 0
-            if not found_rows:
+            if not (retried or has_more):
                 if self._once and not self._paused_until:
                     return
                 self._stop.wait(self._poll_seconds)
 
-    def _pass(self, db: psycopg.Connection) -> bool:
-        """Forward the oldest rows in one transaction, and return whether there were any."""
-        failure, accepted = None, 0
-        with db.transaction():
-            db.execute(_LOCK)
-            pending = self._select(db)
-            found_rows = bool(pending)
-            deadline = time.monotonic() + PASS_SECONDS
-            try:
-                while pending and time.monotonic() < deadline:
-                    accepted += self._forward_heads(db, pending)
-            except RelayError as error:
-                failure = error  # Commit the progress so far.
-        self._accepted += accepted
-        if accepted:
-            log.info("Forwarded %d events.", accepted)
+    def _forward_pending(self) -> bool:
+        """Forward the oldest pending rows, and return whether there may be more.
+
+        Unknown tenants and ordering keys with a backlog are skipped until the rows behind them have had a pass.
+        """
+        skipped = self._yielding_tenants or self._yielding_keys
+        done = self._pass(is_retry=False)
+        tenants, keys = done.backlogs(self._batch_size)
+        if tenants or keys:
+            self._yielding_tenants |= tenants
+            self._yielding_keys |= keys
+        else:
+            self._yielding_tenants, self._yielding_keys = set(), set()
+        return bool(done.rows or skipped)
+
+    def _retry_rejected(self) -> bool:
+        """Retry the rejected rows that are due, and return whether there were any."""
+        started = time.monotonic()
+        self._unknown_until = _unexpired(self._unknown_until)
+        try:
+            done = self._pass(is_retry=True)
+        except RelayError:
+            self._next_retry = time.monotonic() + 10  # These rows may be the cause, so let the others go first.
+            raise
+        now = time.monotonic()
+        # One batch shows that a tenant is still unknown, however many rows it has.
+        self._unknown_until |= {tenant: now + delay for tenant, delay in done.unknown_tenants.items()}
+        # Retries that achieve nothing get a fifth of the time.
+        self._next_retry = now if done.accepted else now + min(4 * (now - started), 60) + (0 if done.rows else 1)
+        return bool(done.rows)
+
+    def _pass(self, *, is_retry: bool) -> _Pass:
+        """Forward one batch of rows in one transaction."""
+        current, failure = _Pass(is_retry), None
+        if (now := self._db.begin()) is None:
+            return current
+        self._started = self._started or now
+        current.rows = self._select_retries() if is_retry else self._select_pending()
+        pending, deadline = dict(current.rows), time.monotonic() + PASS_SECONDS
+        try:
+            while pending and time.monotonic() < deadline:
+                self._forward_heads(current, pending)
+        except RelayError as error:
+            failure = error  # Commit the progress so far.
+        self._db.commit()
+        self._accepted += current.accepted
+        if current.accepted:
+            log.info("Forwarded %d events.", current.accepted)
         if failure:
             raise failure
-        return found_rows
+        return current
 
-    def _select(self, db: psycopg.Connection) -> dict[int, Event]:
-        now = time.monotonic()
-        self._paused_until = {tenant: until for tenant, until in self._paused_until.items() if until > now}
-        params = {"paused": list(self._paused_until), "rows": self._batch_size, "bytes": PASS_BYTES}
-        return {
-            row_id: Event(kind, payload, tenant=tenant, idempotency_key=key, ordering_key=ordering_key, subject=subject)
-            for row_id, kind, payload, tenant, key, ordering_key, subject in db.execute(_SELECT, params, binary=True)
-        }
+    def _select_pending(self) -> dict[int, Event]:
+        return self._select(sql.SELECT_PENDING, self._yielding_tenants, skipped_keys=list(self._yielding_keys))
 
-    def _forward_heads(self, db: psycopg.Connection, pending: dict[int, Event]) -> int:
-        """Post the first row of each ordering key, and return the number accepted.
+    def _select_retries(self) -> dict[int, Event]:
+        rows = self._select(sql.SELECT_RETRIES, self._unknown_until, started=self._started, repeat=not self._once)
+        keys = [event.ordering_key for event in rows.values() if event.ordering_key is not None]
+        if not keys:
+            return rows
+        # A pending row can precede a rejected one, if it committed late or was retried by hand.
+        heads = {row_id for (row_id,) in self._db.query(sql.SELECT_HEADS, keys=keys, last=max(rows))}
+        return {row_id: event for row_id, event in rows.items() if event.ordering_key is None or row_id in heads}
 
-        Remove those rows from `pending`, along with the rows that must now wait.
-        """
+    def _select(self, statement: str, skipped_tenants: Iterable[str], **params: object) -> dict[int, Event]:
+        tenants = [*self._paused_until, *skipped_tenants]
+        rows = self._db.query(statement, skipped_tenants=tenants, rows=self._batch_size, bytes=PASS_BYTES, **params)
+        return {row[0]: to_event(row[1:]) for row in rows}
+
+    def _forward_heads(self, current: _Pass, pending: dict[int, Event]) -> None:
+        """Post the first row of each ordering key. Remove them from `pending`, with the rows that must now wait."""
         heads: dict[object, int] = {}
         for row_id, event in pending.items():
             heads.setdefault(_sequence(row_id, event), row_id)
         events = [pending.pop(row_id) for row_id in heads.values()]
-        accepted, blocked = [], set()
+        accepted, rejected, blocked = [], {}, set()
         for (sequence, row_id), event, result in zip(heads.items(), events, self._post(events), strict=True):
             if isinstance(result, Accepted):
                 accepted.append(row_id)
+                self._unknown_until.pop(event.tenant or "", None)
                 continue
             blocked.add(sequence)
             if isinstance(result, APIError) and (result.retryable or result.status == 401):
                 self._pause(event.tenant or "", result)
             else:
-                log.error("Outbox row %d was rejected: %s", row_id, result)
-                reason = str(result).replace("\0", "\\0").encode(errors="backslashreplace").decode()
-                db.execute("update relay_outbox set rejected_at = now(), error = %s where id = %s", (reason, row_id))
-        db.execute("delete from relay_outbox where id = any (%s)", (accepted,))
+                rejected[row_id] = result
+        if rejected:
+            self._reject(current, rejected)
+        self._db.query(sql.DELETE, ids=accepted)
+        current.accepted += len(accepted)
         for row_id, event in list(pending.items()):
             if _sequence(row_id, event) in blocked or (event.tenant or "") in self._paused_until:
                 del pending[row_id]
-        return len(accepted)
+
+    def _reject(self, current: _Pass, errors: dict[int, APIError | InvalidPayload]) -> None:
+        reasons = [
+            str(each).replace("\0", "\\0").encode(errors="backslashreplace").decode() for each in errors.values()
+        ]
+        for row_id, delay in self._db.query(sql.REJECT, ids=list(errors), errors=reasons, started=self._started):
+            if isinstance(errors[row_id], NotFoundError | PermissionDeniedError):
+                current.unknown_tenants[current.rows[row_id].tenant or ""] = delay.total_seconds()
+            if not current.is_retry:
+                log.error("Outbox row %d was rejected: %s", row_id, errors[row_id])
+        if current.is_retry:
+            log.warning("%d outbox rows were rejected again (see `relay-outbox status`): %s", len(errors), reasons[0])
 
     def _pause(self, tenant: str, error: APIError) -> None:
         """Skip a tenant's rows for a while, so that its rate limit does not delay other tenants."""
@@ -177,6 +250,11 @@ class Forwarder:
                 return [error]
         middle = len(events) // 2
         return self._post(events[:middle]) + self._post(events[middle:])
+
+
+def _unexpired(deadlines: dict[str, float]) -> dict[str, float]:
+    now = time.monotonic()
+    return {tenant: until for tenant, until in deadlines.items() if until > now}
 
 
 def _sequence(row_id: int, event: Event) -> object:

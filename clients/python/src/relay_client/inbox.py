@@ -1,17 +1,22 @@
 """An inbox: drop duplicate deliveries inside the receiver's own PostgreSQL transaction.
 
-`connection` is a connection, session or cursor of psycopg, SQLAlchemy or Django. If it is async, await the result.
-No function commits your transaction.
+`connection` is a connection, session or cursor of psycopg, asyncpg, SQLAlchemy, Django or SQLite. If it is async, await
+the result. No function commits your transaction.
 """
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
-from typing import Any, overload
+import re
+import sys
+import warnings
+from collections.abc import Coroutine, Generator
+from functools import partial
+from types import CoroutineType
+from typing import Any, NoReturn, overload
 
-from relay_client._database import AsyncConnection, check_text, execute
+from relay_client._database import AsyncConnection, Query, execute
 
-__all__ = ["SCHEMA", "claim", "create_table"]
+__all__ = ["SCHEMA", "NoTransactionWarning", "claim", "create_table"]
 
 SCHEMA = (
     """create table if not exists relay_inbox (
@@ -21,7 +26,25 @@ SCHEMA = (
 )
 """The statements that create the table, for use in a migration."""
 
-_INSERT = "insert into relay_inbox (id) values (%(id)s) on conflict do nothing returning 1"
+_SQLITE_SCHEMA = (
+    """create table if not exists relay_inbox (
+    id text not null primary key,
+    created_at datetime not null default current_timestamp
+)""",
+)
+
+# `created_at` has no default in a table that Django created without migrations.
+_INSERT = """insert into relay_inbox (id, created_at) values (%(id)s, current_timestamp)
+on conflict do nothing returning 1"""
+
+_NO_TRANSACTION = (
+    "inbox.claim was called outside a transaction, so the claim commits at once. If your handler then fails, the retry "
+    "is dropped as a duplicate and the event is lost. Claim and apply the event in one transaction."
+)
+
+
+class NoTransactionWarning(RuntimeWarning):
+    """`claim` was called outside a transaction, which can lose the event."""
 
 
 @overload
@@ -30,7 +53,7 @@ def create_table(connection: AsyncConnection) -> Coroutine[Any, Any, None]: ... 
 def create_table(connection: object) -> None: ...
 def create_table(connection: object) -> object:
     """Create the table `relay_inbox` unless it exists."""
-    return execute(connection, SCHEMA, {}, lambda _: None)
+    return execute(connection, Query(SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
 
 
 @overload
@@ -41,7 +64,54 @@ def claim(connection: object, delivery_id: str) -> object:
     """Record a delivery in the current transaction. Return True if it is new, and False if it is a duplicate.
 
     Apply the event in the same transaction, so that a rollback also undoes the claim. A concurrent duplicate waits for
-    the first transaction to end.
+    the first transaction to end. Outside a transaction, this issues a `NoTransactionWarning` first.
     """
-    check_text("delivery_id", delivery_id)
-    return execute(connection, [_INSERT], {"id": delivery_id}, lambda rows: rows == 1)
+    _check_id(delivery_id)
+    caller = sys._getframe(1)  # An async claim runs on another stack, where `stacklevel` cannot find the caller.
+    warn = partial(
+        warnings.warn_explicit,
+        _NO_TRANSACTION,
+        NoTransactionWarning,
+        caller.f_code.co_filename,
+        caller.f_lineno,
+        caller.f_globals.get("__name__", "<unknown>"),
+        caller.f_globals.setdefault("__warningregistry__", {}),
+    )
+    result = execute(connection, Query([_INSERT], {"id": delivery_id}, on_autocommit=warn), bool)
+    return result if isinstance(result, bool) else _PendingClaim(result)
+
+
+def _check_id(value: object) -> None:
+    """Reject a value that PostgreSQL cannot store or index, before it aborts the caller's transaction."""
+    if not isinstance(value, str):
+        raise TypeError(f"`delivery_id` must be a string, not {type(value).__name__}.")
+    if not value or re.search(r"[\x00\ud800-\udfff]", value) or len(value.encode()) > 1024:
+        raise ValueError("`delivery_id` must be 1 to 1,024 bytes of valid Unicode without NUL characters.")
+
+
+class _PendingClaim(Coroutine[Any, Any, bool]):
+    """A coroutine without a truth value. A plain one is true, so a missing `await` would let every duplicate in."""
+
+    __class__ = CoroutineType  # type: ignore[assignment]  # for callers that check `inspect.iscoroutine`
+
+    def __init__(self, coroutine: Coroutine[Any, Any, bool]) -> None:
+        self._coroutine = coroutine
+
+    def __bool__(self) -> NoReturn:
+        self._coroutine.close()
+        raise TypeError("This connection is async. Write `await inbox.claim(...)`.")
+
+    def __await__(self) -> Generator[Any, Any, bool]:
+        return self._coroutine.__await__()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._coroutine, name)
+
+    def send(self, value: Any) -> Any:
+        return self._coroutine.send(value)
+
+    def throw(self, *exception: Any) -> Any:
+        return self._coroutine.throw(*exception)
+
+    def close(self) -> None:
+        self._coroutine.close()

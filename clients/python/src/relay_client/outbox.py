@@ -1,7 +1,7 @@
 """A transactional outbox: store an event in your own PostgreSQL transaction, and forward it to Relay after the commit.
 
-`connection` is a connection, session or cursor of psycopg, SQLAlchemy or Django. If it is async, await the result.
-No function commits your transaction.
+`connection` is a connection, session or cursor of psycopg, asyncpg, SQLAlchemy, Django or SQLite. If it is async, await
+the result. No function commits your transaction.
 """
 
 # ruff: noqa: A002 - `type` is the name in Relay's API
@@ -10,11 +10,15 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Coroutine
+from datetime import datetime
 from typing import Any, overload
 
 from relay_client._client import Relay
-from relay_client._database import AsyncConnection, check_text, execute, libpq_url
-from relay_client._models import new_key
+from relay_client._database import AsyncConnection, Query, execute
+from relay_client._event_rules import check_event
+from relay_client._json import Encoder
+from relay_client._models import Event, new_key
+from relay_client._outbox_rows import insert_event
 from relay_client._payload import encode_payload
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
@@ -36,8 +40,15 @@ SCHEMA = (
 )
 """The statements that create the table, for use in a migration."""
 
-_INSERT = """insert into relay_outbox (type, payload, tenant, idempotency_key, ordering_key, subject)
-values (%(type)s, %(payload)s, %(tenant)s, %(idempotency_key)s, %(ordering_key)s, %(subject)s)"""
+_SQLITE_SCHEMA = (
+    SCHEMA[0]
+    .replace("bigint generated always as identity", "integer not null")
+    .replace("bytea", "blob")
+    .replace("gen_random_uuid()", "(lower(hex(randomblob(16))))")
+    .replace("timestamptz", "datetime")
+    .replace("now()", "current_timestamp"),
+    *SCHEMA[1:],
+)
 
 
 @overload
@@ -46,7 +57,7 @@ def create_table(connection: AsyncConnection) -> Coroutine[Any, Any, None]: ... 
 def create_table(connection: object) -> None: ...
 def create_table(connection: object) -> object:
     """Create the table `relay_outbox` unless it exists."""
-    return execute(connection, SCHEMA, {}, lambda _: None)
+    return execute(connection, Query(SCHEMA, sqlite_statements=_SQLITE_SCHEMA), lambda _: None)
 
 
 @overload
@@ -59,6 +70,10 @@ def enqueue(  # type: ignore[overload-overlap]  # async first
     idempotency_key: str | None = None,
     ordering_key: str | None = None,
     subject: str | None = None,
+    schema: str | None = None,
+    envelope: bool = False,
+    timestamp: datetime | str | None = None,
+    encoder: Encoder | None = None,
 ) -> Coroutine[Any, Any, str]: ...
 @overload
 def enqueue(
@@ -70,8 +85,12 @@ def enqueue(
     idempotency_key: str | None = None,
     ordering_key: str | None = None,
     subject: str | None = None,
+    schema: str | None = None,
+    envelope: bool = False,
+    timestamp: datetime | str | None = None,
+    encoder: Encoder | None = None,
 ) -> str: ...
-def enqueue(
+def enqueue(  # noqa: PLR0913 - the options of `Relay.send`
     connection: object,
     type: str,
     payload: object,
@@ -80,18 +99,26 @@ def enqueue(
     idempotency_key: str | None = None,
     ordering_key: str | None = None,
     subject: str | None = None,
+    schema: str | None = None,
+    envelope: bool = False,
+    timestamp: datetime | str | None = None,
+    encoder: Encoder | None = None,
 ) -> object:
     """Insert an event in the current transaction, and return its idempotency key, which becomes the event's ID.
 
-    `payload` is serialized as JSON, unless it is bytes that already are JSON. A `TypeError` or `ValueError` leaves the
-    transaction usable.
+    `payload` is serialized as JSON, unless it is bytes that already are JSON. The options are those of `Relay.send`.
+    An event that Relay would always reject raises `TypeError` or `ValueError`, which leaves the transaction usable.
+    With an `ordering_key`, a SQLAlchemy session is flushed first.
     """
+    body = encode_payload(
+        type, payload, encoder=encoder, envelope=envelope, timestamp=timestamp, has_own_key=idempotency_key is not None
+    )
     key = new_key() if idempotency_key is None else idempotency_key
-    fields = {"type": type, "tenant": tenant, "idempotency_key": key, "ordering_key": ordering_key, "subject": subject}
-    for name, value in fields.items():
-        if value is not None or name == "type":
-            check_text(name, value)
-    return execute(connection, [_INSERT], {**fields, "payload": encode_payload(type, payload)}, lambda _: key)
+    event = Event(
+        type, body, tenant=tenant, idempotency_key=key, ordering_key=ordering_key, subject=subject, schema=schema
+    )
+    check_event(event, body)
+    return insert_event(connection, event)
 
 
 def forward(
@@ -106,12 +133,15 @@ def forward(
     """Post committed rows to Relay until `stop` is set, and return the number that Relay accepted.
 
     Failures of Relay or the database are logged and retried. With `once`, they are raised instead, and the function
-    returns as soon as no row can be forwarded. It needs psycopg 3, which the `outbox` extra installs.
+    returns as soon as no row can be forwarded. Rejections that can heal are retried at the start, and without `once`
+    also with backoff. It needs psycopg 3, which the `outbox` extra installs.
     """
     from relay_client._forwarder import Forwarder  # noqa: PLC0415 - psycopg is optional
+    from relay_client._forwarder_connection import ForwarderConnection  # noqa: PLC0415 - psycopg is optional
 
     if not 1 <= batch_size <= 1000:
         raise ValueError("The batch size must be from 1 to 1,000.")
     if not 0 < poll_seconds <= 3600:
         raise ValueError("The poll interval must be more than 0 and at most 3,600 seconds.")
-    return Forwarder(relay, batch_size, poll_seconds, stop or threading.Event(), once=once).run(libpq_url(database_url))
+    stop = stop or threading.Event()
+    return Forwarder(ForwarderConnection(database_url, stop), relay, batch_size, poll_seconds, stop, once=once).run()

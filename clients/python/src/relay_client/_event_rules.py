@@ -1,0 +1,46 @@
+"""The rules that Relay applies to every event, whatever its settings, tenants and schemas.
+
+tests/system/clients/test_enqueue_rules.py compares them with a real gateway.
+"""
+
+from __future__ import annotations
+
+import re
+
+from relay_client._models import Event
+
+MAX_PAYLOAD_BYTES = 64 * 1024 * 1024
+"""The highest value of `RELAY_MAX_PAYLOAD_BYTES`."""
+
+_FORMATS = {
+    "type": (
+        r"(?=.{1,128}\Z)[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*",
+        "1 to 128 characters from A-Z a-z 0-9 _ - / :, in segments separated by single dots",
+    ),
+    "tenant": (
+        r"acct_[A-Za-z0-9_-]{1,64}|(?!acct_|(\*|\.\.?)\Z)[!-.0-~]{1,256}",
+        "a tenant's ID, or a customer's uid of 1 to 256 visible ASCII characters without spaces or slashes",
+    ),
+    "idempotency_key": (r"[!-~]{1,255}", "1 to 255 visible ASCII characters without spaces"),
+    "ordering_key": (r"(?! )[ -~]{1,255}(?<! )", "1 to 255 printable ASCII characters without outer spaces"),
+    "subject": (r"(?! ).{1,255}(?<! )", "1 to 255 printable characters without outer spaces"),
+    "schema": (r".+/v[1-9][0-9]{0,8}", "the event's type and a version, such as invoice.paid/v1"),
+}
+
+
+def check_event(event: Event, payload: bytes) -> None:
+    """Raise `TypeError` or `ValueError` if no Relay would accept the event with this encoded payload."""
+    for name, (pattern, description) in _FORMATS.items():
+        value = getattr(event, name)
+        if value is None and name != "type":
+            continue
+        if not isinstance(value, str):
+            raise TypeError(f"`{name}` must be a string, not {type(value).__name__}.")
+        if not (re.fullmatch(pattern, value) and value.isprintable()):
+            raise ValueError(f"`{name}` must be {description}.")
+    if event.schema is not None and event.schema.rpartition("/")[0] != event.type:
+        raise ValueError(f"`schema` must be a version of the event's own type, such as {event.type}/v1.")
+    if event.type.startswith("relay.") and event.tenant is not None and not event.tenant.startswith("acct_"):
+        raise ValueError("A customer's event types cannot start with 'relay.', which is reserved. Use another type.")
+    if len(payload.strip()) > MAX_PAYLOAD_BYTES:
+        raise ValueError("The payload is larger than 64 MiB, which Relay never accepts. Send a link to the data.")

@@ -1,0 +1,68 @@
+"""The subcommands of `relay-outbox` that need only the database. Each returns its output."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+import psycopg
+from psycopg.rows import dict_row
+
+from relay_client import _outbox_sql as sql
+from relay_client import inbox, outbox
+from relay_client._database_url import connect
+
+
+@contextmanager
+def _transaction(url: str, *, writable: bool = True) -> Iterator[psycopg.Cursor[dict[str, Any]]]:
+    with connect(url, writable=writable) as db, db.transaction(), db.cursor(row_factory=dict_row) as cursor:
+        cursor.execute("set transaction isolation level read committed; set local statement_timeout = '3min'")
+        cursor.execute(sql.USE_INDEXES)
+        yield cursor
+
+
+def create_tables(url: str) -> None:
+    with _transaction(url) as cursor:
+        outbox.create_table(cursor)
+        inbox.create_table(cursor)
+
+
+def status(url: str, limit: int, *, as_json: bool) -> str:
+    with _transaction(url, writable=False) as cursor:
+        [counts] = cursor.execute(sql.COUNT)
+        rows = cursor.execute(sql.LIST_REJECTED, {"rows": limit}).fetchall()
+    pending = counts["total"] - counts["rejected"] - counts["blocked"]
+    if as_json:
+        return json.dumps({"pending": pending, **counts, "rejected_rows": rows})
+    lines = [f"{pending} pending, {counts['rejected']} rejected, {counts['blocked']} blocked by a rejected row."]
+    if counts["total"]:
+        lines.append(f"The oldest row is {counts['oldest_seconds']} seconds old.")
+    for row in rows:
+        fields = " ".join(f"{name}={row[name]!r}" for name in ("type", "tenant", "ordering_key") if row[name])
+        state = "retried automatically" if row["retrying"] else "needs `retry` or `discard`"
+        lines.append(f"\nRow {row['id']} ({state}): {fields}\n  {row['error']}")
+    if counts["rejected"] > len(rows):
+        lines.append(f"\nRaise --limit to see the other {counts['rejected'] - len(rows)}.")
+    return "\n".join(lines)
+
+
+def retry(url: str, ids: list[int], tenant: str | None) -> str:
+    return f"Rows returned to the forwarder: {_change(url, sql.RETRY, ids, tenant=tenant)}"
+
+
+def discard(url: str, ids: list[int], tenant: str | None, *, blocked: bool) -> str:
+    return f"Rows discarded: {_change(url, sql.DISCARD, ids, tenant=tenant, blocked=blocked)}"
+
+
+def _change(url: str, statement: str, ids: list[int], **params: object) -> int:
+    with _transaction(url) as cursor:
+        cursor.execute(sql.LOCK)  # A forwarder may be posting these rows.
+        changed = {row["id"] for row in cursor.execute(statement, {"ids": ids or None, **params})}
+        if missing := sorted(set(ids) - changed):
+            raise ValueError(
+                f"No rejected row has the ID {', '.join(map(str, missing))}, so nothing was changed. "
+                "List the rejected rows with: relay-outbox status"
+            )
+    return len(changed)

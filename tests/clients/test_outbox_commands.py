@@ -1,0 +1,66 @@
+"""`relay-outbox status`, `retry` and `discard`, on a 0.2.0 table whose rejected row 1 blocks row 2."""
+
+import json
+import sys
+
+import pytest
+
+from relay_client.__main__ import main
+from tests.support.outbox import released_tables
+
+
+@pytest.fixture
+def run(shared_dsn, monkeypatch, capsys):
+    def run(command):
+        monkeypatch.setattr(sys, "argv", ["relay-outbox", *command.split()])
+        main()
+        return capsys.readouterr().out
+
+    monkeypatch.setenv("DATABASE_URL", shared_dsn)
+    with released_tables(shared_dsn):
+        yield run
+
+
+def counts(run):
+    status = json.loads(run("status --json"))
+    return status["pending"], status["rejected"], status["blocked"]
+
+
+def test_status_lists_rejected_rows(run):
+    [row] = json.loads(run("status --json"))["rejected_rows"]
+    assert (row["id"], row["retrying"]) == (1, False)
+    assert row["error"] in run("status")
+
+
+@pytest.mark.parametrize(
+    ("command", "expected"),
+    [
+        ("create-tables", (3, 1, 1)),
+        ("retry 1", (5, 0, 0)),
+        ("retry --all", (5, 0, 0)),
+        ("discard 1", (4, 0, 0)),
+        ("discard --all", (4, 0, 0)),
+        ("discard --tenant other", (3, 1, 1)),
+        ("discard --tenant acct_outbox --blocked", (3, 0, 0)),
+    ],
+)
+def test_a_command_changes_only_the_chosen_rows(run, command, expected):
+    run(command)
+    assert counts(run) == expected
+
+
+@pytest.mark.parametrize("command", ["discard", "discard 1 4", "discard 1 --all", "retry 1 99", "retry x"])
+def test_a_mistake_changes_nothing(run, command):
+    with pytest.raises(SystemExit) as caught:
+        run(command)
+    assert caught.value.code
+    assert counts(run) == (3, 1, 1)
+
+
+@pytest.mark.parametrize(
+    "start", ["", "status ", "retry ", "status --dsn=", "status --json=", "status --database-url "]
+)
+def test_a_misplaced_url_is_not_printed(run, capsys, start):
+    with pytest.raises(SystemExit) as caught:
+        run(f"{start}mysql://user:hunter2@localhost/app")
+    assert "hunter2" not in f"{caught.value} {capsys.readouterr()}"
