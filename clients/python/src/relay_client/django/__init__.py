@@ -1,0 +1,1 @@
+"""A Django app that owns the outbox and inbox tables. Add `relay_client.django` to `INSTALLED_APPS`."""
