@@ -20,8 +20,7 @@ from relay.web.server.server import serve
 
 Headers = Iterable[tuple[str, str]]
 
-_TIMEOUTS = ConnectionTimeouts(grace=0.0, half_closed=0.0)
-"""These tests' clients half-close a connection only when they disconnect."""
+_TIMEOUTS = ConnectionTimeouts(grace=0.0)
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,6 +35,7 @@ from relay.services.fields import (
 )
 from relay.services.parsing import parse_delivery_id, parse_id, parse_tenant_id
 from relay.web.auth.caller import Permission
+from relay.web.bodies import HALF_CLOSED
 from relay.web.problems import ErrorCode
 from relay.web.queries import check_query_names
 
@@ -131,10 +132,12 @@ async def _client(request: Request) -> Client:
     return Client(request.app.state.deps, request.scope[CALLER], request.headers.get("relay-tenant"))
 
 
-async def _until_disconnected(request: Request) -> Callable[[], Awaitable[None]]:
-    async def wait() -> None:
-        while (await request.receive())["type"] != "http.disconnect":
+async def _until_disconnected(request: Request) -> Callable[[], Awaitable[bool]]:
+    async def wait() -> bool:
+        """Wait for the client to disconnect, and return whether it may still read a response."""
+        while (message := await request.receive())["type"] != "http.disconnect":
             pass
+        return HALF_CLOSED in message
 
     return wait
 
@@ -150,7 +153,7 @@ def _path_id(resource: str, schema: JsonDict, parse: Callable[[str], object]) ->
 
 
 ApiClient = Annotated[Client, Depends(_client)]
-UntilDisconnected = Annotated[Callable[[], Awaitable[None]], Depends(_until_disconnected)]
+UntilDisconnected = Annotated[Callable[[], Awaitable[bool]], Depends(_until_disconnected)]
 PageParams = Annotated[PageQuery, Query()]
 EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), partial(parse_id, ids.ENDPOINT))]
 ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]

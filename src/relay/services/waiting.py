@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Hashable
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 
 from relay.domain.runtime import Runtime
 from relay.web.problems import ErrorCode, reject
@@ -41,7 +41,7 @@ class Watcher(Generic[K]):
         self._poller: asyncio.Task[None] | None = None
         self.waiting = 0
 
-    async def until_ready(self, key: K, *, seconds: float, gone: asyncio.Future[None]) -> bool:
+    async def until_ready(self, key: K, *, seconds: float, gone: asyncio.Future[Any]) -> bool:
         """Wait up to `seconds` for the key to be ready or for the process to shut down, and return whether either was.
 
         Return early if the client disconnects (`gone` completes). Raises `ProblemError` (`overloaded`), or any error

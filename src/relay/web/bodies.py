@@ -34,6 +34,9 @@ If a request's body arrived before the application was called, the scope has it 
 may then send one `WHOLE_RESPONSE` message, whose `response` is an `HttpResponse`.
 """
 
+HALF_CLOSED = "relay.half_closed"
+"""A key of `http.disconnect` messages. It is true if the client only ended its input, and may still read a response."""
+
 
 class Disconnected(Exception):
     """The client disconnected before sending the whole request."""

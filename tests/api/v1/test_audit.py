@@ -187,6 +187,7 @@ NOT_AUDITED = {
         ("POST", f"/v1/endpoints/{{id}}/{verb}"): "recorded as an attempt"
         for verb in ("receive", "ack", "nack", "extend")
     },
+    ("POST", "/v1/endpoints/{id}/release"): "only undoes a lease",
     ("POST", "/v1/listen"): "changes nothing",
     ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
     ("POST", "/v1/endpoints/{id}/test"): "recorded as an event, whose receipt names the source",

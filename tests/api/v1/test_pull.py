@@ -6,14 +6,14 @@ from base64 import b64decode
 
 import pytest
 
-from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.pull import expired_attempt
 from relay.services.pull.models import MAX_RESPONSE_BYTES
 from tests.api.harness import DEADLINE, ENDPOINTS, JSON, URL, new_id
-from tests.support.asgi import call
+from tests.support.asgi import call, served
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.consistency import assert_consistent
 from tests.support.pull import Consumer
+from tests.support.raw_http import RawConnection
 
 UNKNOWN_LEASE = "lse_" + "0" * 64
 
@@ -22,7 +22,8 @@ async def expire_leases(harness, *, record=True):
     await harness.sql("update deliveries set lease_until = now() - interval '1 second' where lease_until is not null")
     if record:
         leased = await harness.api.state.deps.pull.find_expired(batch=100)
-        await harness.queue.record([expired_attempt(each, DEFAULT) for each in leased])
+        policies = await harness.api.state.deps.destinations.retry_policies([each.endpoint_id for each in leased])
+        await harness.queue.record([expired_attempt(each, policies[each.endpoint_id][1]) for each in leased])
 
 
 async def start_waiting(harness, consumer, *headers):
@@ -75,7 +76,7 @@ async def test_nacks_follow_the_retry_rule_to_a_dead_letter(harness):
     await harness.sql("update deliveries set due_at = now()")
     (second,) = await consumer.receive()
     assert (second["delivery_id"], second["attempt"]) == (first["delivery_id"], 2)
-    for verb in ("nack", "extend", "ack"):
+    for verb in ("nack", "extend", "release", "ack"):
         assert (await consumer.settle(verb, first))["applied"] == 0
     await consumer.settle("nack", second)
     assert [each["reason"] for each in await harness.pages("/v1/dead-letters")] == ["exhausted"]
@@ -88,7 +89,7 @@ async def test_an_expired_lease_can_only_be_acknowledged(harness):
     receipt = (await harness.post_event())["receipt_id"]
     (first,) = await consumer.receive()
     await expire_leases(harness, record=False)
-    for verb in ("nack", "extend"):
+    for verb in ("nack", "extend", "release"):
         assert (await consumer.settle(verb, first))["applied"] == 0
     await expire_leases(harness)
     assert [each["attempt"] for each in await consumer.receive()] == [2]
@@ -110,7 +111,7 @@ async def test_a_lease_works_only_on_its_own_endpoint(harness):
     consumer, other = await Consumer.create(harness), await Consumer.create(harness)
     await harness.post_event()
     (item,) = await consumer.receive()
-    for verb in ("extend", "nack", "ack"):
+    for verb in ("extend", "release", "nack", "ack"):
         assert (await other.settle(verb, item))["applied"] == 0
 
 
@@ -142,6 +143,75 @@ async def test_a_waiter_that_disconnects_stops_waiting(harness):
 
     await call(app, "POST", f"{consumer.path}/receive", headers=[JSON], body=messages[1]["body"])
     assert (sent, harness.api.state.deps.pull_watcher.waiting) == ([], 0)
+
+
+@pytest.mark.parametrize(("wait_seconds", "backlog", "returned"), [(60, 0, 0), (60, 1, 0), (0, 1, 1)])
+async def test_end_of_input_ends_a_long_poll_and_uses_no_attempt(harness, wait_seconds, backlog, returned):
+    consumer = await Consumer.create(harness)
+    if backlog:
+        await harness.post_event()
+    body = json.dumps({"wait_seconds": wait_seconds})
+    head = f"POST {consumer.path}/receive HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-type: application/json\r\n"
+    async with served(harness.app) as (host, port), await RawConnection.connect(f"http://{host}:{port}") as wire:
+        await wire.write(f"{head}content-length: {len(body)}\r\n\r\n{body}".encode())
+        wire.write_eof()
+        assert len((await wire.read_response()).json()["data"]) == returned
+    await harness.post_event()
+    assert [each["attempt"] for each in await consumer.receive()] == [1] * (1 + backlog - returned)
+
+
+async def test_a_lease_for_a_lost_connection_or_a_released_lease_uses_no_attempt(harness):
+    consumer = await Consumer.create(harness, retry={"max_attempts": 1})
+    await harness.post_event()
+    await call(harness.app, "POST", f"{consumer.path}/receive", headers=[JSON], body=b"{}")  # This disconnects.
+    (item,) = await consumer.receive()
+    assert await consumer.settle("release", item) == {"applied": 1, "stale": 0}
+    assert [each["attempt"] for each in await consumer.receive()] == [1]
+    assert await consumer.settle("release", item) == {"applied": 0, "stale": 1}
+    await assert_consistent(harness.dsn)
+
+
+@pytest.mark.parametrize("max_attempts", [1, 2, 4])
+@pytest.mark.parametrize(
+    ("poisons", "ordering"), [({0}, "none"), ({2}, "none"), ({4}, "none"), ({0, 1, 3}, "none"), ({0, 3}, "key")]
+)
+async def test_only_messages_that_kill_the_consumer_become_dead_letters(harness, max_attempts, poisons, ordering):
+    consumer = await Consumer.create(harness, retry={"max_attempts": max_attempts}, ordering=ordering)
+    events = [{"type": "a", "payload": number, "ordering_key": key} for number, key in enumerate("abbcb")]
+    await harness.send("POST", "/v1/events/batch", events)
+    handled = []
+    for _ in range(30):
+        if not (items := await consumer.receive()):
+            break
+        numbers = [int(b64decode(each["payload_base64"])) for each in items]
+        if poisons.isdisjoint(numbers):
+            await consumer.settle("ack", *items)
+            handled += numbers
+        else:
+            await expire_leases(harness)
+    assert (handled if ordering == "key" else sorted(handled)) == sorted(set(range(5)) - poisons)
+    dead = await harness.sql("select attempts from deliveries where dead_reason = 'exhausted'")
+    assert [row[0] for row in dead] == [max(2, max_attempts)] * len(poisons)
+    await assert_consistent(harness.dsn)
+
+
+async def test_a_batch_that_expires_once_stays_a_batch_and_keeps_its_nacks(harness):
+    consumer = await Consumer.create(harness, retry={"max_attempts": 3})
+    await harness.post_batch(2)
+    await consumer.receive()
+    await expire_leases(harness)
+    for _ in range(3):
+        assert (await consumer.settle("nack", *await consumer.receive()))["applied"] == 2
+        await harness.sql("update deliveries set due_at = now()")
+    assert len(await harness.pages("/v1/dead-letters")) == 2
+
+
+async def test_a_single_delivery_gets_no_extra_attempt(harness):
+    consumer = await Consumer.create(harness, retry={"max_attempts": 1})
+    await harness.post_event()
+    await consumer.receive()
+    await expire_leases(harness)
+    assert len(await harness.pages("/v1/dead-letters")) == 1
 
 
 async def test_a_paused_endpoint_returns_nothing(harness):

@@ -33,6 +33,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "receive_deliveries": ("endpoint", {}),
     "ack_leases": ("endpoint", {"leases": []}),
     "nack_leases": ("endpoint", {"leases": []}),
+    "release_leases": ("endpoint", {"leases": []}),
     "extend_leases": ("endpoint", {"leases": []}),
     "create_replay": ("endpoint", {"since": "2020-01-01", "mode": "all"}),
     "list_replays": ("endpoint", None),

@@ -8,7 +8,14 @@ import pytest
 
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import DeliveryTransition
-from relay.domain.delivery.pull import Lease, LeasedDelivery, acked_attempt, expired_attempt, nacked_attempt
+from relay.domain.delivery.pull import (
+    Lease,
+    LeasedDelivery,
+    acked_attempt,
+    expired_attempt,
+    isolate_after,
+    nacked_attempt,
+)
 
 IDS = [UUID(int=number) for number in range(4)]
 FIRST = LeasedDelivery(*IDS, "worker", False, datetime(2030, 1, 1, tzinfo=UTC), 1, 0, 1, 0.0, 0.0, False)
@@ -39,3 +46,8 @@ def test_an_expired_lease_follows_only_the_attempt_limit():
     retried = expired_attempt(OLD, DEFAULT)
     assert (retried.move, retried.delay_seconds) == (DeliveryTransition.RETRY, 0)
     assert expired_attempt(LAST, DEFAULT).move is DeliveryTransition.DEAD_LETTER
+
+
+def test_an_expired_batch_is_retried_and_then_isolated():
+    assert expired_attempt(replace(LAST, is_in_batch=True), DEFAULT).move is DeliveryTransition.RETRY
+    assert [isolate_after(replace(DEFAULT, max_attempts=each)) for each in (1, 2, 3, 9)] == [1, 1, 2, 2]

@@ -365,24 +365,25 @@ async def test_half_closed_client_gets_its_response() -> None:
         await wire.wait_closed()
 
 
-async def test_departed_client_is_disconnected_after_timeout() -> None:
-    entered, left = asyncio.Event(), asyncio.Event()
+@pytest.mark.parametrize("is_listening", [True, False])
+async def test_departed_client_is_reported_at_once_or_times_out(is_listening, caplog) -> None:
+    finished = asyncio.Event()
 
     async def waiting(scope: Scope, receive: Receive, _: Send) -> None:
         assert (await receive())["type"] == "http.request"
-        entered.set()
+        if not is_listening:
+            await finished.wait()
         assert (await receive())["type"] == "http.disconnect"
-        left.set()
 
     async with (
-        served(waiting, timeouts=ConnectionTimeouts(half_closed=0.05)) as server,
+        served(waiting, timeouts=ConnectionTimeouts(half_closed=3600 if is_listening else 0.05)) as server,
         await RawConnection.connect(server.url) as wire,
     ):
         await wire.write(GET)
-        async with asyncio.timeout(TIMEOUT_SECONDS):
-            await entered.wait()
-            wire.write_eof()
-            await left.wait()
+        wire.write_eof()
+        await wire.wait_closed(TIMEOUT_SECONDS)
+        finished.set()
+    assert "request_met_bug" not in caplog.text
 
 
 async def test_truncated_body_returns_400() -> None:

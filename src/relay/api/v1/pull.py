@@ -41,6 +41,12 @@ async def extend(client: ApiClient, endpoint_id: EndpointId, body: LeasesToExten
     return await service.extend(client, endpoint_id, body)
 
 
+@router.operation("release_leases", "POST /endpoints/{id}/release", service.release.permission, *_ERRORS)
+async def release(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven) -> LeasesApplied:
+    """Give back unhandled deliveries. They are due at once, and no attempt is used. A stale lease changes nothing."""
+    return await service.release(client, endpoint_id, body)
+
+
 @router.operation("listen", "POST /listen", listening.listen.permission, *BODY_ERRORS, ErrorCode.INVALID)
 async def listen(client: ApiClient, disconnected: UntilDisconnected, body: ListenOptions) -> ListenedEvents:
     """Read copies of new events. `relay listen` uses this. It creates no deliveries and affects no receipt."""

@@ -3,6 +3,9 @@
 Each lease is one attempt. An ack completes the delivery. A nack schedules a retry by the endpoint's retry policy. An
 expired lease makes the delivery available at once, and only the attempt limit applies to it, because a single lease can
 outlast the retry window.
+
+When a batch expires, any of its deliveries may have killed the consumer. That expiry therefore dead-letters none of
+them, and leaves them all their nacks. They are soon leased one at a time, so that only the cause expires again.
 """
 
 from __future__ import annotations
@@ -23,6 +26,11 @@ DEFAULT_MAX_AGE_SECONDS = 7 * 86_400.0
 """A pull endpoint always has a maximum age. Otherwise, an abandoned one would keep its events forever."""
 
 LEASE_SYNTAX = "lse_([0-9a-f]{32})([0-9a-f]{32})"
+
+BATCH_EXPIRED = (
+    f"{ErrorClass.LEASE_EXPIRED}: the consumer did not finish this delivery's batch before its lease expired"
+)
+"""The reason of an attempt that expired in a batch. The store counts those attempts by this text."""
 
 _LEASE = re.compile(LEASE_SYNTAX)
 _RESPONDED = EndpointFeedback(responded=True)
@@ -63,10 +71,21 @@ class LeasedDelivery:
     generation_age: float
     held_seconds: float
     is_expired: bool
+    is_in_batch: bool = False
+    batch_expiries: int = 0
+    """The number of this generation's earlier attempts that expired in a batch."""
 
     @property
     def lease(self) -> Lease:
         return Lease(self.id, self.token)
+
+
+def isolate_after(policy: RetryPolicy) -> int:
+    """Return the number of attempts after which a delivery whose lease expired is leased alone.
+
+    One expiry is usually a restart, and is not worth giving up batches for, unless only one attempt remains.
+    """
+    return 2 if policy.max_attempts > 2 else 1
 
 
 def acked_attempt(leased: LeasedDelivery) -> AttemptRecord:
@@ -94,14 +113,16 @@ def acked_attempt(leased: LeasedDelivery) -> AttemptRecord:
 
 def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> AttemptRecord:
     """Return the attempt for a nack. `draw` is a random number in [0, 1) for jitter."""
-    delay = next_retry_delay(policy, failed_attempt=leased.generation_attempt, age=leased.generation_age, draw=draw)
+    failures = leased.generation_attempt - leased.batch_expiries
+    delay = next_retry_delay(policy, failed_attempt=failures, age=leased.generation_age, draw=draw)
     return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")
 
 
 def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:
-    delay = None if leased.generation_attempt >= policy.max_attempts else 0.0
+    delay = None if leased.generation_attempt >= policy.max_attempts and not leased.is_in_batch else 0.0
     reason = f"{ErrorClass.LEASE_EXPIRED}: the consumer did not acknowledge the delivery before its lease expired"
-    return _failed_attempt(leased, delay, reason)._replace(error_class=ErrorClass.LEASE_EXPIRED, endpoint_feedback=None)
+    failed = _failed_attempt(leased, delay, BATCH_EXPIRED if leased.is_in_batch else reason)
+    return failed._replace(error_class=ErrorClass.LEASE_EXPIRED, endpoint_feedback=None)
 
 
 def _failed_attempt(leased: LeasedDelivery, delay: float | None, reason: str) -> AttemptRecord:

@@ -75,7 +75,7 @@ class ListenedEvents(BaseModel):
 
 @query()
 async def listen(
-    ctx: Context, options: ListenOptions, until_disconnected: Callable[[], Awaitable[None]]
+    ctx: Context, options: ListenOptions, until_disconnected: Callable[[], Awaitable[bool]]
 ) -> ListenedEvents:
     """Return the next matching events, waiting for the first one. Raise `Disconnected` if the client leaves."""
     feed, after = ctx.deps.feed, options.after

@@ -25,10 +25,11 @@ async def is_replicated(barrier: Barrier, timeline: int) -> bool:
 class LongPoll:
     """One request's wait of up to `seconds`. Use it in a `with` block."""
 
-    def __init__(self, ctx: Context, seconds: float, until_disconnected: Callable[[], Awaitable[None]]) -> None:
+    def __init__(self, ctx: Context, seconds: float, until_disconnected: Callable[[], Awaitable[bool]]) -> None:
         self._ctx = ctx
         self._deadline = ctx.deps.runtime.monotonic() + seconds
         self._disconnected = asyncio.ensure_future(until_disconnected())
+        self._may_wait = seconds > 0
         self._has_waited = False
 
     def __enter__(self) -> Self:
@@ -39,13 +40,14 @@ class LongPoll:
 
     @property
     def is_abandoned(self) -> bool:
-        """Whether the client disconnected after the request began to wait."""
-        return self._has_waited and self._disconnected.done()
+        """Whether the client has left. A half-closed connection counts only if the request asked to wait."""
+        return self._disconnected.done() and (self._may_wait or not self._disconnected.result())
 
     async def wait(self, watcher: Watcher[K], key: K) -> bool:
         """Wait until `key` is ready, and return True. Return False if time runs out or the process is shutting down.
 
-        Raise `Disconnected` if the client left, or `ProblemError` if its credential was revoked during the wait.
+        Also return False if the connection is half-closed. Raise `Disconnected` if it is lost, or `ProblemError` if the
+        credential was revoked during the wait.
         """
         deps = self._ctx.deps
         if self._has_waited:
@@ -56,9 +58,9 @@ class LongPoll:
         if seconds <= 0:
             return False
         is_ready = await watcher.until_ready(key, seconds=seconds, gone=self._disconnected)
-        if self.is_abandoned:
+        if self.is_abandoned and not self._disconnected.result():
             raise Disconnected
-        if not is_ready or deps.is_draining():
+        if self.is_abandoned or not is_ready or deps.is_draining():
             return False
         credentials = deps.authenticator.credential_cache
         if problem := credentials.recheck(await credentials.latest(), self._ctx.caller):

@@ -59,7 +59,7 @@ class ReceivedDelivery(BaseModel):
     type: str = Field(examples=["invoice.paid"])
     ordering_key: str | None
     attempt: int = Field(description="Starts at 1.", examples=[1])
-    lease: str = Field(description="Pass this to `ack`, `nack` or `extend`.", examples=[_EXAMPLE_LEASE])
+    lease: str = Field(description="Pass this to `ack`, `nack`, `extend` or `release`.", examples=[_EXAMPLE_LEASE])
     payload_base64: PayloadText
     content_type: str = Field(examples=["application/json"])
 

@@ -1,4 +1,4 @@
-"""Receive, acknowledge, reject and extend the deliveries of a pull endpoint.
+"""Receive, acknowledge, reject, extend and release the deliveries of a pull endpoint.
 
 A delivery is returned only after its event has reached the quorum. A waiting call holds no database connection.
 """
@@ -13,7 +13,7 @@ from uuid import UUID
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.pull import Lease, acked_attempt, nacked_attempt
+from relay.domain.delivery.pull import Lease, acked_attempt, isolate_after, nacked_attempt
 from relay.domain.endpoints.config import Endpoint, Ordering, Transport
 from relay.domain.ids import unix_ms
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
@@ -36,7 +36,7 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 
 @command(Scope.CONSUME, confirms_itself=True)
 async def receive(
-    ctx: Context, endpoint_id: UUID, options: ReceiveOptions, until_disconnected: Callable[[], Awaitable[None]]
+    ctx: Context, endpoint_id: UUID, options: ReceiveOptions, until_disconnected: Callable[[], Awaitable[bool]]
 ) -> ReceivedDeliveries:
     """Lease due deliveries, waiting for the first one. Raise `Disconnected` if the client leaves during the wait."""
     with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
@@ -45,7 +45,7 @@ async def receive(
             if endpoint.config.ordering is not Ordering.NONE:
                 await ctx.deps.pull.release_ordered()
             token = ctx.new_id()
-            pulled = await _lease(ctx, endpoint_id, options, token)
+            pulled = await _lease(ctx, endpoint, options, token)
             if pulled and poll.is_abandoned:
                 await ctx.deps.queue.release([Lease(each.id, token) for each in pulled])
                 pulled = []
@@ -53,10 +53,16 @@ async def receive(
                 return ReceivedDeliveries(data=[ReceivedDelivery.of(each, token) for each in pulled])
 
 
-async def _lease(ctx: Context, endpoint_id: UUID, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
+async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, token: UUID) -> list[PulledDelivery]:
     deps, timeline = ctx.deps, ctx.deps.barrier.timeline
+    policy = deps.destinations.retry_policy(endpoint.config.retry)
     pulled, missing = await deps.pull.lease(
-        endpoint_id, batch=options.max, token=token, seconds=options.visibility_seconds, max_bytes=MAX_RESPONSE_BYTES
+        endpoint.id,
+        batch=options.max,
+        isolate_after=isolate_after(policy),
+        token=token,
+        seconds=options.visibility_seconds,
+        max_bytes=MAX_RESPONSE_BYTES,
     )
     if missing:
         reason = DeadReason.EVENT_MISSING
@@ -121,6 +127,14 @@ async def extend(ctx: Context, endpoint_id: UUID, given: LeasesToExtend) -> Leas
     await _require_pull_endpoint(ctx, endpoint_id)
     leases = given.parsed()
     return _applied(await ctx.deps.pull.extend(endpoint_id, leases, given.visibility_seconds), leases)
+
+
+@command(Scope.CONSUME)
+async def release(ctx: Context, endpoint_id: UUID, given: LeasesGiven) -> LeasesApplied:
+    await _require_pull_endpoint(ctx, endpoint_id)
+    leases = given.parsed()
+    leased = await ctx.deps.pull.find(endpoint_id, leases)
+    return _applied(await ctx.deps.queue.release([each.lease for each in leased if not each.is_expired]), leases)
 
 
 async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:

@@ -117,7 +117,7 @@ async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptShown:
 
 @query(portal=True)
 async def wait_for_receipt(
-    ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[None]]
+    ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[bool]]
 ) -> ReceiptShown:
     """Return the receipt when it closes or after `seconds`. Raise `Disconnected` if the client disconnects first."""
     receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
@@ -125,7 +125,7 @@ async def wait_for_receipt(
         disconnected = asyncio.ensure_future(until_disconnected())
         try:
             await ctx.deps.receipt_watcher.until_ready(receipt_id, seconds=seconds, gone=disconnected)
-            if disconnected.done():
+            if disconnected.done() and not disconnected.result():
                 raise Disconnected
         finally:
             disconnected.cancel()

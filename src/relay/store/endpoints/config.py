@@ -355,7 +355,7 @@ class Destinations:
         """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
-        return {row["id"]: (row["name"], self._retry_or_default(row)) for row in rows}
+        return {row["id"]: (row["name"], self.retry_policy(json.loads(row["retry"] or "{}"))) for row in rows}
 
     async def exceeding_max_timeout(self) -> list[str]:
         """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
@@ -363,9 +363,10 @@ class Destinations:
             rows = await connection.fetch(statements.text("longest_timeouts"), self._max_timeout_seconds)
         return [row[0] for row in rows]
 
-    def _retry_or_default(self, row: asyncpg.Record) -> RetryPolicy:
+    def retry_policy(self, overrides: dict[str, object] | None) -> RetryPolicy:
+        """Return the policy for an endpoint's `retry` option, or the default policy if the option is unusable."""
         try:
-            return self._default_retry.with_overrides(json.loads(row["retry"] or "{}"))
+            return self._default_retry.with_overrides(overrides or {})
         except Exception:  # noqa: BLE001 - `read` returns the error that makes this endpoint unusable
             return self._default_retry
 

@@ -11,7 +11,7 @@ import asyncpg
 
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.pull import Lease, LeasedDelivery
+from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -39,10 +39,10 @@ class PullQueue:
         self._database = database
 
     async def lease(
-        self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int
+        self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int, isolate_after: int
     ) -> tuple[list[PulledDelivery], list[Lease]]:
         """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
-        rows = await self._fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes)
+        rows = await self._fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after)
         missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
         return [PulledDelivery(*row) for row in rows if row["event_id"] is not None], missing
 
@@ -55,7 +55,8 @@ class PullQueue:
         return {row[0] for row in await self._fetch("ready_endpoints", endpoints)}
 
     async def find(self, endpoint: UUID, leases: Collection[Lease]) -> list[LeasedDelivery]:
-        return [LeasedDelivery(**row) for row in await self._fetch("find_leases", endpoint, *_columns(leases))]
+        rows = await self._fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED)
+        return [LeasedDelivery(**row) for row in rows]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
         return [LeasedDelivery(**row) for row in await self._fetch("find_expired_leases", batch)]

@@ -1,20 +1,27 @@
 -- The leases of pull consumers. Callers check that the endpoint belongs to their tenant.
 
 -- name: lease_deliveries
--- parameters: endpoint uuid, batch integer, token uuid, lease seconds double precision, max bytes bigint
+-- parameters: endpoint uuid, batch integer, token uuid, lease seconds double precision, max bytes bigint,
+--             isolate after integer
 -- index: endpoints_pkey, deliveries_pending, deliveries_pkey, journal_pkey
 -- Lease an active endpoint's due deliveries, in due order. The first is always taken, and the others while the payloads
 -- fit in `max bytes`. The event's columns are null if it is not in the journal.
 --
+-- A delivery is isolated if its last lease expired and it has had `isolate after` attempts. It is taken only when it is
+-- first, and then alone.
+--
 -- The update compares the status as text to force a lookup by id, as in claim_deliveries.
 with due as materialized (
-    select d.id, d.due_at, d.journal_day, d.receipt_id from deliveries d
+    select d.id, d.due_at, d.journal_day, d.receipt_id,
+           (d.generation_attempts >= $6::integer and starts_with(d.last_error, 'lease_expired:')) is true as is_isolated
+    from deliveries d
     where d.status = 'pending' and d.endpoint_id = $1 and d.due_at <= now()
       and exists (select from endpoints e where e.id = $1 and e.status = 'active' and e.removed_at is null)
     order by d.due_at limit $2
     for no key update skip locked
 ), sized as materialized (
     select d.id, j.type, j.event_id, j.content_type, j.payload, j.forwarded,
+           d.is_isolated or first_value(d.is_isolated) over queue as cannot_join,
            row_number() over queue as ordinal, sum(octet_length(j.payload)) over queue as bytes
     from due d
     left join lateral (
@@ -22,12 +29,15 @@ with due as materialized (
         where j0.day = d.journal_day and j0.receipt_id = d.receipt_id and j0.erased_at is null offset 0
     ) j on true
     window queue as (order by d.due_at, j.number, d.id)
+), taken as materialized (
+    select s.id from sized s where s.ordinal = 1 or s.bytes <= $5::bigint and not s.cannot_join
 ), leased as (
     update deliveries d
     set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
         attempts = d.attempts + 1, generation_attempts = d.generation_attempts + 1,
-        generation_started_at = coalesce(d.generation_started_at, now())
-    where d.id = any (array(select s.id from sized s where s.ordinal = 1 or s.bytes <= $5::bigint))
+        generation_started_at = coalesce(d.generation_started_at, now()),
+        batch_token = case when (select count(*) from taken) > 1 then $3::uuid end
+    where d.id = any (array(select t.id from taken t))
       and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.attempts
 )
@@ -48,13 +58,18 @@ where e.status is null
                                order by d.due_at limit 1) <= now();
 
 -- name: find_leases
--- parameters: endpoint uuid, deliveries uuid[], tokens uuid[]
--- index: deliveries_pkey, endpoints_pkey
+-- parameters: endpoint uuid, deliveries uuid[], tokens uuid[], reason of a batch expiry text
+-- index: deliveries_pkey, endpoints_pkey, delivery_attempts_pkey
 -- Return the endpoint's deliveries that still have these leases.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
-       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired
+       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
+       case when d.generation_attempts = 1 then 0 else (
+           select count(*) from delivery_attempts a
+           where a.delivery_id = d.id and a.at >= d.generation_started_at and a.generation = d.generation
+             and a.reason = $4 and not a.late
+       ) end as batch_expiries
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
@@ -67,7 +82,8 @@ where d.lease_token = o.token and d.endpoint_id = $1;
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, is_customer(e.tenant),
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
-       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired
+       extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired,
+       (d.batch_token = d.lease_token) is true as is_in_batch
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 where d.status = 'in_flight' and d.lease_until < now() and e.transport = 'pull'

@@ -113,6 +113,7 @@ class HttpConnection(asyncio.Protocol):
             self._reject("The connection was closed before the request body was complete.")
             return False
         exchange.keep_alive = False
+        exchange.end_input()
         self._loop.call_later(self._timeouts.half_closed, self.transport.close)
         return True
 

@@ -13,7 +13,7 @@ from typing import NamedTuple, Protocol
 
 from starlette.types import ASGIApp, Message, Scope
 
-from relay.web.bodies import ARRIVED_BODY, WHOLE_RESPONSE
+from relay.web.bodies import ARRIVED_BODY, HALF_CLOSED, WHOLE_RESPONSE
 from relay.web.problems import INTERNAL_ERROR, Problem
 from relay.web.responses import Headers
 
@@ -57,7 +57,7 @@ class Exchange:
         self.response_started = False
         self.response_complete = False
         self._channel = channel
-        self._disconnected = False
+        self._disconnected = self._is_input_ended = self._is_end_reported = False
         self._body: bytes | bytearray = bytearray()
         self._expects_continue = expects_continue
         self._is_body_received = False
@@ -77,6 +77,11 @@ class Exchange:
         self.more_body = False
         self._notify()
 
+    def end_input(self) -> None:
+        """Report a disconnect after the body, but still send a response. TCP cannot tell a close from a half-close."""
+        self._is_input_ended = True
+        self._notify()
+
     def disconnect(self) -> None:
         self._disconnected = True
         self._notify()
@@ -87,7 +92,9 @@ class Exchange:
             self._body = self.scope[ARRIVED_BODY] = bytes(self._body)
         try:
             await app(self.scope, self.receive, self.send)
-            assert self.response_complete or self._disconnected, "the application must complete its response"
+            assert self.response_complete or self._disconnected or self._is_end_reported, (
+                "the application must complete its response"
+            )
         except asyncio.CancelledError:
             task = asyncio.current_task()
             if task is None or task.cancelling():
@@ -97,7 +104,7 @@ class Exchange:
             logger.exception("request_met_bug")
         finally:
             if not self.response_complete and not self._disconnected:
-                if not self.response_started:
+                if not self.response_started and not self._is_end_reported:
                     self._channel.transport.write(encode_closing(INTERNAL_ERROR))
                 self._channel.transport.close()
 
@@ -111,6 +118,9 @@ class Exchange:
                 self._is_body_received = not self.more_body
                 self._channel.resume_reading()
                 return {"type": "http.request", "body": body, "more_body": self.more_body}
+            if self._is_input_ended:
+                self._is_end_reported = True
+                return {"type": "http.disconnect", HALF_CLOSED: True}
             self._changed = self._changed or asyncio.Event()
             self._changed.clear()
             await self._changed.wait()
