@@ -15,7 +15,7 @@ from typing import Any, Self, TypeVar, cast
 import httpx
 
 from relay_client._connections import DefaultAsyncClient, DefaultClient, isolate
-from relay_client._consumer import consume
+from relay_client._consumer import Consumer
 from relay_client._errors import APIError
 from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message
@@ -130,6 +130,10 @@ class Relay:
         """Mark messages as failed, so that the endpoint's retry rule applies."""
         self._run(self._operations.update_leases(endpoint_id, "nack", messages))
 
+    def release(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        """Give back messages that you have not started to handle. This uses none of their attempts."""
+        self._run(self._operations.update_leases(endpoint_id, "release", messages))
+
     def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: float = 30) -> None:
         """Renew the leases of messages."""
         operation = self._operations.update_leases(
@@ -146,15 +150,17 @@ class Relay:
         max: int = 10,
         wait_seconds: float = 20,
         visibility_seconds: float = 30,
+        max_handler_seconds: float | None = None,
     ) -> None:
         """Call `handler` with each message of a pull endpoint, until `stop` is set.
 
         A message is acked when the handler returns. If it raises, the exception is logged and the message is nacked.
+        Its lease is renewed for up to `max_handler_seconds`, which defaults to ten times `visibility_seconds`.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("An async handler needs AsyncRelay.")
-        stopped = stop.is_set if stop else lambda: False
-        self._run(consume(self._operations, endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+        consumer = Consumer(self._operations, endpoint_id, max, wait_seconds, visibility_seconds, max_handler_seconds)
+        consumer.run(self._run, handler, stop)
 
     def close(self) -> None:
         if self._owns_http:
@@ -278,6 +284,9 @@ class AsyncRelay:
     async def nack(self, endpoint_id: str, messages: Iterable[Message]) -> None:
         await self._run(self._operations.update_leases(endpoint_id, "nack", messages))
 
+    async def release(self, endpoint_id: str, messages: Iterable[Message]) -> None:
+        await self._run(self._operations.update_leases(endpoint_id, "release", messages))
+
     async def extend(self, endpoint_id: str, messages: Iterable[Message], *, visibility_seconds: float = 30) -> None:
         operation = self._operations.update_leases(
             endpoint_id, "extend", messages, visibility_seconds=visibility_seconds
@@ -293,9 +302,10 @@ class AsyncRelay:
         max: int = 10,
         wait_seconds: float = 20,
         visibility_seconds: float = 30,
+        max_handler_seconds: float | None = None,
     ) -> None:
-        stopped = stop.is_set if stop else lambda: False
-        await self._run(consume(self._operations, endpoint_id, handler, stopped, max, wait_seconds, visibility_seconds))
+        consumer = Consumer(self._operations, endpoint_id, max, wait_seconds, visibility_seconds, max_handler_seconds)
+        await consumer.run_async(self._run, handler, stop)
 
     async def aclose(self) -> None:
         if self._owns_http:

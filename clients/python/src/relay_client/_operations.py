@@ -138,9 +138,12 @@ class Operations:
 
     def update_leases(
         self, endpoint_id: str, action: str, messages: Iterable[Message], **options: float
-    ) -> Operation[None]:
-        if leases := [message.lease for message in messages]:
-            yield from self._pull(endpoint_id, action, {"leases": leases, **options})
+    ) -> Operation[int]:
+        """Return the number of leases on which the action took effect."""
+        if not (leases := [message.lease for message in messages]):
+            return 0
+        body = yield from self._pull(endpoint_id, action, {"leases": leases, **options})
+        return int(body["applied"])
 
     def _pull(self, endpoint_id: str, action: str, options: Mapping[str, object]) -> Operation[Any]:
         request = self._build("POST", f"/v1/endpoints/{quote(endpoint_id, safe='')}/{action}", encode(options), {})
