@@ -72,6 +72,15 @@ def pull_late(world, endpoint):
         world.leases[endpoint] = item
 
 
+def pull_or_crash(world, endpoint, poison):
+    """Acknowledge a batch, or let all of its leases expire if it contains the event `poison`."""
+    items = world.call_endpoint(endpoint, "POST", "/receive", {"visibility_seconds": 0.1})["data"]
+    if all(item["event_id"] != poison.id for item in items):
+        for item in items:
+            record_arrival(endpoint, item["event_id"], item["type"], base64.b64decode(item["payload_base64"]))
+        world.call_endpoint(endpoint, "POST", "/ack", {"leases": [item["lease"] for item in items]})
+
+
 def _receive(world, endpoint, **options):
     return [
         (item, record_arrival(endpoint, item["event_id"], item["type"], base64.b64decode(item["payload_base64"])))

@@ -58,7 +58,7 @@ class Endpoint:
     name: str
     customer: Customer = field(repr=False)
     consumer: str
-    """`push`, `pull`, or `late` for a pull consumer that acknowledges only after its lease has expired."""
+    """`push`, `pull`, or a pull consumer that is `late` with every acknowledgment or `fragile` enough to crash."""
     types: list[str]
     min_amount: int = 0
     ordering: str = "none"

@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 import httpx
 
 from tests.support.installation import UNLIMITED
-from tests.system.chaos import checks
+from tests.system.chaos import checks, consumers
 from tests.system.chaos.model import GONE, OK, REJECTED, RETRY, TEST_TYPE, Customer, Endpoint, Event, now
 
 TYPES = ("order.created", "order.paid", "invoice.sent")
@@ -47,10 +47,17 @@ def plan(rng):
 def add_customer(world):
     customer = Customer(f"customer{next(world.numbers)}")
     world.all_customers.append(customer)
-    world.call(None, "POST", "tenants", {"name": customer.uid, "uid": customer.uid})
+    world.call(None, "PUT", f"tenants/{customer.uid}", {})
     add_endpoint(world, customer)
     add_endpoint(world, customer)
     _post_batch(world, [(customer, _random_event(world, customer)) for _ in range(5)])
+
+
+@operation(times=1)
+def update_customer(world):
+    customer = world.rng.choice(world.customers)
+    world.note(customer.uid)
+    assert world.request(None, "PUT", f"tenants/{customer.uid}", {"metadata": {"plan": "pro"}}).status_code == 200
 
 
 @operation(times=1)
@@ -163,6 +170,36 @@ def acknowledge_late(world):
     endpoint = _create_endpoint(world, customer, consumer="late", types=["report.due"])
     world.call_endpoint(endpoint, "PATCH", body={"disable_after_seconds": 1})
     _post_batch(world, [(customer, _new_event(world, customer, "report.due")) for _ in range(3)])
+
+
+@operation(times=2)
+def release_leases(world):
+    for endpoint in world.endpoints:
+        if endpoint.consumer == "pull":
+            items = world.call_endpoint(endpoint, "POST", "/receive", {"visibility_seconds": 600})["data"]
+            world.call_endpoint(endpoint, "POST", "/release", {"leases": [item["lease"] for item in items]})
+
+
+@operation(times=1)
+def crash_consumer(world):
+    """Add a consumer that one event kills until it is a dead letter. The rest of its batch must arrive."""
+    customer = world.rng.choice(world.customers)
+    endpoint = _create_endpoint(world, customer, consumer="fragile", types=["job.due"])
+    world.call_endpoint(endpoint, "PATCH", body={"retry": {"max_attempts": 1}})
+    events = [_new_event(world, customer, "job.due") for _ in range(3)]
+    poison = world.rng.choice(events)
+    endpoint.deliveries[poison].reasons.add("exhausted")
+    endpoint.deliveries[poison].holds_up_later = False
+    _post_batch(world, [(customer, event) for event in events])
+
+    def unfinished():
+        consumers.pull_or_crash(world, endpoint, poison)
+        return [row for row in _shown_deliveries(world, endpoint).values() if row["status"] in checks.UNFINISHED]
+
+    world.wait_for_no("unfinished deliveries", unfinished)
+    assert [event for event, row in _shown_deliveries(world, endpoint).items() if row["status"] == "dead"] == [poison]
+    endpoint.consumer = "pull"
+    world.call_endpoint(endpoint, "PATCH", body={"retry": None})
 
 
 # Sending again
@@ -310,8 +347,7 @@ def _random_batch(world):
 def _post_batch(world, events):
     items = [
         {"tenant": customer.uid, "event_id": event.id, "type": event.type, "payload": event.payload}
-        | ({"ordering_key": event.key} if event.key else {})
-        | ({"subject": event.subject} if event.subject else {})
+        | {"ordering_key": event.key, "subject": event.subject}
         for customer, event in events
     ]
     for (_, event), result in zip(events, world.call(None, "POST", "events/batch", items)["data"], strict=True):

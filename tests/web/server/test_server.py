@@ -514,6 +514,27 @@ async def test_serves_https_with_certificate(tmp_path: Path) -> None:
             assert (await client.get(server.url.replace("http:", "https:"))).text == "hello"
 
 
+@pytest.mark.parametrize("ending", ["close", "abort"])
+async def test_departed_https_client_is_reported_at_once(tmp_path: Path, ending: str) -> None:
+    issued = issue(tmp_path, "localhost", "127.0.0.1")
+    tls = tls_from_settings(read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)}))
+    received = asyncio.Queue()
+
+    async def waiting(scope: Scope, receive: Receive, _: Send) -> None:
+        for _message in range(2):
+            received.put_nowait((await receive())["type"])
+
+    async with served(waiting, tls=tls, timeouts=ConnectionTimeouts(half_closed=3600)) as server:
+        url, trusting = httpx.URL(server.url), ssl.create_default_context(cafile=str(issued.ca_file))
+        _, writer = await asyncio.open_connection(url.host, url.port, ssl=trusting)
+        writer.write(GET)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            assert await received.get() == "http.request"
+            getattr(writer.transport, ending)()
+            assert await received.get() == "http.disconnect"
+            await writer.wait_closed()
+
+
 async def test_incomplete_handshake_does_not_delay_shutdown(tmp_path: Path) -> None:
     issued = issue(tmp_path, "localhost", "127.0.0.1")
     settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
