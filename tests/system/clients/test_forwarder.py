@@ -137,7 +137,16 @@ def test_a_backlog_delays_other_rows_by_one_batch(db, shared_dsn, relay, options
     assert relay.posted == [*range(20), "other", *range(20, 50)]
 
 
-def test_retries_back_off_and_probe_an_unknown_customer_with_one_batch(db, shared_dsn, relay):
+async def test_an_older_row_waits_longer_between_retries(db, shared_dsn, relay):
+    outbox.enqueue(db, "a", "old", schema="a/v1")
+    db.execute("update relay_outbox set created_at = now() - interval '1 day'")
+    outbox.enqueue(db, "a", "new", schema="a/v1")
+    async with forwarding(shared_dsn, relay):
+        await until(lambda: relay.posted.count("new") >= 2)
+    assert relay.posted.count("old") == 1
+
+
+def test_retries_probe_an_unknown_customer_with_one_batch(db, shared_dsn, relay):
     for number in range(10):
         outbox.enqueue(db, "a", number, tenant="unknown")
     outbox.enqueue(db, "a", "healed", tenant="ada")

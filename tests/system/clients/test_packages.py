@@ -55,6 +55,7 @@ def test_python_wheel(run, running, receiver, tmp_path):
     installed = {path.name for path in tmp_path.glob("venv/lib/*/site-packages/*")}
     assert installed.isdisjoint({"relay", "asyncpg", "psycopg", "pydantic"})
     assert list(tmp_path.glob("venv/lib/*/site-packages/relay_client/py.typed"))
+    assert list(tmp_path.glob("venv/lib/*/site-packages/relay_client/django/migrations/0001_initial.py"))
 
     secret = add_endpoint(running.gateway, receiver.url())["secret"]
     page = "docs/guides/python-client.md"

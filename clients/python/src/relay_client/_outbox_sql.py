@@ -11,7 +11,7 @@ from relay_client._outbox_rows import SCHEMA_SEPARATOR
 LOCK = "select pg_advisory_xact_lock(hashtext('relay_outbox'), 'relay_outbox'::regclass::oid::int)"
 
 # A queue's statistics are unreliable. These settings and `offset 0` keep `_IS_BLOCKED` at one index lookup per row.
-USE_INDEXES = "set local enable_seqscan = off; set local jit = off"
+USE_INDEXES = "set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off"
 
 _IS_BLOCKED = """(ordering_key is not null and exists (
     select from (
