@@ -107,3 +107,11 @@ async def test_paging_continues_after_an_empty_page(scripted):
         assert (list(items) if isinstance(relay, Relay) else [item async for item in items]) == [1, 2]
 
     assert requests[-1].line.split()[1] == "/v1/receipts?type=x&cursor=b"
+
+
+async def test_a_digest_mismatch_is_retried(scripted):
+    async with scripted((400, {"code": "digest_mismatch"}), ACCEPTED) as (relay, requests):
+        await done(relay.send("a", {}))
+
+    digest = "sha-256=:RBNvo1WzZ4oRRq0W9+hknpT7T8If536DEMBg9hyq/4o=:"
+    assert [each.values("Relay-Content-Digest") for each in requests] == [[digest]] * 2

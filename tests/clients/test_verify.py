@@ -26,7 +26,13 @@ def test_profile_excludes_the_others():
         verify(BODY, signed(SignatureProfile.GITHUB), NEW.expose(), profile="relay")
 
 
-@pytest.mark.parametrize("secret", ["", None, [], [""]])
+@pytest.mark.parametrize("secret", ["", "\n", None, [], [""]])
 def test_an_empty_secret_is_an_error(secret):
     with pytest.raises(ValueError, match="secret"):
         verify(BODY, signed(SignatureProfile.RELAY), secret)
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_whitespace_around_a_secret_is_ignored(profile):
+    for pattern in ("{}\n", " {}\r\n", "\ufeff{}"):
+        verify(BODY, signed(profile), pattern.format(NEW.expose()))

@@ -16,7 +16,7 @@ import asyncio
 import copy
 import os
 import threading
-from collections.abc import AsyncGenerator, Iterator
+from collections.abc import AsyncGenerator, AsyncIterator, Iterator
 from http.cookiejar import CookieJar
 from typing import Any, NamedTuple, Self
 
@@ -154,6 +154,33 @@ def _running_loop() -> asyncio.AbstractEventLoop | None:
         return None
 
 
+async def _release(pool: Any, request: object) -> None:
+    """Free a canceled request's connection. httpcore can leave it busy forever, and the pool would fill up."""
+    pool._requests[:] = [each for each in pool._requests if each.request is not request]
+    assigned = {each.connection for each in pool._requests}
+    abandoned = [each for each in pool._connections if each not in assigned and not each.is_idle()]
+    pool._connections[:] = [each for each in pool._connections if each not in abandoned]
+    await pool._close_connections(abandoned + pool._assign_requests_to_connections())
+
+
+class _ResponseBody(NamedTuple):
+    """A response's stream, which releases its request if closing it is canceled."""
+
+    stream: Any
+    pool: Any
+    request: object
+
+    def __aiter__(self) -> AsyncIterator[bytes]:
+        return aiter(self.stream)
+
+    async def aclose(self) -> None:
+        try:
+            await self.stream.aclose()
+        except asyncio.CancelledError:
+            await _release(self.pool, self.request)
+            raise
+
+
 class _AsyncPools(_Pools):
     async def handle_async_request(self, request: object) -> Any:
         pools, loop = self._own(), _running_loop()
@@ -162,7 +189,13 @@ class _AsyncPools(_Pools):
             pool = self._new_pool()
             entry = pools[loop] = _LoopPool(pool, _closer(pool))
             await anext(entry.closer)
-        return await entry.pool.handle_async_request(request)
+        try:
+            response = await entry.pool.handle_async_request(request)
+        except asyncio.CancelledError:
+            await _release(entry.pool, request)
+            raise
+        response.stream = _ResponseBody(response.stream, entry.pool, request)
+        return response
 
     def _discard_finished(self) -> None:
         pools = self._own()
