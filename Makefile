@@ -231,9 +231,10 @@ docs: $(DOCS_VENV)/.installed  ## Build the manual as a searchable site in build
 	@$(DOCS_VENV)/bin/mkdocs build --strict
 
 .PHONY: reference
-reference: $(DEV) .tools/typescript  ## Regenerate the docs and the TypeScript types that come from the code
+reference: $(DEV) .tools/typescript  ## Regenerate the docs and the clients' types that come from the code
 	@$(BIN)/python -m scripts.generate_docs
 	@$(BIN)/python -m scripts.generate_typescript
+	@$(BIN)/python -m scripts.generate_python
 
 .PHONY: screenshots
 screenshots: setup test-tools  ## Regenerate the screenshots in docs/images

@@ -14,6 +14,7 @@ from typing import Any, Self, TypeVar, cast
 
 import httpx
 
+from relay_client import _typed_calls
 from relay_client._connections import DefaultAsyncClient, DefaultClient, isolate
 from relay_client._consumer import Consumer
 from relay_client._errors import APIError
@@ -31,6 +32,12 @@ class Relay:
     is retried up to `max_retries` times. Pass `http_client` to configure TLS or a proxy; you must close it yourself.
     `encoder` converts values that are not JSON's own types, like the `default` of `json.dumps`.
     """
+
+    customers = _typed_calls.Customers()
+    endpoints = _typed_calls.Endpoints()
+    event_types = _typed_calls.EventTypes()
+    portal_sessions = _typed_calls.PortalSessions()
+    receipts = _typed_calls.Receipts()
 
     def __init__(
         self,
@@ -197,6 +204,12 @@ class Relay:
 
 class AsyncRelay:
     """The asyncio version of `Relay`, with the same arguments and methods. Event loops can share it."""
+
+    customers = _typed_calls.AsyncCustomers()
+    endpoints = _typed_calls.AsyncEndpoints()
+    event_types = _typed_calls.AsyncEventTypes()
+    portal_sessions = _typed_calls.AsyncPortalSessions()
+    receipts = _typed_calls.AsyncReceipts()
 
     def __init__(
         self,

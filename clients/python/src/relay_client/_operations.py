@@ -121,7 +121,16 @@ class Operations:
         self, method: str, path: str, json: object, params: Mapping[str, Any] | None, tenant: str | None
     ) -> Operation[Any]:
         content = None if json is None else encode(json, self.encoder)
+        if tenant == "*" and method.upper() == "GET":  # Lists take this value as a parameter, not as a header.
+            return (
+                yield from replace(self, tenant=None).request(
+                    method, path, json, {**(params or {}), "tenant": "*"}, None
+                )
+            )
         request = self._build(method, path, content, {"Relay-Tenant": tenant})
+        is_for_customer = tenant is None and self.tenant is not None and not self.tenant.startswith("acct_")
+        if is_for_customer and request.method == "PUT" and path.startswith("/v1/tenants/"):
+            del request.headers["Relay-Tenant"]  # The organization creates customers, including the default one.
         query = {
             name: value.isoformat() if isinstance(value, datetime) else value
             for name, value in (params or {}).items()

@@ -1,0 +1,37 @@
+"""The base of the typed calls, such as `relay.customers`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Self
+from urllib.parse import quote
+
+if TYPE_CHECKING:
+    from relay_client._client import AsyncRelay, Relay
+
+
+class _Group:
+    """A group of calls. Like a method, it binds to the client from which it is read."""
+
+    _client: Any
+
+    def __get__(self, client: object, owner: type | None = None) -> Self:
+        bound = type(self)()
+        bound._client = client
+        return bound
+
+
+class Resource(_Group):
+    _client: Relay
+
+
+class AsyncResource(_Group):
+    _client: AsyncRelay
+
+
+def segment(name: object) -> str:
+    """Quote an ID or name for a path. Reject one that would address another resource."""
+    if not isinstance(name, str):
+        raise TypeError(f"An ID or name must be a string, not {type(name).__name__}.")
+    if name in ("", ".", ".."):
+        raise ValueError(f"{name!r} is not a valid ID or name.")
+    return quote(name, safe="")
