@@ -25,6 +25,7 @@ nav:
   - Publishing:
       - guides/publishing.md
       - guides/python-client.md
+      - guides/testing.md
       - guides/typescript-client.md
       - guides/outbox.md
       - guides/event-catalog.md

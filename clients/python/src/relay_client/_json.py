@@ -165,7 +165,11 @@ def _restore(dumped: object, exact: object) -> object:
         return exact
     if isinstance(exact, float) and dumped is None and not math.isfinite(exact):
         return exact
-    if isinstance(dumped, dict) and isinstance(exact, dict) and len(dumped) == len(exact):
+    if isinstance(dumped, dict) and isinstance(exact, dict):
+        if len(set(map(str, exact))) < len(exact):
+            return exact  # Pydantic merged colliding keys. The caller reports them.
+        if len(dumped) != len(exact):  # A JSON serializer added or removed keys.
+            return {key: _restore(member, exact.get(key)) for key, member in dumped.items()}
         pairs = zip(dumped.items(), exact.values(), strict=True)
         return {key: _restore(member, original) for (key, member), original in pairs}
     if isinstance(dumped, list) and isinstance(exact, AbstractSet):

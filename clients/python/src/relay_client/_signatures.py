@@ -81,19 +81,23 @@ def _parse(headers: dict[str, str]) -> Iterator[_Signed]:
     yield _Signed("github", None, "", values("x-hub-signature-256", "sha256="))
 
 
+def signature(profile: Profile, prefix: str, body: bytes, secret: str) -> str | None:
+    """Return the signature as it appears in a header, or None if the secret belongs to another profile."""
+    message = prefix.encode(errors="replace") + body
+    if profile not in ("standard", "svix"):
+        return hmac.digest(secret.encode(), message, "sha256").hex()
+    try:
+        key = b64decode(secret.removeprefix("whsec_"), validate=True)
+    except ValueError:
+        return None
+    return b64encode(hmac.digest(key, message, "sha256")).decode() if key else None
+
+
 def _matches(signed: _Signed, body: bytes, secret: str) -> bool:
-    message = signed.prefix.encode(errors="replace") + body
-    if signed.profile in ("standard", "svix"):
-        try:
-            key = b64decode(secret.removeprefix("whsec_"), validate=True)
-        except ValueError:
-            return False  # The secret belongs to another profile.
-        if not key:
-            return False
-        expected = b64encode(hmac.digest(key, message, "sha256"))
-    else:
-        expected = hmac.digest(secret.encode(), message, "sha256").hex().encode()
-    return any(hmac.compare_digest(expected, each.encode(errors="replace")) for each in signed.signatures)
+    expected = signature(signed.profile, signed.prefix, body, secret)
+    return expected is not None and any(
+        hmac.compare_digest(expected.encode(), each.encode(errors="replace")) for each in signed.signatures
+    )
 
 
 def _is_recent(timestamp: str | None, tolerance: float) -> bool:

@@ -1,0 +1,74 @@
+"""The fake clients, the outbox reader and the signer."""
+
+import sqlite3
+from contextlib import closing
+from decimal import Decimal
+
+import aiosqlite
+import pytest
+
+from relay_client import Event, InvalidSignature, ServerError, outbox, verify
+from relay_client.testing import AsyncFakeRelay, FakeRelay, RecordedEvent, read_outbox, sign
+from tests.clients.signed import BODY, NEW, PROFILES, signed
+from tests.docs.tree import ROOT
+from tests.support.doc_blocks import blocks
+
+OPTIONS = {"idempotency_key": '"k', "tenant": "cus_1", "ordering_key": ',"payload":', "subject": "é", "schema": "a/v1"}
+PAYLOAD = {"a": "é", "payload": Decimal("1.10")}
+RECORDED = RecordedEvent("a", '{"a":"é","payload":1.10}'.encode(), **OPTIONS)
+
+
+async def test_an_event_is_recorded_alike_on_every_path():
+    single, batch = FakeRelay(), AsyncFakeRelay()
+    single.send("a", PAYLOAD, **OPTIONS)
+    await batch.send_batch([Event("a", PAYLOAD, **OPTIONS)] * 2)
+    assert single.events == batch.events == [RECORDED]
+    assert RECORDED.json(parse_float=Decimal) == PAYLOAD
+
+    with closing(sqlite3.connect(":memory:")) as connection:
+        outbox.create_table(connection)
+        outbox.enqueue(connection, "a", PAYLOAD, **OPTIONS)
+        assert read_outbox(connection) == [RECORDED]
+    async with aiosqlite.connect(":memory:") as connection:
+        await outbox.create_table(connection)
+        await outbox.enqueue(connection, "a", PAYLOAD, **OPTIONS)
+        assert await read_outbox(connection) == [RECORDED]
+
+
+def test_a_failed_envelope_can_be_sent_again_with_the_same_bytes():
+    relay = FakeRelay()
+    relay.respond("POST", "/v1/events", {}, status=503)
+    with pytest.raises(ServerError) as raised:
+        relay.send("a", 1, envelope=True)
+    (failed,), error = relay.requests, raised.value
+    assert relay.events == []
+
+    relay.reset()
+    relay.send("a", 1, envelope=True, idempotency_key=error.idempotency_key, timestamp=error.timestamp)
+    assert relay.events[0].payload == failed.content
+
+
+def test_a_call_without_a_response_fails():
+    with pytest.raises(NotImplementedError):
+        FakeRelay().customers.put("cus_1")
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_a_signed_request_has_the_profiles_headers_and_verifies(profile):
+    headers = sign(BODY, NEW.expose(), profile=profile.value)
+    assert signed(profile).keys() <= headers.keys()
+    verify(BODY, headers, NEW.expose(), profile=profile.value)
+
+
+def test_the_signer_simulates_duplicates_and_old_requests():
+    first, second = (sign("{}", NEW.expose(), profile="svix", delivery_id="d", timestamp=0) for _ in range(2))
+    assert first == second
+    with pytest.raises(InvalidSignature):
+        verify("{}", first, NEW.expose())
+
+
+@pytest.mark.parametrize("block", list(blocks(ROOT / "docs/guides/testing.md")), ids=str)
+def test_the_guide(block):
+    with closing(sqlite3.connect(":memory:")) as connection:
+        outbox.create_table(connection)
+        exec(block.text, {"connection": connection})  # noqa: S102 - the project's own docs

@@ -1,0 +1,133 @@
+"""The Python client's typed calls, schemas and fake, against a real gateway."""
+
+import inspect
+from collections.abc import AsyncIterator, Iterator
+from datetime import UTC, datetime
+from uuid import uuid4
+
+import pytest
+
+from relay_client import APIError, AsyncRelay, Event, InvalidRequestError, NotFoundError, Relay
+from relay_client.testing import FakeRelay
+from tests.support.doc_blocks import block
+from tests.system.conftest import shared_installation
+
+
+@pytest.fixture(scope="module")
+def organization(request):
+    """The URL and an organization's admin key."""
+    for installation in shared_installation(request, {}):
+        url = installation.gateway().url
+        with Relay(url) as anonymous:
+            key = anonymous.request("POST", "/v1/keys", json={"name": "ops", "scopes": ["operator"]})["secret"]
+        with Relay(url, key) as operator:
+            operator.request("POST", "/v1/tenants", json={"id": "acct_acme", "name": "Acme", "kind": "organization"})
+            admin = operator.request("POST", "/v1/keys", json={"name": "app", "scopes": ["admin"]}, tenant="acct_acme")
+        yield url, admin["secret"]
+
+
+@pytest.fixture
+def relay(organization):
+    with Relay(*organization) as client:
+        yield client
+
+
+@pytest.fixture(params=[Relay, AsyncRelay])
+async def client(request, organization):
+    client = request.param(*organization)
+    yield client
+    await done(client.close() if request.param is Relay else client.aclose())
+
+
+async def done(result):
+    if isinstance(result, AsyncIterator):
+        return [each async for each in result]
+    if isinstance(result, Iterator):
+        return list(result)
+    return await result if inspect.isawaitable(result) else result
+
+
+async def test_a_customer_from_sign_up_to_deletion(client, receiver):
+    uid, endpoints = f"cus?#%41+{uuid4()}", client.endpoints
+    await done(client.customers.put(uid, name="Ada"))
+    customer = await done(client.customers.put(uid, metadata={"plan": "pro"}))
+    assert (customer["uid"], customer["name"]) == (uid, "Ada")
+    assert await done(client.customers.get(uid)) in await done(client.customers.list(limit=1))
+
+    created = await done(endpoints.create(url=receiver.url(), tenant=uid))
+    endpoint = created["id"]
+    await done(endpoints.update(endpoint, description="Shop", tenant=uid))
+    assert (await done(endpoints.get(endpoint, tenant=uid)))["description"] == "Shop"
+    for tenant in (uid, "*"):
+        assert endpoint in [each["id"] for each in await done(endpoints.list(tenant=tenant))]
+    for action, state in [(endpoints.pause, "paused"), (endpoints.disable, "disabled"), (endpoints.resume, "active")]:
+        assert (await done(action(endpoint, tenant=uid)))["state"] == state
+    rotated = await done(endpoints.rotate_secret(endpoint, tenant=uid))
+    assert (await done(endpoints.secret(endpoint, tenant=uid)))["secret"] == rotated["secret"] != created["secret"]
+
+    receipt = (await done(endpoints.test(endpoint, tenant=uid)))["receipt_id"]
+    listed = await done(client.receipts.list(since=datetime(2020, 1, 1, tzinfo=UTC), tenant=uid))
+    listed += [await done(client.receipts.get(receipt, tenant=uid))]
+    assert [each["receipt_id"] for each in listed] == [receipt] * 2
+
+    session = await done(client.portal_sessions.create(uid))
+    assert "/portal/acct_acme#" in session["url"]
+    await done(endpoints.delete(endpoint, tenant=uid))
+    await done(client.customers.delete(uid))
+    with pytest.raises(NotFoundError):
+        await done(client.customers.get(uid))
+
+
+def test_a_client_for_one_customer_can_create_it(organization):
+    with Relay(*organization, tenant="cus_default") as relay:
+        assert relay.customers.put("cus_default")["uid"] == "cus_default"
+        assert relay.customers.get("cus_default") in relay.customers.list()
+        assert relay.portal_sessions.create("cus_default")["url"]
+
+
+async def test_an_event_type_may_contain_a_slash(client):
+    created = await done(client.event_types.put("orders/create", description="New"))
+    assert await done(client.event_types.get("orders/create")) == created
+    await done(client.event_types.delete("orders/create"))
+    assert created not in await done(client.event_types.list())
+
+
+def test_a_producer_pins_its_schema(relay):
+    for version, field in [("v1", "amount"), ("v2", "total")]:
+        relay.request("PUT", f"/v1/schemas/bill.paid/{version}", json={"required": [field]})
+
+    relay.send("bill.paid", {"amount": 1}, schema="bill.paid/v1")
+    pinned, latest = relay.send_batch(Event("bill.paid", {"amount": 1}, schema=each) for each in ("bill.paid/v1", None))
+    assert pinned.receipt_id
+    assert isinstance(latest, InvalidRequestError)
+
+
+def test_the_guides_example(relay, receiver):
+    example = block("docs/guides/python-client.md", "relay.customers.put").text
+    exec(example, {"relay": relay, "hook_url": receiver.url()})  # noqa: S102 - the project's own docs
+    assert [each["type"] for each in relay.receipts.list(tenant="cus_42")] == ["invoice.paid"]
+
+
+def test_the_fake_agrees_with_the_gateway(relay):
+    def outcome(call, *arguments, **options):
+        try:
+            result = call(*arguments, **options)
+        except APIError as error:
+            result = error
+        result = result[0] if isinstance(result, list) else result
+        return (result.status, result.code) if isinstance(result, APIError) else "accepted"
+
+    def outcomes(client):
+        for event_type, payload, options in [
+            *(("a", payload, {"idempotency_key": "k"}) for payload in (1, 1, 2)),
+            ("not a type", 1, {}),
+            ("a", b"{}\n", {}),
+            ("a", 1, {"idempotency_key": "k" * 256}),
+            ("a", 1, {"ordering_key": "é"}),
+            ("a", 1, {"schema": "v1"}),
+        ]:
+            yield outcome(client.send, event_type, payload, **options)
+            yield outcome(client.send_batch, [Event(event_type, payload, **options)])
+        yield outcome(client.send_batch, [Event("a", 1)] * 1001)
+
+    assert list(outcomes(FakeRelay())) == list(outcomes(relay))
