@@ -14,7 +14,7 @@ NEXT_STATUS = {"created": "paid", "paid": "shipped"}
 def place_order(db: psycopg.Connection, *, in_stock: bool) -> None:
     with db.transaction():
         [(order,)] = db.execute("insert into orders (status) values ('created') returning id")
-        outbox.enqueue(db, "order.created", {"order": order}, ordering_key=f"order-{order}")
+        outbox.enqueue(db, "order.created", {"order": order}, ordering_key=f"order-{order}", envelope=True)
         if not in_stock:
             raise psycopg.Rollback  # The event disappears with the order.
 
@@ -28,7 +28,7 @@ def advance_order(db: psycopg.Connection) -> bool:
             return False
         order, status = found[0], NEXT_STATUS[found[1]]
         db.execute("update orders set status = %s where id = %s", (status, order))
-        outbox.enqueue(db, f"order.{status}", {"order": order}, ordering_key=f"order-{order}")
+        outbox.enqueue(db, f"order.{status}", {"order": order}, ordering_key=f"order-{order}", envelope=True)
     return True
 
 

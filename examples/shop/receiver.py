@@ -42,7 +42,9 @@ class Handler(BaseHTTPRequestHandler):
         except InvalidSignature:
             return 401
         try:
-            apply(self.headers["Relay-Delivery-Id"], self.headers["Relay-Event-Type"], json.loads(body)["order"])
+            event = json.loads(body)
+            delivery_id = self.headers["webhook-id"] or self.headers["Relay-Delivery-Id"]
+            apply(delivery_id, event["type"], event["data"]["order"])
         except psycopg.OperationalError as error:
             self.log_error("The database is unavailable: %s", error)
             return 503  # Relay retries.
