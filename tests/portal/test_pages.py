@@ -13,7 +13,7 @@ from relay.portal import create_portal, wording
 from relay.portal.app import PAGES
 from relay.portal.pages.deliveries.routes import Row, latest_failure
 from relay.services.receipts.models import DeliveryShown
-from tests.api.harness import attempt_record
+from tests.api.harness import JSON, attempt_record
 from tests.console.harness import FORM, Page
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -217,6 +217,13 @@ async def test_customer_manages_an_endpoint(harness, organization):
     assert (await harness.send("DELETE", f"/v1/receipts/{ada.ids['events']}/payload")).status < 300
     for path in ("/deliveries", "/deliveries/{id}", "/events/{id}"):
         assert (await ada.open("GET", BASE + path)).status == 200
+
+
+async def test_catalog_shows_an_example_with_its_digits(harness, organization):
+    headers, body = [*harness.default_headers, JSON], b'{"example": [1.000000000000000001]}'
+    await call(harness.app, "PUT", "/v1/event-types/a", headers=headers, body=body)
+    ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
+    assert b"1.000000000000000001" in (await ada.open("GET", f"{BASE}/event-types/a")).reply.body
 
 
 async def test_catalog_opens_a_type_with_a_slash(harness, organization):

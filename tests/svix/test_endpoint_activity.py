@@ -88,6 +88,17 @@ def test_example_comes_from_the_schema_and_is_counted(api, receiver):
     assert api.get(f"{ENDPOINT}/stats", params={"until": ago(hours=1).isoformat()}).json()["success"] == 0
 
 
+def test_example_keeps_its_digits(api, receiver):
+    create(api, receiver.url())
+    for count, (method, path) in enumerate([("POST", ""), ("PUT", "/rate"), ("PATCH", "/rate")], 1):
+        example = b'{"rate":%d.000000000000000001}' % count
+        schemas = b'{"1":{"multipleOf":0.10,"examples":[%b]}}' % example
+        body = b'{"name":"rate","description":"","schemas":%b}' % schemas
+        assert schemas in api.request(method, f"/event-type{path}", content=body).content
+        api.post(f"{ENDPOINT}/send-example", json={"eventType": "rate"})
+        assert receiver.wait_for(count, DEADLINE)[-1].body == example
+
+
 def test_sdk_manages_an_operational_endpoint(sdk, svix, api, app, organization, receiver):
     hooks = svix.operational_webhook.endpoint
     organization.native.post("/endpoints", json={"url": URL, "event_types": ["other"]}).raise_for_status()

@@ -15,6 +15,7 @@ from fastapi.exceptions import RequestValidationError
 from fastapi.routing import APIRoute
 from pydantic_core import ErrorDetails
 
+from relay.domain.events.exact_json import decode_exact
 from relay.services.parsing import filter_error
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.json_bodies import decode_json, json_content_type_error
@@ -46,6 +47,9 @@ class JsonRoute(APIRoute):
 
         return read_and_handle
 
+    def _decode(self, body: bytes) -> object:
+        return msgspec.json.decode(body)
+
     async def _read(self, request: Request, *, is_required: bool) -> None:
         request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
         if request_body.ended:
@@ -63,7 +67,7 @@ class JsonRoute(APIRoute):
         if not body and is_required:
             raise reject(ErrorCode.MALFORMED, self.NO_BODY)
         try:
-            value = decode_json(msgspec.json.decode, body)
+            value = decode_json(self._decode, body)
         except msgspec.ValidationError:
             detail = "A number in the body is too large. The limit is 1.8e308, or 4,300 digits for an integer."
             raise reject(ErrorCode.MALFORMED, detail) from None
@@ -73,6 +77,13 @@ class JsonRoute(APIRoute):
         # Starlette caches a request's parsed body in these attributes.
         request._body = body
         request._json = value
+
+
+class ExactJsonRoute(JsonRoute):
+    """A route whose body contains a payload, whose numbers must keep their digits."""
+
+    def _decode(self, body: bytes) -> object:
+        return decode_exact(body)
 
 
 class FilterRoute(JsonRoute):

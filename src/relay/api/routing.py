@@ -76,11 +76,13 @@ class Router:
         responses: Responses | None = None,
         route_class: type[APIRoute] = JsonRoute,
         raw: bool = False,
+        model: type | None = None,
     ) -> Callable[[F], F]:
         """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
 
         `operation_id` is public and must not change. Callers without `permission` are rejected before the body is
-        parsed. Set `raw` if `responses` declares its own content type.
+        parsed. Set `raw` if `responses` declares its own content type. Set `model` if the handler serializes that
+        model itself.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:
@@ -100,6 +102,7 @@ class Router:
                 methods=[method],
                 operation_id=operation_id,
                 status_code=status,
+                response_model=model or Default(None),
                 responses={**(responses or {}), **problems(*errors)},
                 # Operations that can return `bad_filter` reject unknown query parameters.
                 dependencies=[Depends(_reject_unknown_parameters)] if ErrorCode.BAD_FILTER in errors else [],

@@ -9,6 +9,7 @@ from typing import Annotated, Any
 import msgspec
 from pydantic import AfterValidator, BaseModel, Field
 
+from relay.domain.events.exact_json import decode_exact
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.schemas.name import format_version
 from relay.services.context import Context, command, query
@@ -82,7 +83,7 @@ class EventTypeShown(BaseModel):
             newest=versions[-1] if versions else None,
             versions=versions,
             description=entry.description,
-            example=None if entry.example is None else msgspec.json.decode(entry.example),
+            example=None if entry.example is None else decode_exact(entry.example),
             archived=entry.archived,
         )
 

@@ -4,6 +4,9 @@ import json
 
 import pytest
 
+from tests.api.harness import JSON
+from tests.support.asgi import call
+
 PATH = "/v1/event-types"
 ENTRY = {"description": "An order was placed.", "example": {"z": 1, "a": "\0"}, "archived": False}
 
@@ -43,6 +46,20 @@ async def test_list_merges_entries_and_schemas(harness):
 async def test_invalid_entry_is_rejected(harness, name, body):
     assert (await harness.send("PUT", f"{PATH}/{name}", body)).code == "invalid"
     assert await harness.count("event_types") == 0
+
+
+async def test_example_keeps_its_digits(harness):
+    async def put(example):
+        headers = [*harness.default_headers, JSON]
+        return await call(harness.app, "PUT", f"{PATH}/a", headers=headers, body=b'{"example":%b}' % example)
+
+    test = f"/v1/endpoints/{(await harness.create())['id']}/test"
+    for example in (b"19.90", b'{"a":[1.000000000000000001,1E+2,1e-400,-0.0,123456789012345678901234567890]}'):
+        for reply in (await put(example), await harness.get(f"{PATH}/a"), await harness.get(PATH)):
+            assert b'"example":%b,' % example in reply.body
+        accepted = (await harness.send("POST", test, {"type": "a"})).json()
+        assert (await harness.get(f"/v1/receipts/{accepted['receipt_id']}/payload")).body == example
+    assert (await put(b"1e400")).code == "malformed"
 
 
 async def test_test_event_sends_the_example(harness):

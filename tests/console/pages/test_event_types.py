@@ -9,11 +9,12 @@ HOSTILE = "<script>alert(1)</script>"
 async def test_entry_is_saved_sent_as_a_test_and_removed(harness):
     browser = harness.browser()
     await browser.get(CATALOG)
-    entry = {"type": "orders/create", "description": HOSTILE, "example": '{"id": 1}'}
+    entry = {"type": "orders/create", "description": HOSTILE, "example": '{"rate": 1.000000000000000001}'}
     assert (await browser.post(CATALOG, {**entry, "example": "{"})).status == 422
     assert (await browser.post(CATALOG, entry)).status == 303
     page = await browser.get(CATALOG)
     assert (HOSTILE in page.text, HOSTILE in page.markup) == (True, False)
+    assert "1.000000000000000001" in page.text
     test = f"/console/endpoints/{(await harness.relay.create())['id']}/test"
     assert 'value="orders/create"' in (await browser.get(test)).markup
     assert (await browser.post(test, {"type": "orders/create", "once": "1"})).status == 303

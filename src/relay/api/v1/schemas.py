@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import Annotated
 
+import msgspec
 from fastapi import Body, Path, Query, Request, Response
 from pydantic.config import JsonDict
 
+from relay.api.json_route import ExactJsonRoute
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
 from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
 from relay.services import event_types, schemas
@@ -81,10 +83,12 @@ async def list_schemas(client: ApiClient, params: Annotated[SchemaQuery, Query()
     return await schemas.list_schemas(client, params)
 
 
-@router.operation("list_event_types", "GET /event-types", event_types.list_event_types.permission, *LIST_ERRORS)
-async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePage:
+@router.operation(
+    "list_event_types", "GET /event-types", event_types.list_event_types.permission, *LIST_ERRORS, model=EventTypePage
+)
+async def list_event_types(client: ApiClient, params: PageParams) -> Response:
     """List the event types that have a catalog entry or a schema. A customer also sees those of its organization."""
-    return await event_types.list_event_types(client, params)
+    return _respond(await event_types.list_event_types(client, params))
 
 
 @router.operation(
@@ -97,22 +101,25 @@ async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePa
     ErrorCode.INVALID,
     status=201,
     responses={200: {"description": "The entry was replaced.", "model": EventTypeShown}},
+    route_class=ExactJsonRoute,
+    model=EventTypeShown,
 )
-async def put_event_type(
-    client: ApiClient, event_type: TypeInPath, body: EventTypeGiven, response: Response
-) -> EventTypeShown:
+async def put_event_type(client: ApiClient, event_type: TypeInPath, body: EventTypeGiven) -> Response:
     """Create or replace an event type's catalog entry. Customers inherit the catalog and cannot change it."""
     saved = await event_types.put_event_type(client, event_type, body)
-    response.status_code = 201 if saved.is_new else 200
-    return saved.event_type
+    return _respond(saved.event_type, 201 if saved.is_new else 200)
 
 
 @router.operation(
-    "get_event_type", "GET /event-types/{type:path}", event_types.get_event_type.permission, ErrorCode.NOT_FOUND
+    "get_event_type",
+    "GET /event-types/{type:path}",
+    event_types.get_event_type.permission,
+    ErrorCode.NOT_FOUND,
+    model=EventTypeShown,
 )
-async def get_event_type(client: ApiClient, event_type: TypeInPath) -> EventTypeShown:
+async def get_event_type(client: ApiClient, event_type: TypeInPath) -> Response:
     """Retrieve an event type."""
-    return await event_types.get_event_type(client, event_type)
+    return _respond(await event_types.get_event_type(client, event_type))
 
 
 @router.operation(
@@ -126,3 +133,8 @@ async def get_event_type(client: ApiClient, event_type: TypeInPath) -> EventType
 async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
     """Remove an event type's catalog entry. Its schemas, events and subscriptions remain."""
     await event_types.remove_event_type(client, event_type)
+
+
+def _respond(result: EventTypeShown | EventTypePage, status: int = 200) -> Response:
+    """Serialize with msgspec, because pydantic cannot write an example's numbers as they were given."""
+    return Response(msgspec.json.encode(result.model_dump()), status, media_type="application/json")

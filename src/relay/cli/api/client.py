@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import os
 import ssl
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, nullcontext
 from ipaddress import ip_address
 from pathlib import Path
@@ -65,20 +65,22 @@ class ApiError(CommandFailed):
 class ApiClient:
     """A client for one Relay server."""
 
-    def __init__(self, http: httpx.Client) -> None:
+    def __init__(self, http: httpx.Client, decode: Callable[[bytes], Any] = json.loads) -> None:
+        self._decode = decode
         self._http = http
 
     def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
         """Send a request with an optional JSON body. Return the JSON response, or None if the response is empty.
 
-        `key` is the idempotency key: requests that share it take effect only once. Raise `CommandFailed` on failure.
+        A `body` of bytes is already JSON. `key` is the idempotency key: requests that share it take effect only once.
+        Raise `CommandFailed` on failure.
         """
-        content = b"" if body is None else json.dumps(body).encode()
+        content = b"" if body is None else body if isinstance(body, bytes) else json.dumps(body).encode()
         headers = {} if body is None else {"content-type": "application/json"}
         if key is not None:
             headers["idempotency-key"] = key
         response = self.send(method, path, content=content, headers=headers)
-        return _parse_json(response) if response.content else None
+        return _parse_json(response, self._decode) if response.content else None
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
@@ -127,7 +129,11 @@ class ApiClient:
 
 @contextmanager
 def connect(
-    settings: Settings, timeout: httpx.Timeout | float = TIMEOUT, *, tenant_header: bool = True
+    settings: Settings,
+    timeout: httpx.Timeout | float = TIMEOUT,
+    *,
+    tenant_header: bool = True,
+    decode: Callable[[bytes], Any] = json.loads,
 ) -> Iterator[ApiClient]:
     """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY` and acts in `RELAY_TENANT`.
 
@@ -156,7 +162,7 @@ def connect(
         # A redirect could send the API key to another address.
         follow_redirects=False,
     ) as http:
-        yield ApiClient(http)
+        yield ApiClient(http, decode)
 
 
 def is_loopback_url(url: str) -> bool:
@@ -212,9 +218,9 @@ def _root_cause(error: BaseException) -> BaseException:
     return error
 
 
-def _parse_json(response: httpx.Response) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+def _parse_json(response: httpx.Response, decode: Callable[[bytes], Any]) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
     try:
-        return response.json()
+        return decode(response.content)
     except ValueError as error:
         kind = response.headers.get("content-type", "no content type")
         raise CommandFailed(

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any
 from urllib.parse import quote
 
 import click
+import msgspec
 
 from relay.cli.api.client import connect
 from relay.cli.api.field_errors import errors_as_options
@@ -18,6 +20,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
+from relay.domain.events.exact_json import decode_exact
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
 
@@ -37,10 +40,10 @@ def command() -> None:
 @click.pass_obj
 def list_all(streams: Streams, limit: int | None) -> None:
     """List the event types that have a catalog entry or a schema."""
-    with connect(read_settings()) as relay:
+    with connect(read_settings(), decode=decode_exact) as relay:
         types = fetch_list(relay, PATH, {}, limit, streams)
     if streams.json:
-        streams.document(types)
+        streams.line(_document(types))
     elif not types:
         streams.line("No event types yet. Add one with `relay event-types put TYPE --description TEXT`.")
     else:
@@ -62,15 +65,13 @@ def list_all(streams: Streams, limit: int | None) -> None:
 @click.pass_obj
 def put(streams: Streams, name: str, description: str, file: str | None, archived: bool) -> None:
     """Add an event type to the catalog, or replace its whole entry."""
-    body: dict[str, Any] = {"description": description, "archived": archived}
+    body = json.dumps({"description": description, "archived": archived}).encode()
     if file is not None:
         try:
-            body["example"] = json.loads(decode_json(read_bytes(file, streams)))
+            body = b'%b, "example": %b}' % (body[:-1], decode_json(read_bytes(file, streams)))
         except InvalidFile as error:
             raise CommandFailed(error.describe(display_name(file))) from error
-        except (ValueError, RecursionError) as error:
-            raise CommandFailed(f"{display_name(file)} cannot be used as an example: {error}") from error
-    with connect(read_settings()) as relay, errors_as_options(_FIELD_FLAGS):
+    with connect(read_settings(), decode=decode_exact) as relay, errors_as_options(_FIELD_FLAGS):
         saved = relay.call("PUT", _path(name), body=body)
     streams.mark_done("the event type was saved")
     _show(streams, saved)
@@ -82,7 +83,7 @@ def put(streams: Streams, name: str, description: str, file: str | None, archive
 @click.pass_obj
 def show_one(streams: Streams, name: str) -> None:
     """Show an event type with its example and schema versions."""
-    with connect(read_settings()) as relay:
+    with connect(read_settings(), decode=decode_exact) as relay:
         _show(streams, relay.call("GET", _path(name)))
 
 
@@ -94,7 +95,7 @@ def show_one(streams: Streams, name: str) -> None:
 def remove(streams: Streams, name: str, yes: bool) -> None:
     """Remove an event type from the catalog. Its schemas, events and subscriptions remain."""
     require_terminal_unless(yes)
-    with connect(read_settings()) as relay:
+    with connect(read_settings(), decode=decode_exact) as relay:
         if not (yes or confirm(f"Remove {name} from the catalog?")):
             raise CommandFailed("Canceled. The event type was not removed.")
         relay.call("DELETE", _path(name))
@@ -104,10 +105,19 @@ def remove(streams: Streams, name: str, yes: bool) -> None:
 
 def _show(streams: Streams, event_type: dict[str, Any]) -> None:
     if streams.json:
-        streams.document(event_type)
+        streams.line(_document(event_type))
         return
-    payload = None if event_type["example"] is None else json.dumps(event_type["example"], ensure_ascii=False)
+    payload = None if event_type["example"] is None else _format(event_type["example"], indent=0)
     show(streams, key_values({**event_type, "versions": ", ".join(event_type["versions"]), "example": payload}.items()))
+
+
+def _document(value: object) -> str:
+    """Format like `Streams.document`, in ASCII, but keep the digits of examples."""
+    return re.sub(r"[^\n -~]", lambda match: json.dumps(match[0])[1:-1], _format(value, indent=2))
+
+
+def _format(value: object, indent: int) -> str:
+    return msgspec.json.format(msgspec.json.encode(value), indent=indent).decode()
 
 
 def _path(name: str) -> str:

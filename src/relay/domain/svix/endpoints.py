@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Mapping
 
+import msgspec
+
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.events.exact_json import decode_exact
 from relay.domain.events.operational import SVIX_PREFIX
 from relay.domain.events.routing import ALL
 
@@ -60,9 +62,9 @@ def subscribed_types(config: EndpointConfig) -> list[str] | None:
 
 def schema_example(schemas: bytes | None) -> bytes | None:
     """Return the first example in an event type's schemas, which are a JSON object with one schema per version."""
-    for _, schema in sorted(json.loads(schemas or "{}").items()):
+    for _, schema in sorted(decode_exact(schemas or "{}").items()):
         if examples := schema.get("examples"):
-            return json.dumps(examples[0], ensure_ascii=False, separators=(",", ":")).encode()
+            return msgspec.json.encode(examples[0])
     return None
 
 

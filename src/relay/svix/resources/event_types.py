@@ -8,6 +8,7 @@ from typing import Annotated, Any
 import msgspec
 from pydantic import AfterValidator, Field
 
+from relay.domain.events.exact_json import decode_exact
 from relay.domain.events.routing import check_event_type
 from relay.sandbox.json_schema import SchemaCompileError, check_draft_7
 from relay.services.event_types import is_deeper_than, remove_event_type
@@ -16,7 +17,7 @@ from relay.services.svix import event_types
 from relay.services.svix.event_types import EventTypeExists
 from relay.store.catalog.event_types import CatalogRow
 from relay.svix.errors import error
-from relay.svix.models import Body, FeatureFlags, Identifier, Query, Text
+from relay.svix.models import Body, FeatureFlags, Identifier, Query, Text, parse_body
 from relay.svix.paging import ListQuery
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.responses import HttpResponse
@@ -32,9 +33,9 @@ _Description = Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH)]
 
 
 def _check_schemas(schemas: _Schemas) -> _Schemas:
-    if is_deeper_than(schemas, MAX_SCHEMAS_DEPTH) or len(msgspec.json.encode(schemas)) > MAX_SCHEMAS_BYTES:
+    if is_deeper_than(schemas, MAX_SCHEMAS_DEPTH) or len(text := msgspec.json.encode(schemas)) > MAX_SCHEMAS_BYTES:
         raise ValueError(f"Input must be at most {MAX_SCHEMAS_BYTES} bytes and {MAX_SCHEMAS_DEPTH} levels deep")
-    for version, schema in schemas.items():
+    for version, schema in msgspec.json.decode(text).items():  # The metaschema needs ordinary numbers.
         try:
             check_draft_7(schema)
         except SchemaCompileError as invalid:
@@ -102,7 +103,7 @@ async def list_event_types(request: Request) -> HttpResponse:
 
 @router.operation("POST /event-type")
 async def create_event_type(request: Request) -> HttpResponse:
-    given = await request.json(EventTypeIn)
+    given = parse_body(EventTypeIn, await request.body(), decode_exact)
     fields = given.entry_fields(EventTypeUpdate.model_fields)
     try:
         return respond(_event_type_out(await event_types.create_event_type(request.client, given.name, fields)), 201)
@@ -117,14 +118,16 @@ async def get_event_type(request: Request) -> HttpResponse:
 
 @router.operation("PUT /event-type/{name}")
 async def put_event_type(request: Request) -> HttpResponse:
-    fields = (await request.json(EventTypeUpdate)).entry_fields(EventTypeUpdate.model_fields)
+    fields = (parse_body(EventTypeUpdate, await request.body(), decode_exact)).entry_fields(
+        EventTypeUpdate.model_fields
+    )
     row, is_new = await event_types.put_event_type(request.client, request.path["name"], fields)
     return respond(_event_type_out(row), 201 if is_new else 200)
 
 
 @router.operation("PATCH /event-type/{name}")
 async def patch_event_type(request: Request) -> HttpResponse:
-    change = await request.json(EventTypePatch)
+    change = parse_body(EventTypePatch, await request.body(), decode_exact)
     fields = change.entry_fields(change.model_fields_set)
     return respond(_event_type_out(await event_types.change_event_type(request.client, request.path["name"], fields)))
 

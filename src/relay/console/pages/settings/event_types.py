@@ -11,6 +11,7 @@ from starlette.routing import Route
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
+from relay.domain.events.exact_json import decode_exact
 from relay.services.event_types import EventTypeGiven, list_event_types, put_event_type, remove_event_type
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, parse_body
@@ -60,7 +61,7 @@ def _format_example(example: object) -> str:
 
 def _parse_example(text: str) -> Any:  # noqa: ANN401 - any JSON value
     try:
-        return msgspec.json.decode(text or "null")
+        return decode_exact(text or "null")
     except (msgspec.DecodeError, RecursionError) as error:
         raise invalid_field("example", f"The example is not valid JSON: {error}.") from None
 
