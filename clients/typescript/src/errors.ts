@@ -7,6 +7,8 @@ export class RelayError extends Error {
   override name = "RelayError";
   /** The key of the event that failed. If you send the event again with this key, it cannot be duplicated. */
   idempotencyKey?: string;
+  /** The time in the failed event's envelope. Pass it together with `idempotencyKey`. */
+  timestamp?: string;
   /** The number of seconds that Relay asked you to wait. */
   retryAfter?: number;
   /** Whether the same request may succeed later. */
@@ -37,6 +39,18 @@ export class APIError extends RelayError {
     super(`${status} ${problem.code ?? "error"}: ${problem.detail ?? "Unexpected response."}`);
     this.code = problem.code;
     this.retryAfter = retryAfter;
-    this.retryable = status === 408 || status === 429 || status >= 500;
+    this.retryable = status === 408 || status === 429 || status >= 500 || problem.code === "digest_mismatch";
   }
+}
+
+// A program that uses both `import` and `require` has two copies of each class. `instanceof` accepts either.
+for (const [name, errorClass] of Object.entries({ RelayError, InvalidSignature, APIConnectionError, APIError })) {
+  const brand = Symbol.for(`relay-webhooks-client.${name}`);
+  Object.defineProperty(errorClass.prototype, brand, { value: true });
+  Object.defineProperty(errorClass, Symbol.hasInstance, {
+    value(this: unknown, value: unknown): boolean {
+      // A user's subclass inherits this method, and keeps the ordinary check.
+      return this === errorClass ? brand in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+    },
+  });
 }

@@ -1,0 +1,38 @@
+import type { Encoder } from "./json.js";
+
+export interface RelayOptions {
+  /** The default tenant of every call. */
+  tenant?: string;
+  /** The time limit of each attempt. The default is 30. */
+  timeoutSeconds?: number;
+  /** How often a failed request is retried. The default is 8. */
+  maxRetries?: number;
+  /** Converts values that are not plain JSON, before the client's own rules apply. */
+  encoder?: Encoder;
+}
+
+export interface CallOptions {
+  tenant?: string;
+  signal?: AbortSignal;
+}
+
+export interface SendOptions extends CallOptions {
+  idempotencyKey?: string;
+  orderingKey?: string;
+  subject?: string;
+  contentType?: string;
+  /** The schema to validate against, such as `invoice.paid/v1`. The default is the type's newest one. */
+  schema?: string;
+  /** Send `{type, timestamp, data}`, so that the signature covers the event's type. */
+  envelope?: boolean;
+  /** The time in the envelope. It is required with your own `idempotencyKey`, and otherwise defaults to now. */
+  timestamp?: Date | string;
+}
+
+export interface BatchEvent extends Omit<SendOptions, "signal" | "contentType"> {
+  type: string;
+  payload: unknown;
+}
+
+/** Options in which null means absent. A null `tenant` is more likely a failed lookup, so it does not compile. */
+export type Nullable<T> = { [K in keyof T]: K extends "type" | "tenant" ? T[K] : T[K] | null };

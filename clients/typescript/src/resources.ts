@@ -1,0 +1,124 @@
+// Named methods for the most common routes. Bodies, filters and results use the API's own field names.
+import type { Relay } from "./client.js";
+import type { CallOptions } from "./options.js";
+import type { Body, Items, Query, Returns } from "./routes.js";
+
+class Resource {
+  // A private field keeps the client free of visible cycles, so that loggers can serialize it.
+  readonly #relay: Relay;
+
+  constructor(relay: Relay) {
+    this.#relay = relay;
+  }
+
+  protected get relay(): Relay {
+    return this.#relay;
+  }
+}
+
+export class Customers extends Resource {
+  /** Create or update a customer. Omitted fields keep their values. */
+  put(uid: string, body: Body<"put_customer"> = {}, options?: CallOptions): Returns<"put_customer"> {
+    return this.relay.request("PUT", "/v1/tenants/{id}", { ...options, path: { id: uid }, body });
+  }
+
+  get(uid: string, options?: CallOptions): Returns<"get_tenant"> {
+    return this.relay.request("GET", "/v1/tenants/{id}", { ...options, path: { id: uid } });
+  }
+
+  list(query?: Omit<Query<"list_tenants">, "kind">, options?: CallOptions): Items<"list_tenants"> {
+    return this.relay.paginate("/v1/tenants", { ...options, query: { ...query, kind: "customer" } });
+  }
+
+  /** Delete a customer with its endpoints and events. */
+  delete(uid: string, options?: CallOptions): Returns<"remove_tenant"> {
+    return this.relay.request("DELETE", "/v1/tenants/{id}", { ...options, path: { id: uid } });
+  }
+}
+
+export class Endpoints extends Resource {
+  create(body: Body<"create_endpoint">, options?: CallOptions): Returns<"create_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints", { ...options, body });
+  }
+
+  get(id: string, options?: CallOptions): Returns<"get_endpoint"> {
+    return this.relay.request("GET", "/v1/endpoints/{id}", { ...options, path: { id } });
+  }
+
+  list(query?: Query<"list_endpoints">, options?: CallOptions): Items<"list_endpoints"> {
+    return this.relay.paginate("/v1/endpoints", { ...options, query });
+  }
+
+  /** Change an endpoint. Omitted fields keep their values. */
+  update(id: string, body: Body<"change_endpoint">, options?: CallOptions): Returns<"change_endpoint"> {
+    return this.relay.request("PATCH", "/v1/endpoints/{id}", { ...options, path: { id }, body });
+  }
+
+  delete(id: string, options?: CallOptions): Returns<"remove_endpoint"> {
+    return this.relay.request("DELETE", "/v1/endpoints/{id}", { ...options, path: { id } });
+  }
+
+  pause(id: string, options?: CallOptions): Returns<"pause_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/pause", { ...options, path: { id } });
+  }
+
+  disable(id: string, options?: CallOptions): Returns<"disable_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/disable", { ...options, path: { id } });
+  }
+
+  resume(id: string, options?: CallOptions): Returns<"resume_endpoint"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/resume", { ...options, path: { id } });
+  }
+
+  /** Send `relay.test`, or the catalog's example of `body.type`. */
+  test(id: string, body: Body<"send_test_event"> = {}, options?: CallOptions): Returns<"send_test_event"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/test", { ...options, path: { id }, body });
+  }
+
+  secret(id: string, options?: CallOptions): Returns<"get_secret"> {
+    return this.relay.request("GET", "/v1/endpoints/{id}/secret", { ...options, path: { id } });
+  }
+
+  rotateSecret(id: string, body: Body<"rotate_secret"> = {}, options?: CallOptions): Returns<"rotate_secret"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/rotate-secret", { ...options, path: { id }, body });
+  }
+}
+
+export class EventTypes extends Resource {
+  /** Create or replace a catalog entry. Omitted fields return to their defaults. */
+  put(type: string, body: Body<"put_event_type"> = {}, options?: CallOptions): Returns<"put_event_type"> {
+    return this.relay.request("PUT", "/v1/event-types/{type}", { ...options, path: { type }, body });
+  }
+
+  get(type: string, options?: CallOptions): Returns<"get_event_type"> {
+    return this.relay.request("GET", "/v1/event-types/{type}", { ...options, path: { type } });
+  }
+
+  list(query?: Query<"list_event_types">, options?: CallOptions): Items<"list_event_types"> {
+    return this.relay.paginate("/v1/event-types", { ...options, query });
+  }
+
+  delete(type: string, options?: CallOptions): Returns<"remove_event_type"> {
+    return this.relay.request("DELETE", "/v1/event-types/{type}", { ...options, path: { type } });
+  }
+}
+
+export class PortalSessions extends Resource {
+  create(
+    customer: string,
+    body: Body<"create_portal_session"> = {},
+    options?: CallOptions,
+  ): Returns<"create_portal_session"> {
+    return this.relay.request("POST", "/v1/tenants/{id}/portal-sessions", { ...options, path: { id: customer }, body });
+  }
+}
+
+export class Receipts extends Resource {
+  get(id: string, options?: CallOptions): Returns<"get_receipt"> {
+    return this.relay.request("GET", "/v1/receipts/{id}", { ...options, path: { id } });
+  }
+
+  list(query?: Query<"list_receipts">, options?: CallOptions): Items<"list_receipts"> {
+    return this.relay.paginate("/v1/receipts", { ...options, query });
+  }
+}

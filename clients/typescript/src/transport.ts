@@ -1,0 +1,130 @@
+// Send requests with `fetch`, and retry them.
+import { type Bytes, toLatin1, utf8 } from "./bytes.js";
+import { APIConnectionError, APIError, RelayError } from "./errors.js";
+import type { CallOptions, Nullable, RelayOptions } from "./options.js";
+import type { Method } from "./routes.js";
+
+/** A call that is asked to wait longer than this throws its error instead. */
+const MAX_RETRY_AFTER_SECONDS = 60;
+
+export interface Call extends Nullable<CallOptions> {
+  method: Method;
+  target: string;
+  headers?: Record<string, string | null | undefined>;
+  body?: Bytes;
+  /** Whether the request is safe to send again after it may have taken effect. */
+  repeatable: boolean;
+}
+
+export class Transport {
+  readonly #url: string;
+  readonly #apiKey?: string;
+  readonly #options: Nullable<RelayOptions>;
+
+  constructor(url: string, apiKey: string | undefined, options: Nullable<RelayOptions>) {
+    if (!/^https?:\/\/[^/]/i.test(url)) throw new TypeError("`url` must start with http:// or https:// and a host.");
+    this.#url = new URL(url).href.replace(/\/+$/, "");
+    this.#apiKey = apiKey;
+    this.#options = options;
+  }
+
+  async call(call: Call): Promise<unknown> {
+    const headers = this.#headers(call);
+    for (let failures = 0; ; failures++) {
+      try {
+        return await this.#attempt(call, headers);
+      } catch (error) {
+        if (!(error instanceof RelayError) || !error.retryable) throw error;
+        const hadNoEffect = error instanceof APIError && error.status === 429;
+        const backoff = 0.25 * 2 ** Math.min(failures, 5) * (0.5 + Math.random() / 2);
+        const delay = Math.max(error.retryAfter ?? 0, backoff);
+        const mayRetry = (call.repeatable || hadNoEffect) && failures < (this.#options.maxRetries ?? 8);
+        if (!mayRetry || delay > MAX_RETRY_AFTER_SECONDS) throw error;
+        await sleep(Math.ceil(delay * 1000), call.signal);
+      }
+    }
+  }
+
+  #headers(call: Call): Headers {
+    const headers = new Headers();
+    const defaults = {
+      Authorization: this.#apiKey ? `Bearer ${this.#apiKey}` : undefined,
+      "Content-Type": call.body === undefined ? undefined : "application/json",
+      "Relay-Tenant": call.tenant ?? this.#options.tenant,
+    };
+    for (const [name, value] of [...Object.entries(defaults), ...Object.entries(call.headers ?? {})]) {
+      if (value == null) continue;
+      if (typeof value !== "string" || !/^(?! )[^\p{Cc}\p{Cs}]+(?<! )$/u.test(value)) {
+        throw new TypeError(`The value for ${name} must be non-empty text without control characters or outer spaces.`);
+      }
+      headers.set(name, headerValue(value));
+    }
+    return headers;
+  }
+
+  async #attempt({ method, target, body, signal }: Call, headers: Headers): Promise<unknown> {
+    const timeout = AbortSignal.timeout(Math.ceil((this.#options.timeoutSeconds ?? 30) * 1000));
+    const either = signal ? AbortSignal.any([signal, timeout]) : timeout;
+    const request = new Request(this.#url + target, { method, headers, body, redirect: "manual" });
+    let response: Response, bytes: Uint8Array;
+    try {
+      response = await fetch(request, { signal: either });
+      bytes = new Uint8Array(await response.arrayBuffer());
+    } catch (cause) {
+      signal?.throwIfAborted();
+      throw new APIConnectionError(`No response from Relay: ${(cause as Error).cause ?? cause}`, { cause });
+    }
+    if (response.status === 204) return undefined;
+    const parsed = decode(bytes);
+    const isJson = parsed !== bytes;
+    if (response.ok && (isJson || method !== "POST")) return parsed;
+    throw new APIError(response.status, (isJson && parsed) || {}, retryAfter(response.headers.get("Retry-After")));
+  }
+}
+
+/**
+ * Return the header value that `fetch` sends as the UTF-8 bytes of `text`.
+ *
+ * A standard runtime sends each character as one byte, and so rejects characters above U+00FF. One that accepts them,
+ * such as workerd, encodes the value as UTF-8 itself.
+ */
+function headerValue(text: string): string {
+  if (!/\P{ASCII}/u.test(text)) return text;
+  try {
+    new Headers({ probe: "\u0100" });
+    return text;
+  } catch {
+    return toLatin1(utf8(text));
+  }
+}
+
+/** Wait like `setTimeout` of `node:timers/promises`, with the same error if `signal` aborts. */
+function sleep(milliseconds: number, signal?: AbortSignal | null): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const finish = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", finish);
+      if (!signal?.aborted) return resolve();
+      const error = new Error("The operation was aborted", { cause: signal.reason });
+      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
+    };
+    const timer = setTimeout(finish, signal?.aborted ? 0 : milliseconds);
+    signal?.addEventListener("abort", finish);
+  });
+}
+
+/** Return the parsed JSON, or else the bytes. */
+function decode(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(new TextDecoder().decode(bytes));
+  } catch {
+    return bytes;
+  }
+}
+
+/** Parse `Retry-After`, which is a number of seconds or a date. */
+function retryAfter(header: string | null): number | undefined {
+  if (!header) return undefined;
+  const seconds = /^[0-9]+(\.[0-9]+)?$/.test(header) ? Number(header) : (Date.parse(header) - Date.now()) / 1000;
+  return Number.isNaN(seconds) ? undefined : Math.max(0, seconds);
+}

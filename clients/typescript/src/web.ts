@@ -1,0 +1,10 @@
+// The entry point `relay-webhooks-client/web`. Nothing that it imports may need Node.js.
+export { Relay } from "./client.js";
+export type { Accepted, BatchResult } from "./client.js";
+export { APIConnectionError, APIError, InvalidSignature, RelayError } from "./errors.js";
+export type { Problem } from "./errors.js";
+export type { Encoder } from "./json.js";
+export type { BatchEvent, CallOptions, RelayOptions, SendOptions } from "./options.js";
+export type { components, operations, paths } from "./schema.js";
+export type { VerifyOptions } from "./signatures.js";
+export { verifyAsync } from "./verify-async.js";

@@ -1,0 +1,139 @@
+// Each value reaches Relay's journal with its content, or the call fails.
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { runInNewContext as foreign } from "node:vm";
+
+import { Relay } from "relay-webhooks-client";
+
+const { RELAY_URL: url, RELAY_TENANT: tenant } = process.env;
+const connect = (options) => new Relay(url, undefined, { tenant, ...options });
+const relay = connect();
+
+async function stored({ receipt_id }) {
+  return (await fetch(`${url}/v1/receipts/${receipt_id}/payload`, { headers: { "Relay-Tenant": tenant } })).text();
+}
+
+async function assertSentAs(payload, expected, options, client = relay) {
+  assert.equal(await stored(await client.send("a", payload, options)), expected);
+  assert.equal(await stored((await client.sendBatch([{ type: "a", payload, ...options }]))[0]), expected);
+}
+
+class Money {
+  #cents = 1990n;
+  get cents() {
+    return this.#cents;
+  }
+}
+
+test("values that JSON.stringify handles keep their bytes", async () => {
+  const shared = { b: 1, 2: -0, a: 1e21 };
+  const values = [
+    [null, true, 'é"\n\ud800', shared, shared, [undefined, , 1], JSON.parse('{"__proto__":1}')],
+    [{ absent: undefined }, { id: 1, save() {} }, { key: { toJSON: (key) => key } }, Object(1), Object("a")],
+    [new Date(0), new URL(url), Buffer.from("a"), Object.create(null), new Proxy({ a: 1 }, {}), JSON.rawJSON("1.10")],
+    [new (class Empty {})(), Object.assign(new Money(), { id: 1 }), foreign("({ a: [{}], b: new Date(0) })")],
+    "text",
+  ];
+  for (const value of values) await assertSentAs(value, JSON.stringify(value));
+});
+
+test("BigInt, Set, Map and Error keep their content, from any realm", async () => {
+  const create = () => [9007199254740993n, new Set(["b", "a"]), new Map([[1n, new Set()]]), new RangeError("no", { cause: 1 })];
+  for (const value of [create(), foreign(`(${create})()`)]) {
+    await assertSentAs(value, '[9007199254740993,["b","a"],{"1":[]},{"name":"RangeError","message":"no","cause":1}]');
+  }
+});
+
+test("a value without a JSON form throws", async () => {
+  const circular = [];
+  circular.push(circular);
+  const anywhere = [
+    ...[NaN, -Infinity, Object(NaN), new Date(NaN), Symbol(), () => 1, circular, /a/, Promise.resolve(1)],
+    ...[new Money(), new (class { #id = 1; })(), new WeakMap(), [1].values(), Readable.from([]), new Float32Array(1)],
+    ...[new Headers({ a: "1" }), new FormData(), new Response("1"), new Map([[{}, 1]]), new Map([[1, 1], ["1", 2]])],
+    ...foreign("[/a/, new Date(NaN), Promise.resolve(1)]"),
+  ];
+  const bytes = new Uint8Array(1);
+  const nested = [bytes, bytes.buffer, new DataView(bytes.buffer), new Blob(["1"]), new URLSearchParams("a=1")];
+  for (const payload of [...anywhere, ...[...anywhere, ...nested].flatMap((each) => [[each], { each }])]) {
+    await assert.rejects(relay.send("a", payload), TypeError, inspect(payload));
+    await assert.rejects(relay.sendBatch([{ type: "a", payload }]), TypeError, inspect(payload));
+  }
+  await assert.rejects(relay.send("a", undefined), TypeError);
+});
+
+test("an encoder converts values, or leaves them to the client", async () => {
+  const encoder = (value) => (value instanceof Money ? value.cents : value instanceof Date ? +value : undefined);
+  await assertSentAs([new Set([new Money()]), new Date(5)], "[[1990],5]", {}, connect({ encoder }));
+  await assert.rejects(connect({ encoder: (value) => value }).send("a", new Money()), TypeError);
+});
+
+test("bytes and text arrive unchanged", async () => {
+  const { buffer } = new TextEncoder().encode("[12]");
+  for (const payload of [new DataView(buffer, 1, 2), new Blob(["12"]), foreign("new Uint8Array([49, 50]).buffer")]) {
+    assert.equal(await stored(await relay.send("a", payload)), "12");
+  }
+  assert.equal(await stored(await relay.send("a", "<é/>", { contentType: "application/xml" })), "<é/>");
+  assert.equal(await stored(await relay.send("a", "a", { contentType: "application/ld+json" })), '"a"');
+  assert.equal(await stored(await relay.send("a", new URLSearchParams({ a: "b c" }))), "a=b+c");
+  for (const [payload, contentType] of [[{}, "text/xml"], ["é", "text/csv; charset=latin1"], ["\ud800", "text/csv"]]) {
+    await assert.rejects(relay.send("a", payload, { contentType }), TypeError);
+  }
+});
+
+test("null options are absent, except a batch event's tenant", async () => {
+  const names = ["idempotencyKey", "orderingKey", "subject", "contentType", "schema", "envelope", "timestamp", "signal"];
+  for (const options of [null, Object.fromEntries(names.map((name) => [name, null]))]) await assertSentAs(1, "1", options);
+  const results = await relay.sendBatch([{ type: "a", payload: 1, tenant: null }, { type: "a" }], null);
+  assert.deepEqual(results.map((each) => each.error.code), ["malformed", "malformed"]);
+});
+
+test("an envelope has repeatable bytes", async () => {
+  const expected = '{"type":"a","timestamp":"1970-01-01T00:00:00.000Z","data":1}';
+  await assertSentAs(1, expected, { envelope: true, timestamp: new Date(0) });
+  const options = { envelope: true, idempotencyKey: "envelope", timestamp: "1970-01-01T00:00:00.000Z" };
+  for (const payload of [1, Buffer.from("1")]) assert.equal(await stored(await relay.send("a", payload, options)), expected);
+  for (const timestamp of [undefined, new Date(NaN), 5, "2026-01-01T00:00:00", "2026-02-30T00:00:00Z"]) {
+    await assert.rejects(relay.send("a", 1, { ...options, timestamp }), TypeError);
+  }
+  await assert.rejects(relay.send("a", Buffer.from('1,"type":"b"'), options), TypeError);
+});
+
+test("an error has the options that repeat an envelope", async (t) => {
+  const real = fetch;
+  let first;
+  const loseResponse = async (request) => {
+    first = await (await real(request)).json();
+    throw new TypeError("fetch failed");
+  };
+  t.mock.method(globalThis, "fetch", loseResponse, { times: 1 });
+  const { idempotencyKey, timestamp } = await connect({ maxRetries: 0 }).send("a", 1, { envelope: true }).catch((error) => error);
+  assert.deepEqual(await relay.send("a", 1, { envelope: true, idempotencyKey, timestamp }), first);
+});
+
+test("schema selects a version", async () => {
+  for (const [version, type] of [["v1", "number"], ["v2", "string"]]) {
+    await relay.request("PUT", "/v1/schemas/{type}/{version}", { path: { type: "b", version }, body: { type } });
+  }
+  await assert.rejects(relay.send("b", 1), { code: "schema_violation" });
+  await relay.send("b", 1, { schema: "b/v1" });
+  assert.equal(await stored((await relay.sendBatch([{ type: "b", payload: 1, schema: "b/v1" }]))[0]), "1");
+});
+
+test("a corrupted body is sent again, as it was at the call", async (t) => {
+  const real = fetch;
+  const corrupt = (request) => real(new Request(request, { body: "[]" }));
+  t.mock.method(globalThis, "fetch", corrupt, { times: 2 });
+  await assert.rejects(connect({ maxRetries: 0 }).sendBatch([{ type: "a", payload: 1 }]), { code: "digest_mismatch" });
+  const buffer = Buffer.from("11");
+  const sending = relay.send("a", buffer);
+  buffer.fill("2");
+  assert.equal(await stored(await sending), "11");
+});
+
+test("a signal ends the wait for a retry", async (t) => {
+  t.mock.method(globalThis, "fetch", async () => new Response("", { status: 503, headers: { "Retry-After": "60" } }));
+  await assert.rejects(relay.send("a", 1, { signal: AbortSignal.timeout(20) }), { name: "AbortError" });
+});
