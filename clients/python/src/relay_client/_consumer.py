@@ -66,7 +66,10 @@ class Consumer:
 
     def run(self, perform: Callable[[Operation[None]], None], handler: Handler, stop: threading.Event | None) -> None:
         def beat(message: Message, started: _Stopwatch, done: threading.Event) -> None:
-            while not done.wait(self._heartbeat_seconds) and self._may_renew(message, started):
+            while not done.wait(self._heartbeat_seconds):
+                if not self._may_renew(message, started):
+                    perform(self._release_waiting())
+                    return
                 perform(self._heartbeat(message))
 
         def handle(message: Message) -> object:
@@ -91,7 +94,10 @@ class Consumer:
         self, perform: Callable[[Operation[None]], Awaitable[None]], handler: Handler, stop: asyncio.Event | None
     ) -> None:
         async def beat(message: Message, started: _Stopwatch, done: asyncio.Event) -> None:
-            while not await _is_set_within(done, self._heartbeat_seconds) and self._may_renew(message, started):
+            while not await _is_set_within(done, self._heartbeat_seconds):
+                if not self._may_renew(message, started):
+                    await perform(self._release_waiting())
+                    return
                 await perform(self._heartbeat(message))
 
         async def handle(message: Message) -> None:
