@@ -1,4 +1,5 @@
 import { type Bytes, toBase64, utf8 } from "./bytes.js";
+import { type ConsumeOptions, Consumer, type Message } from "./consumer.js";
 import { RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
 import type { BatchEvent, CallOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
@@ -84,6 +85,20 @@ export class Relay {
       if (page.next_cursor == null) return;
       query = { ...query, cursor: page.next_cursor };
     }
+  }
+
+  /**
+   * Call `handler` with each message of a pull endpoint, one at a time, until `options.signal` aborts.
+   *
+   * A message is acked when the handler returns, and nacked if it throws.
+   */
+  async consume(
+    endpointId: string,
+    handler: (message: Message) => unknown,
+    options?: Nullable<ConsumeOptions> | null,
+  ): Promise<void> {
+    const path = toTarget("/v1/endpoints/{id}", { id: endpointId }, {});
+    await new Consumer(this.#transport, path, { ...options }).run(handler);
   }
 
   async #publish(target: string, body: Bytes, options: Nullable<CallOptions>, extra?: Call["headers"]): Promise<unknown> {

@@ -5,7 +5,7 @@ import type { CallOptions, Nullable, RelayOptions } from "./options.js";
 import type { Method } from "./routes.js";
 
 /** A call that is asked to wait longer than this throws its error instead. */
-const MAX_RETRY_AFTER_SECONDS = 60;
+export const MAX_RETRY_AFTER_SECONDS = 60;
 
 export interface Call extends Nullable<CallOptions> {
   method: Method;
@@ -14,6 +14,8 @@ export interface Call extends Nullable<CallOptions> {
   body?: Bytes;
   /** Whether the request is safe to send again after it may have taken effect. */
   repeatable: boolean;
+  /** The length of a long poll, which is added to the timeout. */
+  waitSeconds?: number;
 }
 
 export class Transport {
@@ -62,8 +64,8 @@ export class Transport {
     return headers;
   }
 
-  async #attempt({ method, target, body, signal }: Call, headers: Headers): Promise<unknown> {
-    const timeout = AbortSignal.timeout(Math.ceil((this.#options.timeoutSeconds ?? 30) * 1000));
+  async #attempt({ method, target, body, signal, waitSeconds = 0 }: Call, headers: Headers): Promise<unknown> {
+    const timeout = AbortSignal.timeout(Math.ceil(((this.#options.timeoutSeconds ?? 30) + waitSeconds) * 1000));
     const either = signal ? AbortSignal.any([signal, timeout]) : timeout;
     const request = new Request(this.#url + target, { method, headers, body, redirect: "manual" });
     let response: Response, bytes: Uint8Array;
@@ -99,7 +101,7 @@ function headerValue(text: string): string {
 }
 
 /** Wait like `setTimeout` of `node:timers/promises`, with the same error if `signal` aborts. */
-function sleep(milliseconds: number, signal?: AbortSignal | null): Promise<void> {
+export function sleep(milliseconds: number, signal?: AbortSignal | null): Promise<void> {
   return new Promise((resolve, reject) => {
     const finish = () => {
       clearTimeout(timer);

@@ -1,6 +1,7 @@
 // The entry point `relay-webhooks-client/web`. Nothing that it imports may need Node.js.
 export { Relay } from "./client.js";
 export type { Accepted, BatchResult } from "./client.js";
+export type { ConsumeOptions, Message } from "./consumer.js";
 export { APIConnectionError, APIError, InvalidSignature, RelayError } from "./errors.js";
 export type { Problem } from "./errors.js";
 export type { Encoder } from "./json.js";

@@ -89,7 +89,7 @@ def test_guide_and_released_calls(project, running):
     assert "rcp_" in run(project, node(), "guide.mjs", RELAY_URL=running.gateway.url)
 
 
-@pytest.mark.parametrize("program", ["values.mjs", "resources.mjs"])
+@pytest.mark.parametrize("program", ["values.mjs", "resources.mjs", "pull.mjs"])
 def test_program(project, organization, program):
     run(project, node(), program, **organization)
 
