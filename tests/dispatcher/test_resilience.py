@@ -251,7 +251,7 @@ async def test_rejected_outcome_does_not_block_others(
 ) -> None:
     # A NUL character in the snippet stands in for any value that the database rejects.
     monkeypatch.setattr(
-        "relay.dispatcher.pipeline.recorder.snippet_text", lambda body: "\x00" if b"slow" in body else "ok"
+        "relay.dispatcher.pipeline.pending_outcome.snippet_text", lambda body: "\x00" if b"slow" in body else "ok"
     )
     good = await harness.endpoint(receiver.url("/ok"))
     unstorable = await harness.endpoint(receiver.url("/slow?ms=1"))

@@ -1,4 +1,4 @@
-"""Write attempt outcomes to the database in batches, and emit telemetry for them.
+"""Write attempt outcomes to the database in batches.
 
 One batch is written at a time, and outcomes that arrive meanwhile join the next batch. An outcome stays buffered until
 it is written, even if the loop crashes or loses its connection.
@@ -12,48 +12,39 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import math
-from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from typing import assert_never
 from uuid import UUID
 
-from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
+from relay.dispatcher.pipeline.outcome_reports import report_attempts, report_failures_and_changes
+from relay.dispatcher.pipeline.pending_outcome import (
+    PendingOutcome,
+    as_retry,
+    blocks_endpoint,
+    build_outcome,
+    is_permanent_failure,
+    storable,
+)
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.delivery import response_headers
-from relay.domain.delivery.attempt import AttemptRecord, AttemptTelemetry, response_summary, snippet_text
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
     Acked,
     Decision,
-    HandBack,
     HandBackReason,
-    MoveToDeadLetters,
     OutcomeClass,
-    OutcomeReason,
-    Received,
-    Retry,
-    retry_after_config_change,
 )
-from relay.domain.delivery.request import PhaseTimings, SendResult
+from relay.domain.delivery.request import SendResult
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
-    BreakerMoved,
     DeadLettered,
     DeliveriesHandedBack,
     DeliveryMetBug,
-    EndpointDisabled,
-    LaneHeld,
-    LeasesLost,
     Listener,
     Loop,
     LoopSucceeded,
-    ReceiptsClosed,
-    RetriesScheduled,
     TelemetryEvent,
-    attempts_recorded,
 )
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.deliveries import Queue
@@ -73,36 +64,8 @@ RELAXED_PACE_SECONDS = 0.050
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
 
-MAX_DETAIL_LENGTH = 500
-
 MAX_REJECTED_ATTEMPT = 3
 """If the database rejects this attempt of a delivery, or a later one, the delivery becomes a dead letter."""
-
-
-@dataclass(slots=True)
-class PendingOutcome:
-    """The outcome of an attempt that has not been written to the database yet.
-
-    `accepted_at` is when Relay accepted the event, and `finished_at` is when the attempt ended. Both are monotonic
-    times and do not depend on this machine's wall clock.
-    """
-
-    record: AttemptRecord
-    decision: Decision
-    endpoint: CachedEndpoint
-    event_id: str
-    event_type: str
-    claim_seconds: float
-    gate_seconds: float
-    send_seconds: float
-    accepted_at: float
-    finished_at: float
-    forwarded: tuple[tuple[str, str], ...]
-    trace_entropy: bytes
-
-    @property
-    def consumer(self) -> str:
-        return self.endpoint.consumer
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,7 +132,7 @@ class Recorder:
 
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
         """Add an attempt's outcome to the buffer that `run` writes to the database."""
-        self._outcomes.append(_build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
+        self._outcomes.append(build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
         self._signal_work(is_urgent=not isinstance(decision.verdict, Acked) or self._is_awaited())
 
     def release(self, leases: Sequence[tuple[UUID, UUID]], reason: HandBackReason, delay_seconds: float) -> None:
@@ -179,12 +142,12 @@ class Recorder:
 
     def release_failed(self, lease: tuple[UUID, UUID], delay_seconds: float, error: str) -> None:
         """Buffer a lease for release after an internal failure, which `error` describes."""
-        self._releases.append(PendingRelease((lease,), HandBackReason.LOCAL, delay_seconds, _storable(error)))
+        self._releases.append(PendingRelease((lease,), HandBackReason.LOCAL, delay_seconds, storable(error)))
         self._signal_work()
 
     def dead_letter_unsent(self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str) -> None:
         """Buffer the leases of deliveries to dead-letter without an attempt."""
-        self._releases.append(PendingRelease(tuple(leases), HandBackReason.LOCAL, 0.0, _storable(error), reason))
+        self._releases.append(PendingRelease(tuple(leases), HandBackReason.LOCAL, 0.0, storable(error), reason))
         self._signal_work()
 
     async def run(self) -> None:
@@ -290,11 +253,11 @@ class Recorder:
         For example, a receiver may switch to a new secret as soon as it is rotated, and reject requests in flight that
         were signed with the old one. That response says nothing about the current configuration.
         """
-        revisions = {o.record.endpoint_id: o.endpoint.revision for o in batch if _is_permanent_failure(o)}
+        revisions = {o.record.endpoint_id: o.endpoint.revision for o in batch if is_permanent_failure(o)}
         changed = await self._queue.changed_since(revisions) if revisions else set()
         if not changed:
             return batch
-        return [_as_retry(o) if _is_permanent_failure(o) and o.record.endpoint_id in changed else o for o in batch]
+        return [as_retry(o) if is_permanent_failure(o) and o.record.endpoint_id in changed else o for o in batch]
 
     async def _write(self, batch: list[PendingOutcome], originals: list[PendingOutcome]) -> None:
         """Write `batch`, then remove `originals`, the buffered outcomes that it was built from.
@@ -308,202 +271,19 @@ class Recorder:
         failed = [outcome for outcome in batch if outcome.record.outcome_class is not OutcomeClass.SUCCESS]
         if failed or recorded.blocked:
             self._mark_blocked(failed, recorded)
-        self._emit_attempts(batch, recorded, self._runtime.monotonic() - started)
+        now = self._runtime.monotonic()
+        report_attempts(batch, recorded, self._emit, now=now, seconds=now - started)
         if failed or recorded.breakers:
-            self._emit_failures_and_changes(batch, recorded)
+            report_failures_and_changes(batch, recorded, self._emit, self._wakeup)
 
     def _drop(self, originals: list[PendingOutcome]) -> None:
         del self._outcomes[: len(originals)]
         self._is_stalled = False
         for outcome in originals:
-            if _blocks_endpoint(outcome):
+            if blocks_endpoint(outcome):
                 self._in_flight.queues.resume(outcome.record.endpoint_id)
 
     def _mark_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
         """Stop a claim in progress from sending to the endpoints that these outcomes blocked."""
-        blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if _blocks_endpoint(each))
+        blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if blocks_endpoint(each))
         self._in_flight.queues.mark_blocked(blocked, self._runtime.monotonic())
-
-    def _emit_attempts(self, batch: list[PendingOutcome], recorded: RecordResult, seconds: float) -> None:
-        emit = self._emit
-        now = self._runtime.monotonic()
-        emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
-        if recorded.lost:
-            emit(LeasesLost(len(recorded.lost), tuple([delivery for delivery, _ in recorded.lost])))
-        closed = [*recorded.closed.values()]
-        for outcome in set(closed):
-            emit(ReceiptsClosed(outcome, closed.count(outcome)))
-
-    def _emit_failures_and_changes(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
-        emit = self._emit
-        if unchanged := recorded.lost | recorded.acked_concurrently:
-            batch = [o for o in batch if (o.record.delivery_id, o.record.lease_token) not in unchanged]
-        delays = [o.record.delay_seconds for o in batch if o.record.move is DeliveryTransition.RETRY]
-        if delays:
-            emit(RetriesScheduled(len(delays)))
-            self._wakeup.notify_after(min(delays))
-        dead_letters = Counter(
-            (o.consumer, o.record.dead_reason, o.endpoint.organization is not None)
-            for o in batch
-            if o.record.dead_reason is not None
-        )
-        for (consumer, reason, is_customer), count in dead_letters.items():
-            # An internal error is Relay's fault, whoever owns the endpoint.
-            emit(DeadLettered(consumer, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
-        self._emit_endpoint_changes(batch, recorded)
-
-    def _emit_endpoint_changes(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
-        names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
-        for transition in recorded.breakers:
-            self._emit(
-                BreakerMoved(
-                    names[transition.endpoint_id], transition.state, transition.trips, transition.cooldown_seconds
-                )
-            )
-            # An unblocked endpoint may have deliveries to claim.
-            self._wakeup.notify()
-        hold_seconds: dict[UUID, float] = {}
-        disable_reasons: dict[UUID, str] = {}
-        for outcome in filter(_blocks_endpoint, batch):
-            feedback, endpoint = outcome.decision.endpoint_feedback, outcome.record.endpoint_id
-            assert feedback is not None, "an endpoint cannot be blocked without endpoint feedback"
-            hold_seconds[endpoint] = max(
-                hold_seconds.get(endpoint, 0.0), math.inf if feedback.disable else feedback.hold_seconds
-            )
-            if feedback.disable:
-                disable_reasons.setdefault(endpoint, outcome.record.reason or "")
-        for endpoint, seconds in hold_seconds.items():
-            if endpoint not in recorded.blocked:  # The response to a test event blocks nothing.
-                continue
-            if seconds == math.inf:
-                self._emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
-            else:
-                self._emit(LaneHeld(names[endpoint], seconds))
-                self._wakeup.notify_after(seconds)
-
-
-def _is_permanent_failure(outcome: PendingOutcome) -> bool:
-    return outcome.record.dead_reason is DeadReason.PERMANENT_FAILURE
-
-
-def _as_retry(outcome: PendingOutcome) -> PendingOutcome:
-    decision = retry_after_config_change(outcome.decision)
-    transition, delay_seconds, dead_reason = _transition(decision)
-    record = outcome.record._replace(
-        outcome_class=decision.outcome_class,
-        move=transition,
-        delay_seconds=delay_seconds,
-        dead_reason=dead_reason,
-        reason=f"{outcome.record.reason}; the endpoint was updated during the attempt",
-        endpoint_feedback=decision.endpoint_feedback,
-    )
-    return replace(outcome, record=record, decision=decision)
-
-
-def _blocks_endpoint(outcome: PendingOutcome) -> bool:
-    feedback = outcome.decision.endpoint_feedback
-    return feedback is not None and (feedback.disable or feedback.hold_seconds > 0)
-
-
-def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
-    record, decision = outcome.record, outcome.decision
-    total_seconds = max(now - outcome.accepted_at, 0.0)
-    return AttemptTelemetry(
-        record.delivery_id,
-        record.receipt_id,
-        outcome.event_id,
-        outcome.event_type,
-        outcome.endpoint.tenant,
-        outcome.endpoint.consumer,
-        record.attempt,
-        record.generation,
-        record.outcome_class,
-        decision.verdict,
-        record.status_code,
-        record.error_class,
-        outcome.claim_seconds,
-        outcome.gate_seconds,
-        outcome.send_seconds,
-        now - outcome.finished_at,
-        total_seconds,
-        total_seconds if record.move is DeliveryTransition.ACK else None,
-        outcome.forwarded,
-        outcome.trace_entropy,
-        record.display_url,
-        record.endpoint_id,
-        outcome.endpoint.organization,
-    )
-
-
-def _build_outcome(
-    delivery: InFlightDelivery, result: SendResult, decision: Decision, wait_ms: float, finished_at: float
-) -> PendingOutcome:
-    claimed, endpoint = delivery.claimed, delivery.endpoint
-    transition, delay_seconds, dead_reason = _transition(decision)
-    # Keyword arguments would make this call four times slower, and it runs for every delivery.
-    record = AttemptRecord(
-        claimed.id,
-        claimed.lease_token,
-        claimed.receipt_id,
-        claimed.endpoint_id,
-        claimed.claimed_at,
-        claimed.attempt,
-        claimed.generation,
-        decision.outcome_class,
-        transition,
-        delay_seconds,
-        dead_reason,
-        None if transition is DeliveryTransition.ACK else _failure_reason(result, decision),
-        result.status_code,
-        result.error_class,
-        snippet_text(result.snippet) if result.snippet else "",
-        PhaseTimings(wait_ms, *result.phases[1:]),
-        endpoint.prepared.display_url,
-        decision.endpoint_feedback,
-        response_headers.to_text(result.header_lines) if result.header_lines else None,
-    )
-    age_at_claim = (claimed.claimed_at - claimed.received_at).total_seconds()
-    return PendingOutcome(
-        record,
-        decision,
-        endpoint,
-        claimed.event_id,
-        claimed.type,
-        delivery.claimed_at - delivery.requested_at,
-        wait_ms / 1000,
-        result.phases.total_ms / 1000,
-        delivery.claimed_at - age_at_claim,
-        finished_at,
-        claimed.forwarded,
-        delivery.trace_entropy,
-    )
-
-
-def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReason | None]:
-    match decision.verdict:
-        case Acked():
-            return DeliveryTransition.ACK, 0.0, None
-        case Received():
-            return DeliveryTransition.RECEIVE, 0.0, None
-        case Retry(delay_seconds=delay):
-            return DeliveryTransition.RETRY, delay, None
-        case MoveToDeadLetters(dead_reason=reason):
-            return DeliveryTransition.DEAD_LETTER, 0.0, reason
-        case HandBack():
-            raise AssertionError("a lease release cannot be recorded as an attempt")
-        case verdict:
-            assert_never(verdict)
-
-
-def _failure_reason(result: SendResult, decision: Decision) -> str:
-    """Describe why the attempt was not acknowledged. For a rejection, summarize the response body too."""
-    status = str(result.status_code) if result.status_code is not None else str(result.error_class or "not sent")
-    detail = f": {result.detail}" if result.detail else f" ({decision.reason})"
-    if decision.reason is OutcomeReason.REJECTED:
-        summary = response_summary(result.snippet)
-        detail += f": {summary}" if summary else ""
-    return _storable(status + detail)
-
-
-def _storable(error: str) -> str:
-    return error.replace("\x00", "")[:MAX_DETAIL_LENGTH]

@@ -1,0 +1,118 @@
+"""Emit telemetry for recorded outcomes, and wake the claimer when they make deliveries due."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from uuid import UUID
+
+from relay.dispatcher.pipeline.pending_outcome import (
+    PendingOutcome,
+    blocks_endpoint,
+)
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.delivery.attempt import AttemptTelemetry
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.telemetry.events import (
+    BreakerMoved,
+    DeadLettered,
+    EndpointDisabled,
+    LaneHeld,
+    LeasesLost,
+    Listener,
+    ReceiptsClosed,
+    RetriesScheduled,
+    attempts_recorded,
+)
+from relay.store.queue.outcomes import RecordResult
+
+
+def report_attempts(
+    batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, *, now: float, seconds: float
+) -> None:
+    emit(attempts_recorded([_telemetry(outcome, now) for outcome in batch], seconds))
+    if recorded.lost:
+        emit(LeasesLost(len(recorded.lost), tuple([delivery for delivery, _ in recorded.lost])))
+    closed = [*recorded.closed.values()]
+    for outcome in set(closed):
+        emit(ReceiptsClosed(outcome, closed.count(outcome)))
+
+
+def report_failures_and_changes(
+    batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, wakeup: Wakeup
+) -> None:
+    if unchanged := recorded.lost | recorded.acked_concurrently:
+        batch = [o for o in batch if (o.record.delivery_id, o.record.lease_token) not in unchanged]
+    delays = [o.record.delay_seconds for o in batch if o.record.move is DeliveryTransition.RETRY]
+    if delays:
+        emit(RetriesScheduled(len(delays)))
+        wakeup.notify_after(min(delays))
+    dead_letters = Counter(
+        (o.consumer, o.record.dead_reason, o.endpoint.organization is not None)
+        for o in batch
+        if o.record.dead_reason is not None
+    )
+    for (consumer, reason, is_customer), count in dead_letters.items():
+        # An internal error is Relay's fault, whoever owns the endpoint.
+        emit(DeadLettered(consumer, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
+    _report_endpoint_changes(batch, recorded, emit, wakeup)
+
+
+def _report_endpoint_changes(
+    batch: list[PendingOutcome], recorded: RecordResult, emit: Listener, wakeup: Wakeup
+) -> None:
+    names = {outcome.record.endpoint_id: outcome.consumer for outcome in batch}
+    for transition in recorded.breakers:
+        emit(
+            BreakerMoved(names[transition.endpoint_id], transition.state, transition.trips, transition.cooldown_seconds)
+        )
+        # An unblocked endpoint may have deliveries to claim.
+        wakeup.notify()
+    hold_seconds: dict[UUID, float] = {}
+    disable_reasons: dict[UUID, str] = {}
+    for outcome in filter(blocks_endpoint, batch):
+        feedback, endpoint = outcome.decision.endpoint_feedback, outcome.record.endpoint_id
+        assert feedback is not None, "an endpoint cannot be blocked without endpoint feedback"
+        hold_seconds[endpoint] = max(
+            hold_seconds.get(endpoint, 0.0), math.inf if feedback.disable else feedback.hold_seconds
+        )
+        if feedback.disable:
+            disable_reasons.setdefault(endpoint, outcome.record.reason or "")
+    for endpoint, seconds in hold_seconds.items():
+        if endpoint not in recorded.blocked:  # The response to a test event blocks nothing.
+            continue
+        if seconds == math.inf:
+            emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
+        else:
+            emit(LaneHeld(names[endpoint], seconds))
+            wakeup.notify_after(seconds)
+
+
+def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:
+    record, decision = outcome.record, outcome.decision
+    total_seconds = max(now - outcome.accepted_at, 0.0)
+    return AttemptTelemetry(
+        record.delivery_id,
+        record.receipt_id,
+        outcome.event_id,
+        outcome.event_type,
+        outcome.endpoint.tenant,
+        outcome.endpoint.consumer,
+        record.attempt,
+        record.generation,
+        record.outcome_class,
+        decision.verdict,
+        record.status_code,
+        record.error_class,
+        outcome.claim_seconds,
+        outcome.gate_seconds,
+        outcome.send_seconds,
+        now - outcome.finished_at,
+        total_seconds,
+        total_seconds if record.move is DeliveryTransition.ACK else None,
+        outcome.forwarded,
+        outcome.trace_entropy,
+        record.display_url,
+        record.endpoint_id,
+        outcome.endpoint.organization,
+    )

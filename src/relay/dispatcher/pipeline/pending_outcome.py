@@ -1,0 +1,148 @@
+"""Turn a finished attempt into the outcome that the recorder stores."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import assert_never
+
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
+from relay.dispatcher.pipeline.in_flight import InFlightDelivery
+from relay.domain.delivery import response_headers
+from relay.domain.delivery.attempt import AttemptRecord, response_summary, snippet_text
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import (
+    Acked,
+    Decision,
+    HandBack,
+    MoveToDeadLetters,
+    OutcomeReason,
+    Received,
+    Retry,
+    retry_after_config_change,
+)
+from relay.domain.delivery.request import PhaseTimings, SendResult
+
+MAX_DETAIL_LENGTH = 500
+
+
+@dataclass(slots=True)
+class PendingOutcome:
+    """The outcome of an attempt that has not been written to the database yet.
+
+    `accepted_at` is when Relay accepted the event, and `finished_at` is when the attempt ended. Both are monotonic
+    times and do not depend on this machine's wall clock.
+    """
+
+    record: AttemptRecord
+    decision: Decision
+    endpoint: CachedEndpoint
+    event_id: str
+    event_type: str
+    claim_seconds: float
+    gate_seconds: float
+    send_seconds: float
+    accepted_at: float
+    finished_at: float
+    forwarded: tuple[tuple[str, str], ...]
+    trace_entropy: bytes
+
+    @property
+    def consumer(self) -> str:
+        return self.endpoint.consumer
+
+
+def is_permanent_failure(outcome: PendingOutcome) -> bool:
+    return outcome.record.dead_reason is DeadReason.PERMANENT_FAILURE
+
+
+def as_retry(outcome: PendingOutcome) -> PendingOutcome:
+    decision = retry_after_config_change(outcome.decision)
+    transition, delay_seconds, dead_reason = _transition(decision)
+    record = outcome.record._replace(
+        outcome_class=decision.outcome_class,
+        move=transition,
+        delay_seconds=delay_seconds,
+        dead_reason=dead_reason,
+        reason=f"{outcome.record.reason}; the endpoint was updated during the attempt",
+        endpoint_feedback=decision.endpoint_feedback,
+    )
+    return replace(outcome, record=record, decision=decision)
+
+
+def blocks_endpoint(outcome: PendingOutcome) -> bool:
+    feedback = outcome.decision.endpoint_feedback
+    return feedback is not None and (feedback.disable or feedback.hold_seconds > 0)
+
+
+def build_outcome(
+    delivery: InFlightDelivery, result: SendResult, decision: Decision, wait_ms: float, finished_at: float
+) -> PendingOutcome:
+    claimed, endpoint = delivery.claimed, delivery.endpoint
+    transition, delay_seconds, dead_reason = _transition(decision)
+    # Keyword arguments would make this call four times slower, and it runs for every delivery.
+    record = AttemptRecord(
+        claimed.id,
+        claimed.lease_token,
+        claimed.receipt_id,
+        claimed.endpoint_id,
+        claimed.claimed_at,
+        claimed.attempt,
+        claimed.generation,
+        decision.outcome_class,
+        transition,
+        delay_seconds,
+        dead_reason,
+        None if transition is DeliveryTransition.ACK else _failure_reason(result, decision),
+        result.status_code,
+        result.error_class,
+        snippet_text(result.snippet) if result.snippet else "",
+        PhaseTimings(wait_ms, *result.phases[1:]),
+        endpoint.prepared.display_url,
+        decision.endpoint_feedback,
+        response_headers.to_text(result.header_lines) if result.header_lines else None,
+    )
+    age_at_claim = (claimed.claimed_at - claimed.received_at).total_seconds()
+    return PendingOutcome(
+        record,
+        decision,
+        endpoint,
+        claimed.event_id,
+        claimed.type,
+        delivery.claimed_at - delivery.requested_at,
+        wait_ms / 1000,
+        result.phases.total_ms / 1000,
+        delivery.claimed_at - age_at_claim,
+        finished_at,
+        claimed.forwarded,
+        delivery.trace_entropy,
+    )
+
+
+def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReason | None]:
+    match decision.verdict:
+        case Acked():
+            return DeliveryTransition.ACK, 0.0, None
+        case Received():
+            return DeliveryTransition.RECEIVE, 0.0, None
+        case Retry(delay_seconds=delay):
+            return DeliveryTransition.RETRY, delay, None
+        case MoveToDeadLetters(dead_reason=reason):
+            return DeliveryTransition.DEAD_LETTER, 0.0, reason
+        case HandBack():
+            raise AssertionError("a lease release cannot be recorded as an attempt")
+        case verdict:
+            assert_never(verdict)
+
+
+def _failure_reason(result: SendResult, decision: Decision) -> str:
+    """Describe why the attempt was not acknowledged. For a rejection, summarize the response body too."""
+    status = str(result.status_code) if result.status_code is not None else str(result.error_class or "not sent")
+    detail = f": {result.detail}" if result.detail else f" ({decision.reason})"
+    if decision.reason is OutcomeReason.REJECTED:
+        summary = response_summary(result.snippet)
+        detail += f": {summary}" if summary else ""
+    return storable(status + detail)
+
+
+def storable(error: str) -> str:
+    return error.replace("\x00", "")[:MAX_DETAIL_LENGTH]
