@@ -7,6 +7,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeadLettered, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
+from tests.support.claiming import claim_due
 from tests.support.dispatching import DispatchHarness
 from tests.support.failing_inserts import (
     DISK_FULL,
@@ -29,23 +30,25 @@ async def expire_leases(harness):
     await harness.execute("update deliveries set lease_until = now() - interval '1 second' where status = 'in_flight'")
 
 
-@pytest.mark.parametrize(("code", "max_attempts"), [(UNIQUE_VIOLATION, 2), (RAISED, 20)])
-async def test_delivery_whose_attempts_are_rejected_becomes_a_dead_letter(harness, receiver, code, max_attempts):
-    endpoint = await harness.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": max_attempts})
+@pytest.mark.parametrize(("code", "earlier_attempts"), [(UNIQUE_VIOLATION, 0), (RAISED, 4)])
+async def test_delivery_whose_attempts_are_rejected_becomes_a_dead_letter(harness, receiver, code, earlier_attempts):
+    endpoint = await harness.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": earlier_attempts + 1})
     healthy = await harness.endpoint(receiver.url("/ok/healthy"))
     receipt = await harness.event(endpoint)
+    await harness.execute("update deliveries set attempts = $1, generation_attempts = $1", earlier_attempts)
     rejected = (await harness.delivery(receipt)).id
     await reject_attempt_inserts(harness.database, code=code, where=f"new.delivery_id = '{rejected}'")
     async with harness.dispatching(runtime=fast_runtime(0.1)):
         await harness.events(5, healthy)
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 5)
-        for rounds in (1, 2):
+        for rounds in range(1, 5):
             await harness.until(lambda rounds=rounds: recorder_crashes(harness) >= rounds)
-            await expire_leases(harness)
+            assert not harness.emitted(DeadLettered)
+            await harness.execute("update deliveries set due_at = now() where status = 'pending'")
         await harness.until(lambda: bool(harness.emitted(DeadLettered)))
     delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.dead_reason) == (DeliveryStatus.DEAD, "internal_error")
-    assert len(receiver.received("/ok/refused")) == min(max_attempts, 3)
+    assert len(receiver.received("/ok/refused")) == delivery.attempts - earlier_attempts == 5
 
 
 @pytest.mark.parametrize("code", slow_after(1, [DISK_FULL, READ_ONLY]))
@@ -56,7 +59,7 @@ async def test_temporarily_failing_write_is_retried_without_resending(
     endpoint = await harness.endpoint(receiver.url("/ok"))
     await reject_attempt_inserts(harness.database, code=code)
     receipt = await harness.event(endpoint)
-    await harness.execute("update deliveries set attempts = 3")  # A rejection would now make a dead letter.
+    await harness.execute("update deliveries set cut_short_tries = 99")  # A rejection would now make a dead letter.
     async with harness.dispatching():
         await harness.until(lambda: len(blocked_events(harness)) >= 3)
         waits = [each.restart_seconds for each in blocked_events(harness)]
@@ -81,6 +84,17 @@ async def test_result_that_outlasts_its_lease_on_a_full_disk_is_kept(harness, re
         await allow_attempt_inserts(harness.database)
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed) or harness.emitted(DeadLettered)))
     assert (await harness.delivery(receipt)).status is DeliveryStatus.DELIVERED
+    assert len(receiver.received()) == 1
+
+
+@pytest.mark.parametrize(("path", "status"), [("/ok", DeliveryStatus.DELIVERED), ("/status/500", DeliveryStatus.DEAD)])
+async def test_last_attempt_that_another_dispatcher_reaped_is_repeated(harness, receiver, path, status):
+    endpoint = await harness.endpoint(receiver.url(path), retry={"max_attempts": 1})
+    receipt = await harness.event(endpoint)
+    await claim_due(harness.queue, batch=1, token=endpoint, lease_seconds=-1.0)
+    async with harness.dispatching():
+        await harness.until(lambda: bool(harness.emitted(ReceiptsClosed) or harness.emitted(DeadLettered)))
+    assert ((await harness.delivery(receipt)).status, len(receiver.received())) == (status, 1)
 
 
 def blocked_events(harness: DispatchHarness) -> list[LoopHeldUp]:

@@ -15,7 +15,7 @@ from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.delivery.circuit_breaker import early_probe_policy
-from relay.domain.delivery.internal_failure import describe_exception
+from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
     Decision,
@@ -173,7 +173,9 @@ class Executor:
             self._recorder.release([delivery.lease], HandBackReason.LEASE, 0.0)
         elif len(claimed.payload) > self._max_payload_bytes:
             self._dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
-        elif claimed.generation_attempt > endpoint.retry.max_attempts:
+        elif claimed.generation_attempt > endpoint.retry.max_attempts and not repeats_lost_attempt(
+            endpoint.retry, claimed.generation_attempt, claimed.cut_short_tries
+        ):
             # The last attempt normally dead-letters the delivery, unless its outcome was lost or the limit was lowered
             # since.
             summary = (

@@ -45,6 +45,8 @@ class PendingOutcome:
     finished_at: float
     forwarded: tuple[tuple[str, str], ...]
     trace_entropy: bytes
+    internal_failures: int
+    cut_short_tries: int
 
     @property
     def consumer(self) -> str:
@@ -115,6 +117,8 @@ def build_outcome(
         finished_at,
         claimed.forwarded,
         delivery.trace_entropy,
+        claimed.internal_failures,
+        claimed.cut_short_tries,
     )
 
 

@@ -4,7 +4,7 @@ One batch is written at a time, and outcomes that arrive meanwhile join the next
 it is written, even if the loop crashes or loses its connection.
 
 If the database rejects an outcome, it is retried without its response details, and dropped only if that also fails.
-The lease then expires and the delivery is tried again, until `MAX_REJECTED_ATTEMPT`. An outage or a full disk is not a
+The attempt then counts as cut short: see `relay.domain.delivery.internal_failure`. An outage or a full disk is not a
 rejection.
 """
 
@@ -27,7 +27,7 @@ from relay.dispatcher.pipeline.pending_outcome import (
     storable,
 )
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.internal_failure import delay_after_cut_short
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
     Acked,
@@ -63,9 +63,6 @@ RELAXED_PACE_SECONDS = 0.050
 
 SMALL_BATCH = 100
 """A batch with at least this many outcomes is not delayed."""
-
-MAX_REJECTED_ATTEMPT = 3
-"""If the database rejects this attempt of a delivery, or a later one, the delivery becomes a dead letter."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -235,17 +232,17 @@ class Recorder:
             except WriteRejected as error:
                 self._drop([outcome])
                 self._emit(DeliveryMetBug(outcome.record.delivery_id, outcome.consumer, error))
-                if bare.attempt >= MAX_REJECTED_ATTEMPT:
-                    await self._dead_letter_rejected(bare)
+                await self._release_unrecorded(outcome)
                 raise  # This reports the error as a loop crash.
 
-    async def _dead_letter_rejected(self, record: AttemptRecord) -> None:
-        """Dead-letter a delivery without its attempt. This is not buffered, because it could be rejected too."""
-        reason = DeadReason.INTERNAL_ERROR
-        error = "the database rejected the record of the last attempt; the endpoint may have received the event"
-        counts = await self._queue.dead_letter_unsent([(record.delivery_id, record.lease_token)], reason, error)
-        for consumer, count in counts.items():
-            self._emit(DeadLettered(consumer, reason, count))
+    async def _release_unrecorded(self, outcome: PendingOutcome) -> None:
+        """Requeue or dead-letter a delivery without its attempt. This could be rejected too, so it is not buffered."""
+        delay = delay_after_cut_short(outcome.endpoint.retry, outcome.internal_failures, outcome.cut_short_tries)
+        was_held = await self._queue.release_unrecorded((outcome.record.delivery_id, outcome.record.lease_token), delay)
+        if delay is not None:
+            self._wakeup.notify_after(delay)
+        elif was_held:
+            self._emit(DeadLettered(outcome.consumer, DeadReason.INTERNAL_ERROR, 1))
 
     async def _retry_if_reconfigured(self, batch: list[PendingOutcome]) -> list[PendingOutcome]:
         """Turn permanent failures into retries if their endpoint has changed since the claim.

@@ -20,6 +20,9 @@ MIN_WINDOW_SECONDS = 30.0
 MIN_CUT_SHORT_TRIES = 5
 """A delivery gets at least this many cut-short tries, even if the endpoint's attempt limit is lower."""
 
+MAX_LOST_RESULTS = 3
+"""A delivery's last attempt is repeated if its result is lost, until this many results in a row have been lost."""
+
 EVENT_MISSING = "the event is missing from the journal; its row was deleted, or its partition was detached or dropped"
 
 
@@ -36,6 +39,14 @@ def delay_after_cut_short(policy: RetryPolicy, earlier_failures: int, earlier_cu
     if earlier_cut_short + 1 >= max(policy.max_attempts, MIN_CUT_SHORT_TRIES):
         return None
     return next_delay(policy, earlier_failures)
+
+
+def repeats_lost_attempt(policy: RetryPolicy, attempt: int, lost_results: int) -> bool:
+    """Return whether an attempt beyond the limit may be sent, given how many tries just before it had no result.
+
+    The reaper cannot tell a crashed dispatcher from one whose result is waiting for the database.
+    """
+    return attempt - policy.max_attempts <= lost_results < MAX_LOST_RESULTS
 
 
 def describe_exception(error: Exception, action: str) -> str:

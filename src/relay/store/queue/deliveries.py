@@ -72,8 +72,23 @@ class Queue:
         """Dead-letter claimed deliveries without counting an attempt. Return the counts by endpoint name."""
         return Counter(await self._release(leases, 0.0, error, reason))
 
+    async def release_unrecorded(self, lease: tuple[UUID, UUID], delay_seconds: float | None) -> bool:
+        """Count a rejected attempt as cut short, and return whether its lease was still valid.
+
+        The delivery is retried after the delay, or dead-lettered if that is None.
+        """
+        error = "the database rejected the record of the last attempt; the endpoint may have received the event"
+        reason = DeadReason.INTERNAL_ERROR if delay_seconds is None else None
+        return bool(await self._release([lease], delay_seconds or 0.0, error, reason, was_sent=True))
+
     async def _release(
-        self, leases: Sequence[tuple[UUID, UUID]], delay_seconds: float, error: str | None, reason: DeadReason | None
+        self,
+        leases: Sequence[tuple[UUID, UUID]],
+        delay_seconds: float,
+        error: str | None,
+        reason: DeadReason | None,
+        *,
+        was_sent: bool = False,
     ) -> list[str]:
         async with self._records.connection() as connection:
             rows = await connection.fetch(
@@ -83,6 +98,7 @@ class Queue:
                 delay_seconds,
                 error,
                 reason,
+                was_sent,
             )
         return [row["consumer"] for row in rows]
 

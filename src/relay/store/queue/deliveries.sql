@@ -9,7 +9,8 @@ select e.id from unnest($1::uuid[], $2::bigint[]) as k (id, revision)
 join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'disabled';
 
 -- name: release_leases
--- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision, error text, dead reason text
+-- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision, error text, dead reason text,
+--             was_sent boolean
 -- index: deliveries_pkey, endpoint_state_pkey
 -- fenced
 -- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
@@ -17,6 +18,7 @@ join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'dis
 -- immediately, unless it was early.
 --
 -- With an `error`, count an internal failure. With a `dead reason`, dead-letter the deliveries instead of requeuing them.
+-- With `was_sent`, count a cut-short try, which keeps its attempt number and its rate limit token.
 with held as materialized (
     select d.id, d.endpoint_id, d.claimed_at, d.due_at, o.token
     from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
@@ -26,7 +28,7 @@ with held as materialized (
     select c.endpoint_id, array_agg(c.token) as tokens, min(c.earliest) as earliest,
            sum(greatest(c.rows - e.rate_per_second * extract(epoch from now() - c.claimed_at)::double precision, 0))
                as returned
-    from (select h.endpoint_id, h.token, h.claimed_at, count(*) as rows, min(h.due_at) as earliest
+    from (select h.endpoint_id, h.token, h.claimed_at, count(*) filter (where not $6) as rows, min(h.due_at) as earliest
           from held h group by 1, 2, 3) c
     join endpoints e on e.id = c.endpoint_id
     group by c.endpoint_id
@@ -52,7 +54,8 @@ set status = case when $5::text is null then 'pending' else 'dead' end::delivery
     dead_reason = $5::text::dead_reason, dead_at = case when $5::text is not null then now() end,
     last_error = coalesce($4::text, d.last_error),
     internal_failures = nullif(coalesce(d.internal_failures, 0) + ($4::text is not null)::integer, 0),
-    attempts = d.attempts - 1, generation_attempts = d.generation_attempts - 1,
+    cut_short_tries = nullif(coalesce(d.cut_short_tries, 0) + $6::boolean::integer, 0),
+    attempts = d.attempts - (not $6)::integer, generation_attempts = d.generation_attempts - 1,
     generation_started_at = case when d.generation_attempts > 1 then d.generation_started_at end,
     due_at = case when $3::double precision > 0 then now() + $3::double precision * interval '1 second'
                   else d.due_at end
@@ -101,7 +104,8 @@ with expired as materialized (
     for no key update skip locked
 ), reaped as (
     update deliveries d
-    set status = 'pending', lease_token = null, lease_until = null, due_at = now(), last_error = $4
+    set status = 'pending', lease_token = null, lease_until = null, due_at = now(), last_error = $4,
+        cut_short_tries = coalesce(d.cut_short_tries, 0) + 1
     where d.id = any (array(select e.id from expired e))
     returning d.id, d.endpoint_id, d.claimed_at, d.attempts, d.generation
 ), written as (
