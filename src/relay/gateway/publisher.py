@@ -7,7 +7,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.events.idempotency import ANY_CONTENT, InvalidIdempotencyKey, check_key, message_key
-from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, TEST_EVENT_TYPE, InvalidEventType, check_event_type
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
@@ -65,8 +65,7 @@ class JournalPublisher:
         """
         submission = self._build(caller, _parse(event), NOT_VALIDATED)
         submission.target_endpoint = endpoint
-        if event.type != TEST_EVENT_TYPE:
-            submission.envelope = submission.envelope._replace(source=EXAMPLE_SOURCE_PREFIX + caller.source)
+        submission.envelope = submission.envelope._replace(source=EXAMPLE_SOURCE_PREFIX + caller.source)
         return await self._accept(submission)
 
     def _check_size(self, payload: bytes) -> None:

@@ -10,6 +10,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.harness import ENDPOINTS, Harness
+from tests.support.failing import gone
 
 
 async def send_test(harness: Harness, endpoint: Any) -> Any:
@@ -54,6 +55,22 @@ async def test_event_does_not_affect_others_in_its_append(harness: Harness) -> N
     )
     consumers = [[each["consumer"] for each in response["deliveries"]] for response in responses]
     assert consumers == [["all"]] * 5 + [["ledger"]] + [["all"]] * 5
+
+
+async def test_published_event_of_the_same_type_is_no_test(harness: Harness) -> None:
+    endpoint = await harness.create(ordering="endpoint")
+    for _ in range(2):
+        await harness.post_event("relay.test")
+    await harness.sql("select release_ordered(10)")
+    assert await harness.count("deliveries where due_at <= now()") == 1
+    await gone(harness)
+    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"] == "disabled"
+
+
+async def test_event_shows_its_callers_source(harness: Harness) -> None:
+    events = [await send_test(harness, await harness.create()), await harness.post_event()]
+    receipts = [(await harness.get(f"/v1/receipts/{each['receipt_id']}")).json() for each in events]
+    assert len({each["source"] for each in receipts + await harness.pages("/v1/receipts")}) == 1
 
 
 async def test_event_waits_while_endpoint_is_paused(harness: Harness) -> None:

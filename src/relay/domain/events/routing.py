@@ -29,7 +29,7 @@ MAX_EVENT_TYPE_LENGTH = 128
 TEST_EVENT_TYPE = "relay.test"
 
 EXAMPLE_SOURCE_PREFIX = "example:"
-"""Starts the source of a test event that has a real type, so that replays do not send it to other endpoints."""
+"""Starts the stored source of every test event. The type cannot identify one, because senders choose their types."""
 
 MAX_RECENT_TENANTS = 1_000
 

@@ -10,7 +10,7 @@ declare
 begin
     for target in
         select d.id, d.endpoint_id, d.order_key as old_key, j.number,
-               case when is_test_event(j.type, j.source) then null
+               case when is_test_event(j.source) then null
                     when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
                     then order_key_for(e.ordering, j.forwarded) end as order_key
@@ -22,7 +22,7 @@ begin
             where e0.id = d.endpoint_id and (e0.ordering <> 'none' or d.order_key is not null) offset 0
         ) e
         left join lateral (
-            select j0.number, j0.forwarded, j0.type, j0.source from journal j0
+            select j0.number, j0.forwarded, j0.source from journal j0
             where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
         ) j on true
         where d.status::text in ('pending', 'in_flight', 'dead')

@@ -6,7 +6,8 @@
 -- index: receipts_pkey or receipts_page, journal_pkey
 select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.reason::text as reason,
        r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, j.event_id, j.type, j.schema, j.tenant,
-       j.source, j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us,
+       shown_source(j.type, j.source) as source,
+       j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, octet_length(j.payload) as payload_bytes, j.checked_us, j.assigned_us,
        j.committed_at, j.erased_at
 from receipts r join journal j on j.day = $3 and j.receipt_id = r.id
 where r.tenant = $1 and r.id = $2 and r.void_at is null;

@@ -26,7 +26,8 @@ with journal_end as materialized (
     select e.id from endpoints e where e.tenant = $1 and e.name = $6::text
     order by e.removed_at desc nulls first, e.id desc limit 100
 ), shown as (
-    select c.receipt_id as id, j.number, c.total, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
+    select c.receipt_id as id, j.number, c.total, j.type, shown_source(j.type, j.source) as source,
+           j.received_at, octet_length(j.payload) as bytes,
            r.void_at is not null as is_void,
            $6::text is null or exists (
                select from named e
@@ -49,7 +50,8 @@ order by s.number;
 -- parameters: tenant, numbers bigint[], from day
 -- index: tenants_pkey, journal_partition_number_day_key
 -- Selecting the first row at or after each position forces the planner to use the intended index.
-select j.receipt_id as id, j.number, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
+select j.receipt_id as id, j.number, j.type, shown_source(j.type, j.source) as source,
+       j.received_at, octet_length(j.payload) as bytes,
        true as is_for_consumer
 from tenants t cross join unnest($2::bigint[]) as w (number)
 cross join lateral (
