@@ -3,9 +3,11 @@
 -- `p_class` is null for a failed test event. Besides the result of next_breaker_state, this sets:
 --
 -- - `recovered_at`: the latest success that followed a failure. A delivery that failed before it and fails again is a
---   known bad message. That failure does not count toward opening the breaker, unless the request did not arrive.
+--   known bad message. That failure does not count toward opening the breaker, unless the request did not arrive
+--   or everything has failed for `p_cooldown` seconds.
 -- - `newest_first_until`: set while a working endpoint's backlog has bad messages. See prioritize_deliveries.
--- - `probes_new_events`: whether the endpoint is a customer's and its last failure had a status. See next_probe_at.
+-- - `probes_new_events`: whether the endpoint is a customer's and its last failure had a status, or a known bad
+--   message opened the breaker and no other message has failed since. See next_probe_at.
 create or replace function apply_breaker_attempt(
     s endpoint_state, p_delivery uuid, p_token uuid, p_started_at timestamptz, p_class text, p_responded boolean,
     p_status_code smallint, p_error_class text, p_threshold integer, p_cooldown double precision,
@@ -31,11 +33,13 @@ begin
                d.id < rpad(lpad(to_hex((extract(epoch from s.cooldown_until) * 1000)::bigint), 12, '0'), 32, '0')::uuid
                    as is_backlog
         into failed from deliveries d where d.id = p_delivery;
-        s.probes_new_events := failed.is_customer and p_status_code is not null;
+        s.probes_new_events := failed.is_customer and p_status_code is not null
+            or failed.is_known_bad and (s.breaker = 'closed' or s.probes_new_events);
         if s.breaker = 'closed' and (failed.is_known_bad or failed.is_backlog) then
             s.newest_first_until := now() + interval '1 minute';
         end if;
-        if s.breaker = 'closed' and failed.is_known_bad then
+        if s.breaker = 'closed' and failed.is_known_bad
+           and coalesce(s.failing_since, now()) > now() - p_cooldown * interval '1 second' then
             return s;
         end if;
     end if;
