@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from uuid import UUID
 
 import msgspec
@@ -18,6 +19,9 @@ from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.request_model import RequestModel
+from relay.store.db.errors import StoreUnavailable
+
+logger = logging.getLogger(__name__)
 
 
 class EndpointTest(RequestModel):
@@ -56,7 +60,10 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
 async def publish_test(ctx: Context, event: NewEvent, endpoint_id: UUID) -> Idempotent[EventAccepted]:
     """Publish a test event to one endpoint, and let it probe an open circuit breaker."""
     accepted = await ctx.deps.publisher.publish_to(ctx.caller, event, endpoint_id)
-    for delivery in accepted.result.deliveries:
-        await ctx.endpoints.request_probe(ctx.tenant, endpoint_id, UUID(delivery.id))
+    try:
+        for delivery in accepted.result.deliveries:
+            await ctx.endpoints.request_probe(ctx.tenant, endpoint_id, UUID(delivery.id))
+    except StoreUnavailable as error:  # The event is stored, so the caller must not send it again.
+        logger.warning("probe_request_failed", extra={"fields": {"detail": str(error)}})
     ctx.deps.wake()
     return accepted

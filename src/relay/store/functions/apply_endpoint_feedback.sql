@@ -61,15 +61,18 @@ begin
     loop
         select s.* into old_state from endpoint_state s where s.endpoint_id = feedback.endpoint;
         new_state := old_state;
-        if p_threshold is not null then
-            foreach i in array feedback.ordinals loop
+        foreach i in array feedback.ordinals loop
+            if o_delivery[i] = any (new_state.probe_requests) then
+                new_state.probe_requests := nullif(array_remove(new_state.probe_requests, o_delivery[i]), '{}');
+            end if;
+            if p_threshold is not null then
                 new_state := apply_breaker_attempt(
                     s => new_state, p_delivery => o_delivery[i], p_token => o_token[i], p_started_at => o_claimed_at[i],
                     p_class => o_class[i], p_responded => o_responded[i], p_status_code => o_status_code[i],
                     p_error_class => o_error_class[i], p_threshold => p_threshold, p_cooldown => p_cooldown,
                     p_max_cooldown => p_max_cooldown);
-            end loop;
-        end if;
+            end if;
+        end loop;
         if not feedback.is_responsive then
             new_state.answered_at := null;
         elsif feedback.is_responsive and is_last_response_stale(old_state, now()) then
@@ -80,6 +83,7 @@ begin
         set breaker = new_state.breaker, failures = new_state.failures, trips = new_state.trips,
             opened_at = new_state.opened_at, cooldown_until = new_state.cooldown_until,
             probe_token = new_state.probe_token, probe_until = new_state.probe_until,
+            probe_requests = new_state.probe_requests,
             answered_at = new_state.answered_at, recovered_at = new_state.recovered_at,
             probes_new_events = new_state.probes_new_events, newest_first_until = new_state.newest_first_until
         where s.endpoint_id = feedback.endpoint;

@@ -15,7 +15,12 @@ declare
         order by r.ordinal);
     probe record;
 begin
-    next_requests := nullif(requested[p_count + 1:], '{}');
+    -- A request lasts until apply_endpoint_feedback sees its attempt, because the dispatcher may release the delivery
+    -- unsent, with a delay of up to a second.
+    select array_agg(r.id order by r.ordinal) into next_requests
+    from unnest(s.probe_requests) with ordinality as r (id, ordinal)
+    where (select d.lease_token is not null or d.status = 'pending' and d.due_at <= now() + interval '1 second'
+           from deliveries d where d.id = r.id);
     next_search := s.probe_search;
     is_early_probe := p_is_probe and s.cooldown_until > now();
     first_ids := requested[:p_count];

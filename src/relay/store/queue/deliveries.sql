@@ -15,7 +15,7 @@ join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'dis
 -- fenced
 -- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
 -- since the claim, as in tests/support/models/token_bucket.py. If one was a probe, the next delivery can probe
--- immediately, unless it was early.
+-- immediately. An early probe is requested again instead.
 --
 -- With an `error`, count an internal failure. With a `dead reason`, dead-letter the deliveries instead of requeuing them.
 -- With `was_sent`, count a cut-short try, which keeps its attempt number and its rate limit token.
@@ -44,6 +44,8 @@ with held as materialized (
         looked_from = least(s.looked_from, l.earliest),
         breaker = case when s.probe_token = any (l.tokens) then 'open'::breaker_status else s.breaker end,
         cooldown_until = greatest(s.cooldown_until, case when s.probe_token = any (l.tokens) then now() end),
+        probe_requests = coalesce(s.probe_requests, case
+            when s.probe_token = any (l.tokens) and s.cooldown_until > now() and $4::text is null then '{}'::uuid[] end),
         probe_until = case when s.probe_token = any (l.tokens) then null else s.probe_until end,
         probe_token = case when s.probe_token = any (l.tokens) then null else s.probe_token end
     from endpoint_queue l where s.endpoint_id = l.endpoint_id
