@@ -101,7 +101,8 @@ CREATE TYPE public.probe_search AS (
 	probed_newest_at timestamp with time zone,
 	in_burst boolean,
 	burst_cursor timestamp with time zone,
-	turn integer
+	turn integer,
+	shortcuts integer
 );
 
 CREATE TYPE public.receipt_outcome AS ENUM (

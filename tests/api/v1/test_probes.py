@@ -13,7 +13,15 @@ from tests.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 
-STATE_TIMES = ("opened_at", "cooldown_until", "recovered_at", "newest_first_until", "looked_from", "tokens_at")
+STATE_TIMES = (
+    "opened_at",
+    "cooldown_until",
+    "recovered_at",
+    "newest_first_until",
+    "looked_from",
+    "tokens_at",
+    "failing_since",
+)
 SEARCH_TIMES = ("probed_at", "probed_early_at", "probed_newest_at", "burst_cursor")
 
 
@@ -43,6 +51,11 @@ class Outage:
             await self.harness.queue.record([self._result(self.last)])
             sent.append(self.last.type)
         return sent
+
+    async def release(self, delay):
+        """Claim the next delivery, and release it unsent."""
+        (claimed,) = (await claim_due(self.harness.queue, batch=1, token=new_id(), lease_seconds=60.0)).deliveries
+        await self.harness.queue.release([(claimed.id, claimed.lease_token)], delay_seconds=delay)
 
     def _result(self, claimed):
         is_good = claimed.type != "bad"
@@ -130,6 +143,20 @@ async def test_probe_tries_the_end_of_a_rush_of_one_type(harness, customer):
     assert rush[-1]["event_id"] in probed
 
 
+@pytest.mark.parametrize(("pauses", "probes"), [([1] * 5, 3), ([2.5] * 2, 6)])
+async def test_probes_work_through_a_steady_stream_of_one_type(harness, customer, pauses, probes):
+    await customer.start(5)
+    await harness.sql("update endpoint_state set cooldown_until = now() + interval '5 minutes'")
+    stream, probed = [], []
+    for _ in range(probes):
+        for pause in pauses:
+            stream.append((await harness.post_event("bad"))["event_id"])
+            await customer.wait(pause)
+        assert await customer.send(1) == ["bad"]
+        probed.append(customer.last.event_id)
+    assert set(stream[:3]) <= set(probed)
+
+
 async def test_head_of_the_queue_gets_a_turn(harness, own):
     await own.start()
     (head,) = await harness.sql("select min(due_at) from deliveries")
@@ -163,6 +190,25 @@ async def test_known_bad_messages_neither_block_nor_delay_good_ones(harness, own
     assert "good" in await own.send(2)
     own.status = None  # The endpoint is now unreachable, which no message can cause.
     assert await own.send() == ["bad"] * 5
+
+
+@pytest.mark.parametrize("next_event", ["good", "bad"])
+async def test_known_bad_messages_open_the_breaker_once_nothing_succeeds(harness, own, next_event):
+    await own.start(5)
+    await harness.post_event("good")
+    await own.wait(30)
+    assert len(await own.send(12)) == 12
+    await own.wait(30)
+    assert await own.send(12) == ["bad"] * 5
+    await own.wait(30)
+    assert await own.send() == ["bad"]
+
+    # One new event shows whether the endpoint works, without waiting for the cooldown.
+    await harness.post_event(next_event)
+    assert await own.send(1) == [next_event]
+    await harness.post_event("bad")
+    await own.wait(5)
+    assert bool(await own.send(1)) == (next_event == "good")
 
 
 @pytest.mark.parametrize(("status", "probes"), [(500, 1), (None, 0)])
@@ -211,6 +257,42 @@ async def test_test_event_passes_the_breaker_and_then_the_backlog(harness, own, 
         await harness.send("POST", f"{own.path}/test")
         await harness.post_event("bad")
         assert await own.send(1) == ["relay.test"]
+
+
+@pytest.mark.parametrize("delay", [0.0, 0.5])
+@pytest.mark.parametrize("state", ["trips = 1", "cooldown_until = now()", "breaker = 'closed'"])
+async def test_released_test_event_keeps_its_priority(harness, own, state, delay):
+    await own.start()
+    await harness.sql(f"update endpoint_state set {state}")  # noqa: S608 - constants
+    await harness.send("POST", f"{own.path}/test")
+    await harness.post_event("bad")
+    await own.release(delay)
+    sent = await own.send(1)
+    await own.wait(5)
+    assert "relay.test" in sent + await own.send(1)
+
+
+async def test_released_probe_of_a_replay_is_repeated(harness, own):
+    await own.start()
+    await harness.send("POST", f"{own.path}/replays", {"since": "2020-01-01", "mode": "failed"})
+    await own.release(0.0)
+    for expected in (["bad"], []):
+        await own.wait(5)
+        assert await own.send() == expected
+
+
+async def test_stored_test_event_is_accepted_if_its_probe_cannot_be_requested(harness, own):
+    await own.start()
+    await harness.sql(
+        "create function disk_full() returns trigger language plpgsql as $$ begin raise disk_full; end $$"
+    )
+    try:
+        await harness.sql("create trigger disk_full before update on endpoint_state execute function disk_full()")
+        assert (await harness.send("POST", f"{own.path}/test")).status == 202
+    finally:
+        await harness.sql("drop function disk_full cascade")
+    await own.wait(30)
+    assert await own.send(1) == ["relay.test"]
 
 
 @pytest.mark.parametrize(
