@@ -259,6 +259,26 @@ async def test_replayed_deliveries_expire_only_at_a_stalled_endpoint(harness, mo
     assert await harness.count("deliveries where dead_reason = 'too_old'") == 1
 
 
+@pytest.mark.parametrize("mode", ["missing", "all"])
+async def test_replayed_deliveries_do_not_expire_while_they_wait_for_their_turn(harness, mode):
+    await harness.post_batch(2)
+    endpoint = await harness.create(max_age_seconds=60, ordering="endpoint")
+    if mode == "all":
+        await replay(harness, endpoint)
+        for _ in range(2):
+            await harness.sql("select release_ordered(10)")
+            await deliver(harness)
+    await replay(harness, endpoint, mode)
+    await harness.sql("delete from past_generations")
+    await age_deliveries(harness)
+    await harness.sql("update deliveries set redriven_at = redriven_at - interval '1h'")
+    await harness.sql("select release_ordered(10)")
+
+    await sweep(harness)
+
+    assert await harness.count("deliveries where status = 'pending'") == 2
+
+
 async def test_replay_queues_no_more_than_can_be_sent_before_they_expire(harness):
     await harness.post_batch(30)
     endpoint = await harness.create(max_age_seconds=5)
