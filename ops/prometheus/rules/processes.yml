@@ -76,6 +76,17 @@ groups:
             growing.
           runbook: docs/operations.md#relayretentionheldup
 
+      - alert: RelayJobStuck
+        # The loop's other jobs still succeed, so RelayLoopSilent does not cover this.
+        expr: sum by (installation, loop) (increase(relay_loop_held_up_total{loop=~"replayer|eraser"}[5m])) > 0
+        for: 10m
+        labels:
+          severity: warn
+        annotations:
+          summary: "A job of the {{ $labels.loop }} loop keeps failing"
+          description: A replay, erasure or customer deletion is not advancing. Run relay doctor for the cause.
+          runbook: docs/operations.md#relayjobstuck
+
       - alert: RelayBrokerUnused
         # The publisher loop runs only in dispatchers that have a broker.
         expr: >-

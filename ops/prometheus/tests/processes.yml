@@ -213,6 +213,9 @@ tests:
       - alertname: RelayRetentionHeldUp
         eval_time: 20m
         exp_alerts: []
+      - alertname: RelayJobStuck
+        eval_time: 20m
+        exp_alerts: []
       - alertname: RelayBrokerUnused
         eval_time: 20m
         exp_alerts: []
@@ -561,3 +564,26 @@ tests:
       - alertname: RelayClockSkewed
         eval_time: 20m
         exp_alerts: []
+
+  - name: an erasure keeps failing, and a replay fails briefly
+    interval: 1m
+    input_series:
+      - series: 'relay_loop_held_up_total{job="relay-dispatcher", instance="d:9091", installation="compose", loop="eraser"}'
+        values: '0+1x15'
+      - series: 'relay_loop_held_up_total{job="relay-dispatcher", instance="d:9091", installation="compose", loop="replayer"}'
+        values: '0 6 7x13'
+    alert_rule_test:
+      - alertname: RelayJobStuck
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: RelayJobStuck
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels:
+              severity: warn
+              installation: compose
+              loop: eraser
+            exp_annotations:
+              summary: A job of the eraser loop keeps failing
+              description: A replay, erasure or customer deletion is not advancing. Run relay doctor for the cause.
+              runbook: "docs/operations.md#relayjobstuck"

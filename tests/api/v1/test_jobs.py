@@ -7,10 +7,10 @@ import pytest
 
 from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, replay_steps
 from relay.domain.events.subject import subject_digest
-from relay.domain.telemetry.events import Loop, LoopHeldUp
+from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
-from relay.store.maintenance.jobs import StepFailed, failing_jobs
+from relay.store.maintenance.jobs import failing_jobs
 from tests.api.harness import new_id
 from tests.api.v1.test_replays import start, steps
 from tests.support.installation import eventually
@@ -79,15 +79,22 @@ async def test_stuck_job_shows_its_error_while_others_finish(harness, organizati
         assert (await harness.get(paths["ada"])).json()["last_error"] is None
 
 
-async def test_failing_job_backs_off_up_to_a_minute(harness):
+async def test_failing_job_is_reported_and_backs_off_up_to_a_minute(harness):
     await harness.post_event()
     await start_replay(harness, None)
     await harness.sql("alter table replay_events add constraint broken check (false)")
     await harness.sql("update replays set failures = 5000")
+    emitted = asyncio.Queue()
+    kinds = [replay_steps(steps(harness), lambda: None, emitted.put_nowait)]
+    runner = asyncio.create_task(
+        JobRunner(Loop.REPLAYER, kinds, runtime=fast_runtime(1), emit=emitted.put_nowait).run()
+    )
     try:
-        with pytest.raises(StepFailed):
-            await steps(harness).take_step()
+        async with asyncio.timeout(DEADLINE):
+            assert [type(await emitted.get()) for _ in range(2)] == [LoopHeldUp, LoopCrashed]
     finally:
+        runner.cancel()
+        await asyncio.wait([runner])
         await harness.sql("alter table replay_events drop constraint broken")
 
     assert await steps(harness).take_step() is None

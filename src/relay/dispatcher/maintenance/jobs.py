@@ -61,9 +61,8 @@ class JobRunner:
         try:
             work = await kind.take()
         except StepFailed as error:
-            if isinstance(error.__cause__, StoreUnavailable):
-                self._emit(LoopHeldUp(self._loop, str(error), error.retry_seconds))
-            else:
+            self._emit(LoopHeldUp(self._loop, str(error), error.retry_seconds))
+            if not isinstance(error.__cause__, StoreUnavailable):
                 self._emit(LoopCrashed(self._loop, error, error.retry_seconds))
             return 0
         if work is not None:

@@ -253,7 +253,7 @@ EVENTS_PRUNED = _counter(
 LOOP_BLOCKED = _counter(
     "relay_loop_held_up_total",
     _DISPATCHER,
-    "Iterations of a background loop that were skipped because of lock contention or a database outage",
+    "Iterations of a background loop that were skipped because of lock contention, a database outage or a failing job",
     _enum_label("loop", Loop),
 )
 LOOP_SUCCESS = _gauge(
