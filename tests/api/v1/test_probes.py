@@ -121,6 +121,25 @@ async def test_good_event_is_found_while_bad_ones_keep_arriving(harness, custome
     assert "good" in sent
 
 
+@pytest.mark.parametrize("later", [1, 5])
+async def test_good_event_after_the_rush_that_opened_the_breaker_is_found(harness, customer, later):
+    await customer.start(5)
+    rush = [await harness.post_event("bad") for _ in range(6)]
+    await harness.sql(
+        "update deliveries d set due_at = s.opened_at + array_position($1::uuid[], d.id) * interval '1 microsecond'"
+        " from endpoint_state s where d.id = any ($1)",
+        [each["deliveries"][0]["id"] for each in rush],
+    )
+    await customer.wait(2)
+    wanted, *_ = [await harness.post_event("bad") for _ in range(1 + later)]
+    probed = []
+    for pause in (3, 5):
+        await customer.wait(pause)
+        await customer.send(1)
+        probed.append(customer.last.event_id)
+    assert wanted["event_id"] in probed
+
+
 async def test_probe_skips_a_flood_to_the_event_after_it(harness, customer):
     await customer.start()
     for _ in range(3):

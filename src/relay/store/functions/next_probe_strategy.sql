@@ -20,7 +20,8 @@ begin
     progress.probed_at := now();
     progress.in_burst := p_newest_at > since or previous.in_burst and p_newest_at > now() - interval '5 seconds';
     if starts_burst then
-        progress.burst_cursor := since;
+        -- The rest of the rush that opened the breaker is probably as bad as its start.
+        progress.burst_cursor := case when is_first then end_of_rush(s.endpoint_id, since) else since end;
     end if;
 
     strategy := case
