@@ -238,7 +238,10 @@ CROSS_SITE = Problem(
         "hostname. Create an API key and send it with the request."
     ),
 )
-WRONG_TENANT = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
+WRONG_TENANT = Problem(
+    ErrorCode.SCOPE_MISSING,
+    "The credential does not have access to that tenant. To use the credential's own tenant, do not name one.",
+)
 NO_SUCH_CUSTOMER = Problem(ErrorCode.NOT_FOUND, "The organization has no customer with that id or uid.")
 CUSTOMER_CHANGED = replace(NO_SUCH_CUSTOMER)
 """The error for a cached customer that is outdated. Compare it by identity, and look the customer up again."""
