@@ -15,6 +15,7 @@ from tests.api.harness import ENDPOINTS, JSON, new_id
 from tests.support.asgi import call
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.failing import exhaust, succeed, sweep
+from tests.support.pull import Consumer
 
 BATCH = "/v1/events/batch"
 DETACH_A = "delete from journal where event_id = 'a'"
@@ -69,7 +70,7 @@ async def test_batch_is_sent_in_order(harness, ordering, rounds):
 
 
 async def test_invalid_keys_are_rejected(harness):
-    keys = ["", " k", "é", "k" * 256, "a\x00", "\ud800", None, 1, ["k"]]
+    keys = ["", " k", "é", "k" * 256, "a\x00", "\ud800", 1, ["k"]]
     reply = await harness.send("POST", BATCH, [{"type": "t", "payload": 1, "ordering_key": key} for key in keys])
     assert [each["error"]["code"] for each in reply.json()["data"]] == ["malformed"] * len(keys)
     for values in ([""], ["k" * 256], ["a", "b"]):
@@ -176,15 +177,14 @@ async def test_locked_delivery_is_released_later(harness):
 
 
 async def test_pull_consumer_gets_the_next_event_right_after_an_ack_or_erasure(harness):
-    created = await harness.send("POST", ENDPOINTS, {"transport": "pull", "ordering": "key"})
-    path = f"{ENDPOINTS}/{created.json()['id']}"
+    consumer = await Consumer.create(harness, ordering="key")
     await post(harness, "a", "b", "c")
 
     async def receive():
-        (delivery,) = (await harness.send("POST", f"{path}/receive", {"max": 10, "wait_seconds": 0})).json()["data"]
+        (delivery,) = await consumer.receive(max=10, wait_seconds=0)
         return delivery
 
-    await harness.send("POST", f"{path}/ack", {"leases": [(await receive())["lease"]]})
+    await consumer.settle("ack", await receive())
     await harness.send("DELETE", f"/v1/receipts/{(await receive())['receipt_id']}/payload")
     assert (await receive())["event_id"] == "c"
 

@@ -239,6 +239,14 @@ async def test_any_body_can_be_signed(harness: Harness, body: bytes) -> None:
     assert status_and_code(await harness.request(headers=headers, body=body + b"\n")) == (401, "signature_invalid")
 
 
+@pytest.mark.parametrize("path", ["/v1/events", "/v1/events/batch"])
+async def test_signed_body_must_match_its_digest(harness: Harness, path: str) -> None:
+    await create_admin_key(harness)
+    source, digest = await harness.credentials.source("hmac"), ("Relay-Content-Digest", f"sha-256=:{'A' * 43}=:")
+    headers = [("Content-Type", "application/json"), digest, *signature_headers(source.name, source.secret, event())]
+    assert status_and_code(await harness.request(path=path, headers=headers, body=event())) == (400, "digest_mismatch")
+
+
 async def test_signed_body_obeys_size_limit(harness: Harness) -> None:
     await create_admin_key(harness)
     source = await harness.credentials.source("hmac")
