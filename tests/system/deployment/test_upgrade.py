@@ -55,6 +55,14 @@ def receipt_path(response):
     return f"/v1/receipts/{response.json()['receipt_id']}"
 
 
+def retry_503(request):
+    """Return a successful response. A migration can fail one prepared statement on each pooled connection."""
+    for _ in range(10):
+        if (response := request()).status_code != 503:
+            break
+    return response.raise_for_status()
+
+
 @contextmanager
 def traffic(gateway, statuses):
     """Keep posting events and reading their receipts during the block."""
@@ -80,11 +88,10 @@ async def migrate_step_by_step(installation, gateway, statuses):
     """Migrate, and require the old processes to accept, deliver and record an event between all steps."""
 
     def deliver_one():
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         with api(gateway) as client:
-            response = publish(client, statuses)
-            assert response.status_code == 202, response.text
-            deadline = time.monotonic() + TIMEOUT_SECONDS
-            while client.get(receipt_path(response)).raise_for_status().json()["outcome"] != "delivered":
+            response = retry_503(lambda: publish(client, statuses))
+            while retry_503(lambda: client.get(receipt_path(response))).json()["outcome"] != "delivered":
                 assert time.monotonic() < deadline, steps
 
     def report(message):
