@@ -478,6 +478,18 @@ CREATE TABLE public.delivery_attempts_default (
     response_headers text
 );
 
+CREATE TABLE public.disabled_periods (
+    endpoint_id uuid NOT NULL,
+    disabled_at timestamp with time zone NOT NULL,
+    enabled_at timestamp with time zone,
+    cause text NOT NULL,
+    reason text,
+    skips boolean NOT NULL,
+    is_confirmed boolean DEFAULT false NOT NULL,
+    rules_versions int8range NOT NULL,
+    CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
+);
+
 CREATE TABLE public.erasures (
     id uuid NOT NULL,
     tenant text NOT NULL,
@@ -1050,6 +1062,9 @@ ALTER TABLE ONLY public.delivery_attempts
 ALTER TABLE ONLY public.delivery_attempts_default
     ADD CONSTRAINT delivery_attempts_default_pkey PRIMARY KEY (delivery_id, at, lease_token);
 
+ALTER TABLE ONLY public.disabled_periods
+    ADD CONSTRAINT disabled_periods_pkey PRIMARY KEY (endpoint_id, disabled_at);
+
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_pkey PRIMARY KEY (endpoint_id, claimed_second);
 
@@ -1233,6 +1248,8 @@ CREATE INDEX deliveries_to_pending ON public.deliveries USING btree (endpoint_id
 
 CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE ((attempts > 1) OR ((attempts = 1) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'dead'::public.delivery_status]))));
 
+CREATE UNIQUE INDEX disabled_periods_open ON public.disabled_periods USING btree (endpoint_id) WHERE (enabled_at IS NULL);
+
 CREATE INDEX endpoint_state_breaker ON public.endpoint_state USING btree (endpoint_id) WHERE (breaker <> 'closed'::public.breaker_status);
 
 CREATE INDEX endpoint_state_failing ON public.endpoint_state USING btree (endpoint_id) WHERE (failing_since IS NOT NULL);
@@ -1363,6 +1380,8 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 
 CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 
+CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, when_disabled ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((old.status = 'disabled'::public.endpoint_status) OR (new.status = 'disabled'::public.endpoint_status))) EXECUTE FUNCTION public.record_disabled_period();
+
 CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.clear_key_ownership();
 
 CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
@@ -1379,6 +1398,9 @@ CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON
 
 ALTER TABLE ONLY public.customer_deletions
     ADD CONSTRAINT customer_deletions_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.disabled_periods
+    ADD CONSTRAINT disabled_periods_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id);

@@ -221,8 +221,8 @@ class EndpointStore:
     ) -> Endpoint | None:
         """Pause, resume or disable an endpoint. Return None if it does not exist.
 
-        Pausing or disabling a disabled endpoint has no effect. A resumed endpoint is tried immediately, regardless of
-        its circuit breaker or an earlier 429, and its failure period ends.
+        Pausing or disabling a disabled endpoint only stops recoveries from enabling it. A resumed endpoint is tried
+        immediately, regardless of its circuit breaker or an earlier 429, and its failure period ends.
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
@@ -233,6 +233,7 @@ class EndpointStore:
             old = EndpointState(row["status"])
             if state is not EndpointState.ACTIVE and old in (state, EndpointState.DISABLED):
                 # The endpoint is already stopped, so keep the original reason.
+                await connection.execute(statements.text("confirm_disabled"), tenant, endpoint_id)
                 return await self._read_one(connection, row)
             row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
             assert row is not None, "the row is locked"

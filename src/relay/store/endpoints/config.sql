@@ -177,6 +177,12 @@ set status = $3::text::endpoint_status, status_reason = $4, revision = e.revisio
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at;
 
+-- name: confirm_disabled
+-- parameters: tenant, id
+-- index: disabled_periods_open or disabled_periods_pkey
+update disabled_periods p set is_confirmed = true
+where p.endpoint_id = $2 and p.enabled_at is null and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
+
 -- name: rotate_secret
 -- parameters: tenant, id, new secret id, overlap seconds, credential
 -- index: endpoints_page
