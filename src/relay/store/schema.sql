@@ -225,7 +225,9 @@ CREATE TABLE public.endpoint_state (
     probe_requests uuid[],
     probes_new_events boolean,
     recovered_at timestamp with time zone,
-    newest_first_until timestamp with time zone
+    newest_first_until timestamp with time zone,
+    first_failed_at timestamp with time zone,
+    last_error text
 )
 WITH (fillfactor='50');
 

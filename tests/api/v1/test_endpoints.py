@@ -94,6 +94,9 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "public_only": False,
         "closed_by": None,
         "opens_at": None,
+        "health": "unknown",
+        "failing_since": None,
+        "last_error": None,
         "previous_secret_expires_at": None,
     }
 

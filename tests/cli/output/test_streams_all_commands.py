@@ -89,6 +89,9 @@ ENDPOINT = {
     "headers": {"X-Odd": UNUSUAL_TEXT},
     "closed_by": None,
     "opens_at": None,
+    "health": "unknown",
+    "failing_since": None,
+    "last_error": None,
     "previous_secret_expires_at": None,
 }
 LETTER = {

@@ -157,6 +157,8 @@ class OAuth2Shown(TypedDict):
 
 EndpointState: TypeAlias = Literal["active", "paused", "disabled"]
 
+HealthStatus: TypeAlias = Literal["ok", "failing", "unknown"]
+
 
 class EndpointCreated(TypedDict):
     id: str
@@ -191,6 +193,9 @@ class EndpointCreated(TypedDict):
     description: str | None
     state: EndpointState
     state_reason: str | None
+    health: HealthStatus
+    failing_since: str | None
+    last_error: str | None
     closed_by: str | None
     opens_at: str | None
     previous_secret_expires_at: str | None
@@ -232,6 +237,9 @@ class EndpointShown(TypedDict):
     description: str | None
     state: EndpointState
     state_reason: str | None
+    health: HealthStatus
+    failing_since: str | None
+    last_error: str | None
     closed_by: str | None
     opens_at: str | None
     previous_secret_expires_at: str | None

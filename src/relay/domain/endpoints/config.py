@@ -93,6 +93,27 @@ class EndpointState(StrEnum):
     DISABLED = "disabled"
 
 
+class HealthStatus(StrEnum):
+    """Whether deliveries to an endpoint succeed.
+
+    It is `failing` from a failed attempt until the next success, and while its circuit breaker is not closed.
+    Otherwise, it is `unknown` if it is disabled or its URL has had no delivery yet.
+    """
+
+    OK = "ok"
+    FAILING = "failing"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class Health:
+    """An endpoint's health. `last_error` is an `ErrorClass`, a status such as `http_503`, or `rejected`."""
+
+    status: HealthStatus = HealthStatus.UNKNOWN
+    failing_since: datetime | None = None
+    last_error: str | None = None
+
+
 @dataclass(frozen=True, slots=True)
 class TlsOptions:
     """An endpoint's private certificate authorities and its client certificate for mutual TLS, all in PEM format."""
@@ -346,6 +367,7 @@ class Endpoint:
     closed_by: str | None
     # When the block in `closed_by` expires.
     opens_at: datetime | None
+    health: Health
     previous_secret_expires_at: datetime | None
     created_at: datetime
     updated_at: datetime

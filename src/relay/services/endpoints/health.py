@@ -12,7 +12,7 @@ from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.egress.masking import mask_error
-from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
+from relay.domain.endpoints.config import Endpoint, EndpointState, HealthStatus, Ordering
 from relay.domain.endpoints.health import (
     TIME_BUCKETS,
     AttemptStats,
@@ -25,7 +25,13 @@ from relay.domain.endpoints.health import (
 )
 from relay.domain.ids import ENDPOINT, write
 from relay.services.context import Context, query
-from relay.services.endpoints.models import CLOSED_BY_HELP, OPENS_AT_HELP
+from relay.services.endpoints.models import (
+    CLOSED_BY_HELP,
+    FAILING_SINCE_HELP,
+    LAST_ERROR_HELP,
+    OPENS_AT_HELP,
+    health_fields,
+)
 from relay.services.endpoints.service import EndpointQuery, load_endpoint, load_endpoint_page
 from relay.services.fields import DeliveryText, EndpointText, ReceiptText, Timestamp
 from relay.services.parsing import not_found
@@ -42,6 +48,7 @@ from relay.web import timestamps
 
 HOUR_SECONDS = 3_600.0
 
+_NEXT_ATTEMPT = "When Relay next tries to send. Null if nothing is scheduled, as for a paused or pull endpoint."
 _COUNTED = f"Capped at {MAX_COUNTED:,}."
 
 
@@ -51,6 +58,10 @@ class EndpointHealthListed(BaseModel):
     id: EndpointText
     name: str = Field(examples=["ledger"])
     state: EndpointState
+    health: HealthStatus
+    failing_since: Timestamp | None = Field(description=FAILING_SINCE_HELP)
+    last_error: str | None = Field(description=LAST_ERROR_HELP)
+    next_attempt_at: Timestamp | None = Field(description=_NEXT_ATTEMPT)
     breaker: BreakerState
     pending: int = Field(description=_COUNTED, examples=[2])
     in_flight: int = Field(description=_COUNTED, examples=[1])
@@ -170,6 +181,10 @@ class EndpointHealthShown(BaseModel):
     at: Timestamp
     state: EndpointState
     state_reason: str | None
+    health: HealthStatus
+    failing_since: Timestamp | None = Field(description=FAILING_SINCE_HELP)
+    last_error: str | None = Field(description=LAST_ERROR_HELP)
+    next_attempt_at: Timestamp | None = Field(description=_NEXT_ATTEMPT)
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
     opens_at: Timestamp | None = Field(description=OPENS_AT_HELP)
     pending: int = Field(description=_COUNTED, examples=[2])
@@ -197,6 +212,8 @@ def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed
         id=write(ENDPOINT, endpoint.id),
         name=endpoint.config.name,
         state=endpoint.state,
+        **health_fields(endpoint.health),
+        next_attempt_at=timestamps.write_optional(queue.next_attempt_at),
         breaker=queue.breaker,
         pending=queue.pending,
         in_flight=queue.in_flight,
@@ -219,6 +236,8 @@ def _detail(endpoint: Endpoint, health: EndpointHealth, blocked: list[BlockedKey
         at=timestamps.write(queue.at),
         state=endpoint.state,
         state_reason=endpoint.state_reason,
+        **health_fields(endpoint.health),
+        next_attempt_at=timestamps.write_optional(queue.next_attempt_at),
         closed_by=endpoint.closed_by,
         opens_at=timestamps.write_optional(endpoint.opens_at),
         pending=queue.pending,

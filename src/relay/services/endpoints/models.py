@@ -24,7 +24,15 @@ from pydantic import (
 from pydantic_core import PydanticKnownError
 
 from relay.domain.delivery.headers import MAX_BYTES, check_custom_headers, mask_headers
-from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.config import (
+    OPTIONS,
+    Endpoint,
+    EndpointConfig,
+    EndpointState,
+    Health,
+    HealthStatus,
+    Transport,
+)
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
@@ -53,6 +61,11 @@ _NULLABLE = ("uid", "retry", "tls", "oauth2", "filter", *(option.name for option
 CLOSED_BY_HELP = (
     "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
     "`rate_limit`. A delivery's `waiting_for` uses the same values."
+)
+FAILING_SINCE_HELP = "The first failure since the last success. Null unless `health` is `failing`."
+LAST_ERROR_HELP = (
+    "Why the latest attempt failed: a status such as `http_503`, an error class such as `tls_certificate`, or "
+    "`rejected` by a pull consumer or chat platform. Null unless `health` is `failing`."
 )
 OPENS_AT_HELP = "When deliveries stop being blocked for the reason in `closed_by`. Null if that time is unknown."
 
@@ -294,6 +307,9 @@ class EndpointShown(BaseModel, _OptionTypes):
     )
     state: EndpointState
     state_reason: str | None
+    health: HealthStatus
+    failing_since: Timestamp | None = Field(description=FAILING_SINCE_HELP)
+    last_error: str | None = Field(description=LAST_ERROR_HELP)
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
     opens_at: Timestamp | None = Field(description=OPENS_AT_HELP)
     previous_secret_expires_at: Timestamp | None
@@ -342,6 +358,14 @@ def created_endpoint(endpoint: Endpoint, secret: str) -> EndpointCreated:
     return EndpointCreated(**_fields(endpoint, full_url=True), secret=secret)
 
 
+def health_fields(health: Health) -> dict[str, Any]:
+    return {
+        "health": health.status,
+        "failing_since": timestamps.write_optional(health.failing_since),
+        "last_error": health.last_error,
+    }
+
+
 def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
     config = endpoint.config
     return {
@@ -364,6 +388,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "public_only": config.public_only,
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
+        **health_fields(endpoint.health),
         "closed_by": endpoint.closed_by,
         "opens_at": timestamps.write_optional(endpoint.opens_at),
         "previous_secret_expires_at": timestamps.write_optional(endpoint.previous_secret_expires_at),

@@ -19,13 +19,22 @@ from contextlib import suppress
 from uuid import UUID
 
 import asyncpg
+import msgspec
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes, config_details
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, EndpointState, Transport, WhenDisabled
+from relay.domain.endpoints.config import (
+    Destination,
+    Endpoint,
+    EndpointConfig,
+    EndpointState,
+    Health,
+    Transport,
+    WhenDisabled,
+)
 from relay.domain.endpoints.credentials import (
     NO_CREDENTIALS,
     ReceiverCredentials,
@@ -479,6 +488,7 @@ def _endpoint(row: asyncpg.Record, config: EndpointConfig) -> Endpoint:
         state_reason=row["status_reason"],
         closed_by=row["block_reason"],
         opens_at=row["block_ends_at"],
+        health=msgspec.json.decode(row["health"], type=Health),
         previous_secret_expires_at=row["previous_secret_expires_at"],
         created_at=row["created_at"],
         updated_at=row["updated_at"],

@@ -19,7 +19,7 @@ with inserted as (
 ), state as (
     insert into endpoint_state (endpoint_id) select m.id from inserted m
 )
-select m.*, null::text as block_reason, null::timestamptz as block_ends_at from inserted m;
+select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health from inserted m;
 
 -- name: insert_secret
 -- parameters: id or null, ciphertext, key id
@@ -47,7 +47,7 @@ where t.id = $1 and coalesce(t.max_endpoints, $2) is not null
 -- name: get_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 
 -- name: get_signing_secret
@@ -60,14 +60,14 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 -- name: lock_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
 -- name: list_endpoints
 -- parameters: tenant, before id, limit, state, search text
 -- index: endpoints_page
 -- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
-select e.*, e.block_reason, e.block_ends_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
        or case when (select octet_length($5::text) = length($5))
@@ -81,7 +81,7 @@ order by e.id desc limit $3;
 -- index: endpoints_pkey, tenants_pkey
 -- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null. The
 -- `case` hides a condition from the planner, which without statistics would read all of endpoints_page and sort it.
-select e.*, e.block_reason, e.block_ends_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.id < $2 and case when e.removed_at is null then $4::text is null or e.status::text = $4 end
@@ -105,14 +105,14 @@ select e.* from (
     ) own
     order by own.id desc limit $3
 ) page
-cross join lateral (select e1.*, e1.block_reason, e1.block_ends_at from endpoints e1 where e1.id = page.id offset 0) e
+cross join lateral (select e1.*, e1.block_reason, e1.block_ends_at, e1.health from endpoints e1 where e1.id = page.id offset 0) e
 order by e.id desc;
 
 -- name: list_stopped_endpoints_of_all
 -- parameters: organization, before id, limit, state
 -- index: endpoints_stopped, tenants_pkey
 -- Like list_endpoints_of_all without a search, for paused or disabled endpoints, which are usually few.
-select e.*, e.block_reason, e.block_ends_at from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.status = $4::endpoint_status and e.id < $2 and e.status <> 'active' and e.removed_at is null and e.tenant <> ''
@@ -132,7 +132,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at;
+returning e.*, e.block_reason, e.block_ends_at, e.health;
 
 -- name: lock_endpoint_state
 -- parameters: tenant, id
@@ -160,7 +160,7 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 -- breaker.
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
-    probe_token = null, probe_until = null, answered_at = null,
+    probe_token = null, probe_until = null, answered_at = null, first_failed_at = null, last_error = null,
     failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
@@ -175,7 +175,7 @@ select e.name from endpoints e where e.timeout_seconds > $1 and e.removed_at is 
 update endpoints e
 set status = $3::text::endpoint_status, status_reason = $4, revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at;
+returning e.*, e.block_reason, e.block_ends_at, e.health;
 
 -- name: confirm_disabled
 -- parameters: tenant, id
@@ -191,7 +191,7 @@ update endpoints e
 set secret_id = $3, previous_secret_id = e.secret_id, credential = $5,
     previous_secret_expires_at = now() + $4 * interval '1 second', revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at;
+returning e.*, e.block_reason, e.block_ends_at, e.health;
 
 -- name: remove_endpoint
 -- parameters: tenant, id

@@ -60,6 +60,7 @@ class EndpointQueueHealth:
     probe_until: datetime | None
     held_until: datetime | None
     held_reason: str | None
+    next_attempt_at: datetime | None
     pending: int
     in_flight: int
     dead: int

@@ -13,7 +13,7 @@ begin
         from unnest(p_deliveries) as a (id)
         cross join lateral (select d0.id, d0.endpoint_id, d0.receipt_id from deliveries d0 where d0.id = a.id offset 0) d
         cross join lateral state_of(d.endpoint_id) s
-        where s.failing_since is not null or s.failing_reported_at is not null
+        where unhealthy_since(s) is not null or s.failing_reported_at is not null
         order by d.endpoint_id, is_operational
     loop
         -- As in track_failures, the delivery of an operational event causes no report.
@@ -21,6 +21,7 @@ begin
         from endpoint_state s where s.endpoint_id = acked.endpoint_id for no key update;
         update endpoint_state s
         set failing_since = null, failed_attempts = null, failed_delivery = null,
+            first_failed_at = null, last_error = null,
             failing_reported_at = case when not is_reported then s.failing_reported_at end
         where s.endpoint_id = acked.endpoint_id;
         if is_reported then

@@ -198,6 +198,10 @@ begin
             p_endpoints => endpoint_ids, p_held => leased, p_held_tokens => lease_tokens,
             o_delivery => o_delivery, o_token => o_token, o_receipt => o_receipt, o_endpoint => o_endpoint,
             o_class => counted_classes, o_error_class => o_error_class);
+        perform track_health(
+            p_endpoints => endpoint_ids, p_held => leased, p_held_tokens => lease_tokens,
+            o_delivery => o_delivery, o_token => o_token, o_endpoint => o_endpoint, o_class => counted_classes,
+            o_status_code => o_status_code, o_error_class => o_error_class);
     end if;
     if stale is not null then
         perform refresh_last_response(stale);

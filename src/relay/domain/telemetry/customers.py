@@ -1,0 +1,65 @@
+"""Decide whether a failure among customers is widespread.
+
+In a window of time, a customer is failing if one of its endpoints began to fail in the window and has not recovered. It
+is active if it is failing, or if it has no failing endpoint and received a delivery in the window. A failure is
+widespread if, in any window, at least half of the active customers are failing, and at least three.
+
+The short windows detect an outage before most customers have had an event. The long ones keep counting the customers
+that are blocked or disabled, and so get no attempts. An endpoint that has failed for longer than the longest window is
+considered abandoned.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+WINDOW_SECONDS = (600, 3_600, 6 * 3_600, 86_400, 7 * 86_400)
+
+WIDESPREAD_SHARE = 0.5
+MIN_FAILING = 3
+
+
+class CustomerGroup(NamedTuple):
+    """Customers in the same condition. `window_seconds` is the shortest window in which they are active."""
+
+    window_seconds: int
+    is_failing: bool
+    error: str | None
+    customers: int
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerActivity:
+    """The numbers of active and failing customers in one window, and the error that most of the failing ones have."""
+
+    active: int
+    failing: int
+    common_error: str | None
+    window_seconds: int
+
+    @property
+    def is_widespread(self) -> bool:
+        return self.failing >= max(MIN_FAILING, self.active * WIDESPREAD_SHARE)
+
+
+def customer_activity(groups: Sequence[CustomerGroup]) -> CustomerActivity:
+    """Count the customers in the longest window with a widespread failure, or else in the longest window."""
+    windows = [_count(groups, seconds) for seconds in reversed(WINDOW_SECONDS)]
+    return next((window for window in windows if window.is_widespread), windows[0])
+
+
+def _count(groups: Sequence[CustomerGroup], window_seconds: int) -> CustomerActivity:
+    active = [group for group in groups if group.window_seconds <= window_seconds]
+    errors: Counter[str] = Counter()
+    for group in active:
+        if group.error is not None:
+            errors[group.error] += group.customers
+    return CustomerActivity(
+        active=sum(group.customers for group in active),
+        failing=sum(group.customers for group in active if group.is_failing),
+        common_error=min(errors, key=lambda error: (-errors[error], error), default=None),
+        window_seconds=window_seconds,
+    )

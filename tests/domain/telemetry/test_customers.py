@@ -1,0 +1,41 @@
+"""Tests for the rule that decides whether a failure is widespread."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.domain.telemetry.customers import CustomerActivity, CustomerGroup, customer_activity
+
+MINUTES, DAY, WEEK = 600, 86_400, 604_800
+
+
+def working(customers, window=MINUTES):
+    return CustomerGroup(window, False, None, customers)
+
+
+def failing(customers, window=MINUTES, error="tls_certificate"):
+    return CustomerGroup(window, True, error, customers)
+
+
+@pytest.mark.parametrize(
+    ("groups", "expected"),
+    [
+        pytest.param([], (0, 0, False), id="no customers"),
+        pytest.param([failing(1), working(34)], (1, 35, False), id="one in 35"),
+        pytest.param([failing(1), working(1)], (1, 2, False), id="one in two"),
+        pytest.param([failing(2)], (2, 2, False), id="too few"),
+        pytest.param([failing(3), working(4)], (3, 7, False), id="under half"),
+        pytest.param([failing(3), working(3)], (3, 6, True), id="half"),
+        pytest.param([failing(30), working(5), working(9000, DAY)], (30, 35, True), id="most have had no event yet"),
+        pytest.param([failing(30, WEEK), working(5)], (30, 35, True), id="long outage"),
+        pytest.param([failing(30, WEEK), working(2), working(900, DAY)], (30, 932, False), id="quiet night"),
+    ],
+)
+def test_widespread_failure(groups, expected):
+    activity = customer_activity(groups)
+    assert (activity.failing, activity.active, activity.is_widespread) == expected
+
+
+def test_common_error_is_the_one_that_most_customers_have():
+    groups = [failing(3, error="http_500"), failing(2), failing(2, DAY), failing(9, error=None)]
+    assert customer_activity(groups) == CustomerActivity(16, 16, "tls_certificate", WEEK)
