@@ -69,13 +69,6 @@ async def test_htmx_request_redirects_whole_page_to_sign_in(admin: IssuedCredent
     assert (page.status, page.reply.headers["hx-redirect"]) == (200, f"{SIGN_IN}?next=%2Fconsole%2F")
 
 
-async def test_return_url_omits_tenant(admin: IssuedCredential, browser: Browser) -> None:
-    """A new session starts in its key's tenant, regardless of the tenant that the old session had selected."""
-    browser.headers = [("HX-Request", "true")]
-    page = await browser.get("/console/tail?type=a.b&tenant=acct_acme")
-    assert page.reply.headers["hx-redirect"] == f"{SIGN_IN}?next=%2Fconsole%2Ftail%3Ftype%3Da.b"
-
-
 async def test_stream_without_session_sends_end_event(admin: IssuedCredential, browser: Browser) -> None:
     browser.headers = [("Accept", "text/event-stream")]
     page = await browser.get(HOME)

@@ -226,7 +226,7 @@ class Feeds:
                 continue
             for event in [snapshot] if isinstance(snapshot, ServerSentEvent) else write(snapshot):
                 yield event
-                if event is END:
+                if event == END:
                     return
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from jinja2 import PackageLoader
 
+from relay.console.links import tenant_url
 from relay.ui.assets import Assets
 from relay.ui.rendering import Renderer
 
@@ -44,6 +45,7 @@ _RENDERER = Renderer(
     PackageLoader("relay.console", "pages"),
     navigation=NAVIGATION_GROUPS,
     current_section=current_section,
+    tenant_url=tenant_url,
 )
 render = _RENDERER.render
 render_macro = _RENDERER.render_macro

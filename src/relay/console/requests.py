@@ -9,17 +9,17 @@ from __future__ import annotations
 import logging
 import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 from urllib.parse import parse_qs, parse_qsl, urlencode
 from uuid import UUID
 
-from msgspec import structs
 from starlette.requests import Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from relay.console.deps import ConsoleDeps
 from relay.console.feeds import MEDIA_TYPE, Feeds, Poll, ServerSentEvent, ended_stream
+from relay.console.links import TENANT, keep_tenant, tenant_url
 from relay.console.lists import FROM
 from relay.console.notices import NOTICE_PARAMETER, notice, with_notice
 from relay.console.rendering import render
@@ -30,15 +30,17 @@ from relay.console.sessions import (
     check_csrf,
     find_visitor,
     new_token,
+    select_tenant,
     set_session_cookie,
 )
 from relay.domain.auth.credentials import Scope, hash_secret
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import Client
 from relay.services.parsing import parse_id
 from relay.store.auth.signed_requests import SignedRequest
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.caller import Caller, require_scope
+from relay.web.auth.caller import Caller, require_scope, tenant_gone
 from relay.web.bodies import BodyReader, Disconnected, RequestBody
 from relay.web.middleware import ErrorMiddleware
 from relay.web.outages import outage_problem
@@ -62,12 +64,8 @@ _FORM_SOURCE = "console"
 A real source with the same name causes no conflict, because its requests have different digests.
 """
 
-TENANT_PARAMETER = "tenant"
-"""The query parameter in which a live page sends the tenant that it was rendered for."""
-
 _CSRF_FAILED = (
-    "Relay could not verify this form. It came from another site or session, or you switched tenants after "
-    "opening it. Reload the page and try again."
+    "Relay could not verify this form. It came from another site, session or tenant. Reload the page and try again."
 )
 _ALREADY_SUBMITTED = (
     "This form was already submitted, so nothing was changed this time. If it created a secret, the secret "
@@ -115,6 +113,9 @@ class PageVisit:
     caller: Caller
     client: Client
     form: Form
+    tenant_name: str
+    selected_tenant: str | None
+    """The id of the tenant that the URL names, if any. Links use the id, because a uid can be reassigned."""
 
     @property
     def is_operator(self) -> bool:
@@ -127,14 +128,9 @@ class PageVisit:
 
     @property
     def own_client(self) -> Client:
-        """Return a client in the key's own tenant, even if an organization's session has switched to a customer."""
-        home = self.caller.home
-        if home is None or self.is_operator:
-            return self.client
-        return Client(
-            self.client.deps,
-            structs.replace(self.caller, tenant=home, home=None, source=self.caller.actor, customer=None),
-        )
+        """Return a client in the key's own tenant, even on a customer's page. An operator stays where it is."""
+        assert self.visitor.caller is not None, "the user is signed in"
+        return self.client if self.is_operator else Client(self.client.deps, self.visitor.caller)
 
     def query(self, name: str) -> str | None:
         """Return a query parameter, or None if it is missing or empty."""
@@ -146,8 +142,8 @@ class PageVisit:
 
     def page(self, template: str, *, status: int = 200, **view: object) -> Response:
         """Render a full page. `view` must include `title`."""
-        response = HTMLResponse(render(template, {**layout_context(self.request, self), **view}), status)
-        return self.with_cookie(response)
+        markup = render(template, {**layout_context(self.request, self), **view})
+        return self.with_cookie(HTMLResponse(keep_tenant(markup, self.selected_tenant), status))
 
     def redirect_with_notice(self, path: str, code: str) -> Response:
         return self.with_cookie(RedirectResponse(with_notice(path, code), 303))
@@ -162,10 +158,19 @@ class PageVisit:
 
         async def is_session_valid() -> bool:
             try:
-                caller = (await find_visitor(self.deps, self.request)).caller
+                visitor = await find_visitor(self.deps, self.request)
+                if visitor.caller is None:
+                    return False
+                await select_tenant(self.deps, visitor.caller, self.caller.tenant)
             except StoreUnavailable:
                 return True  # No data is sent during an outage, and the check is repeated later.
-            return caller is not None and caller.tenant == self.caller.tenant
+            except ProblemError:
+                return False
+            return True
+
+        def write_in_tenant(snapshot: object) -> Iterator[ServerSentEvent]:
+            for event in write(snapshot):
+                yield event._replace(data=keep_tenant(event.data, self.selected_tenant))
 
         until = math.inf if self.caller.expiry is None else self.caller.expiry.until
         return feeds.stream(
@@ -173,7 +178,7 @@ class PageVisit:
             key,
             poll,
             interval=interval,
-            write=write,
+            write=write_in_tenant,
             is_session_valid=is_session_valid,
             until=until,
         )
@@ -222,12 +227,12 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "rendered_at": deps.runtime.now().isoformat(),
         "notice": notice(request.query_params.get(NOTICE_PARAMETER)),
         "once": new_token(deps),
-        "csrf": "" if visit is None else visit.visitor.form_token,
+        "csrf": "" if visit is None else visit.visitor.form_token(visit.caller.tenant),
         "may_change": visit is not None and visit.may_change,
         "is_anonymous": visit is not None and visit.visitor.is_anonymous,
         "actor": None if caller is None else caller.actor,
         "tenant": None if caller is None else caller.tenant,
-        "tenant_name": None if visit is None else visit.visitor.tenant_name,
+        "tenant_name": None if visit is None else visit.tenant_name,
         "has_customers": visit is not None and visit.own_client.caller.is_organization,
         "is_operator": visit is not None and visit.is_operator,
         "home": None if caller is None else caller.home,
@@ -259,24 +264,23 @@ def page_endpoint(
     """Wrap a page handler with authentication, CSRF protection and error pages.
 
     `parameters` lists the allowed query parameters, and `is_page=False` turns off that check. `form_scope` is the scope
-    required to submit a form. `in_any_tenant` accepts a form that was opened before the user switched tenants.
+    required to submit a form. `in_any_tenant` accepts a form from any tenant's page.
     """
 
     async def endpoint(request: Request) -> Response:
         deps: ConsoleDeps = request.app.state.deps
         visitor = await find_visitor(deps, request)
-        request, page_tenant = _without_tenant(request)
         if visitor.caller is None:
             return redirect_to_sign_in(request)
-        # After a tenant switch, reload the page so that it never mixes the data of two tenants.
-        if page_tenant not in {None, visitor.caller.tenant}:
-            return _redirect(request, _relative_url(request))
-        visit = PageVisit(request, deps, visitor, visitor.caller, Client(deps.services, visitor.caller), Form({}))
+        try:
+            visit = await _open_visit(request, visitor, visitor.caller)
+        except ProblemError as rejection:
+            return _tenant_unavailable(request, rejection.problem)
+        request = visit.request
         is_submission = request.method not in {"GET", "HEAD"}
         if is_submission:
-            form = await read_form(request)
-            check_csrf(request, visitor, form.text("csrf"), in_any_tenant=in_any_tenant)
-            visit = PageVisit(request, deps, visitor, visit.caller, visit.client, form)
+            visit = replace(visit, form=await read_form(request))
+            check_csrf(request, visitor, visit.form.text("csrf"), None if in_any_tenant else visit.caller.tenant)
         try:
             if is_page:
                 check_query_names(
@@ -285,7 +289,7 @@ def page_endpoint(
             if is_submission:
                 # Check the scope before the handler runs, so that a 403 takes precedence over validation errors.
                 _require_form_scope(visit, form_scope)
-            return await handler(visit)
+            return _keep_tenant_in_redirect(await handler(visit), visit)
         except ProblemError as rejection:
             return _problem_page(request, visit, rejection.problem)
         except (*ERROR_HANDLERS, Disconnected):
@@ -297,13 +301,43 @@ def page_endpoint(
     return catch_bugs(endpoint)
 
 
+async def _open_visit(request: Request, visitor: Visitor, caller: Caller) -> PageVisit:
+    """Enter the tenant that the URL names. Raise `ProblemError` if the caller cannot act in it."""
+    deps: ConsoleDeps = request.app.state.deps
+    request, requested = _without_tenant(request)
+    selected = None
+    if requested and requested != ALL_TENANTS:
+        caller = await select_tenant(deps, caller, requested)
+        selected = caller.tenant
+    tenant = await deps.services.tenants.get(caller.tenant)
+    if tenant is None:
+        raise ProblemError(tenant_gone(caller))
+    client = Client(deps.services, caller)
+    return PageVisit(request, deps, visitor, caller, client, Form({}), tenant.config.name, selected)
+
+
+def _keep_tenant_in_redirect(response: Response, visit: PageVisit) -> Response:
+    for name in ("location", "hx-redirect"):
+        if response.headers.get(name, "").startswith("/console/"):
+            response.headers[name] = tenant_url(response.headers[name], visit.selected_tenant)
+    return response
+
+
+def _tenant_unavailable(request: Request, problem: Problem) -> Response:
+    """Show the error. A live update cannot show one, so it reloads its page."""
+    is_background = MEDIA_TYPE in request.headers.get("accept", "") or "hx-request" in request.headers
+    if is_background and request.method == "GET":
+        return _redirect(request, _relative_url(request))
+    return _problem_page(request, None, problem)
+
+
 def _without_tenant(request: Request) -> tuple[Request, str | None]:
     """Return a copy of the request without its `tenant` query parameter, and that parameter's value."""
     params = parse_qsl(request.scope["query_string"].decode("latin-1"), keep_blank_values=True)
-    tenant = next((value for name, value in params if name == TENANT_PARAMETER), None)
+    tenant = next((value for name, value in params if name == TENANT), None)
     if tenant is None:
         return request, None
-    rest = urlencode([(name, value) for name, value in params if name != TENANT_PARAMETER]).encode()
+    rest = urlencode([(name, value) for name, value in params if name != TENANT]).encode()
     return Request({**request.scope, "query_string": rest}, request.receive), tenant
 
 
@@ -351,7 +385,7 @@ async def read_form(request: Request) -> Form:
 
 def error_page(request: Request, visit: PageVisit | None, status: int, title: str, detail: str) -> Response:
     view = {**layout_context(request, visit), "title": title, "status": status, "detail": detail}
-    return HTMLResponse(render("error.html", view), status)
+    return HTMLResponse(keep_tenant(render("error.html", view), visit.selected_tenant if visit else None), status)
 
 
 def _require_form_scope(visit: PageVisit, scope: Scope) -> None:

@@ -18,7 +18,7 @@ from relay.console.deps import ConsoleDeps
 from relay.domain.auth.credentials import Scope
 from relay.web.auth.caller import ANONYMOUS, CROSS_SITE, Caller, read_bearer, require_scope
 from relay.web.auth.origin import is_local_host, is_same_origin
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 COOKIE = "relay_console"
 
@@ -39,22 +39,18 @@ class CsrfFailure(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Visitor:
-    """A browser and its cookie token. `caller` is None if the user must sign in."""
+    """A browser and its cookie token. `caller` acts in the key's own tenant, and is None if the user must sign in."""
 
     token: str
     is_new: bool
     caller: Caller | None
-    tenant_name: str | None = None
-    """The name of the tenant that the user has switched to."""
 
     @property
     def is_anonymous(self) -> bool:
         return self.caller is not None and self.caller.actor == ANONYMOUS.actor
 
-    @property
-    def form_token(self) -> str:
-        """Return the CSRF token for forms. It changes when the user switches tenants, which invalidates open forms."""
-        tenant = "" if self.caller is None else self.caller.tenant
+    def form_token(self, tenant: str = "") -> str:
+        """Return the CSRF token for a tenant's forms. A form can never be applied to a different tenant."""
         return self._token_part(_FORM) + self._token_part(f"{_FORM}:{tenant}")
 
     def _token_part(self, purpose: str) -> str:
@@ -69,24 +65,32 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
     """
     submitted = request.cookies.get(COOKIE)
     token = submitted or new_token(deps)
-    session = None if submitted is None else await deps.sessions.read(submitted)
+    key_digest = None if submitted is None else await deps.sessions.read(submitted)
     try:
-        if session is None:
-            caller = await deps.services.authenticator.authenticate_digest(None, None)
+        if key_digest is None:
+            caller = await deps.services.authenticator.authenticate_digest(None)
         else:
-            caller = await _authenticate(deps, session.secret_sha256, session.tenant)
+            caller = await _authenticate(deps, key_digest)
     except ProblemError:
         return Visitor(token, submitted is None, None)
-    visitor = Visitor(token, submitted is None, caller, None if session is None else session.tenant_name)
+    visitor = Visitor(token, submitted is None, caller)
     if visitor.is_anonymous and not is_local_host(request.headers.get("host", "")):
         raise ProblemError(CROSS_SITE)
     return visitor
 
 
-async def _authenticate(deps: ConsoleDeps, secret_sha256: bytes, tenant: str | None) -> Caller:
-    caller = await deps.services.authenticator.authenticate_digest(secret_sha256, tenant)
+async def _authenticate(deps: ConsoleDeps, secret_sha256: bytes) -> Caller:
+    caller = await deps.services.authenticator.authenticate_digest(secret_sha256)
     require_scope(caller, Scope.READ)
     return caller
+
+
+async def select_tenant(deps: ConsoleDeps, caller: Caller, tenant: str) -> Caller:
+    """Return the caller acting in a tenant, given as an id or uid. Raise `ProblemError` if it has no access."""
+    selected = (await deps.services.authenticator.switch(caller, [tenant]))[tenant]
+    if isinstance(selected, Problem):
+        raise ProblemError(selected)
+    return selected
 
 
 def new_token(deps: ConsoleDeps) -> str:
@@ -101,7 +105,7 @@ async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
     except ProblemError:
         raise reject(ErrorCode.CREDENTIAL_INVALID, INVALID_KEY) from None
     assert bearer is not None, "the Bearer scheme was added above"
-    caller = await _authenticate(deps, bearer, None)
+    caller = await _authenticate(deps, bearer)
     token = new_token(deps)
     await deps.sessions.open(token, bearer, seconds=SESSION_SECONDS)
     return Visitor(token, True, caller)
@@ -132,9 +136,9 @@ def is_https(request: Request) -> bool:
     return request.url.scheme == "https" or request.headers.get("x-forwarded-proto") == "https"
 
 
-def check_csrf(request: Request, visitor: Visitor, submitted: str, *, in_any_tenant: bool = False) -> None:
-    """Raise `CsrfFailure` unless the form has this browser's token and came from the same origin."""
-    part = slice(_TOKEN_PART_LENGTH if in_any_tenant else None)
-    is_valid = hmac.compare_digest(submitted[part].encode(), visitor.form_token[part].encode())
+def check_csrf(request: Request, visitor: Visitor, submitted: str, tenant: str | None = None) -> None:
+    """Raise `CsrfFailure` unless the form has this browser's token, for `tenant` if given, and is same-origin."""
+    part = slice(_TOKEN_PART_LENGTH if tenant is None else None)
+    is_valid = hmac.compare_digest(submitted[part].encode(), visitor.form_token(tenant or "")[part].encode())
     if not (is_valid and is_same_origin(dict(request.headers.raw))):
         raise CsrfFailure

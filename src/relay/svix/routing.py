@@ -86,7 +86,7 @@ class Request:
                 return Client(deps, switched)
         if cached:
             # No append will check the cached credentials, and a revoked key must not go on to create the application.
-            await deps.authenticator.authenticate_digest(caller.presented.bearer, None)
+            await deps.authenticator.authenticate_digest(caller.presented.bearer)
         raise ProblemError(NO_SUCH_APPLICATION)
 
 

@@ -193,8 +193,10 @@ async def new_tenant(user: User) -> str:
 
 async def switch_tenant(user: User) -> None:
     name = await new_tenant(user)
-    await user.submit(user.form_in_row(name, "look"))
-    await expect(user.page.locator(".tenant")).to_have_attribute("title", f"Current tenant: {name}")
+    form = user.page.locator('form[action$="/look"]')
+    await form.locator("[name=tenant]").fill(name)
+    await user.submit(form)
+    await expect(user.page.locator(".tenant")).to_have_attribute("title", name)
 
 
 async def update_tenant(user: User) -> None:

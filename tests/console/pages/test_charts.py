@@ -121,15 +121,13 @@ async def test_organization_sees_its_customers_and_a_customer_only_itself(harnes
         await record(harness, tenant, endpoint, SUCCESS, RETRYABLE)
     await browser.sign_in(organization.secret)
     assert await totals(browser, "/console/") == (3, 3)
-    await browser.get("/console/customers")
-    await browser.post("/console/settings/tenants/look", {"tenant": ada})
-    assert await totals(browser, "/console/") == (2, 2)
-    assert await totals(browser, f"/console/endpoints/{first}") == (1, 1)
+    assert await totals(browser, "/console/?tenant=ada") == (2, 2)
+    assert await totals(browser, f"/console/endpoints/{first}?tenant=ada") == (1, 1)
 
     assert (await harness.relay.send("DELETE", f"/v1/tenants/{bob}")).status in {202, 204}
     await record(harness, bob, bobs, SUCCESS)
     await compact_after(harness, "2 hours")
-    assert await totals(browser, "/console/?range=24h") == (2, 2)
+    assert await totals(browser, "/console/?range=24h&tenant=ada") == (2, 2)
     assert await harness.relay.sql("select from recent_attempts") == []
     while not (await harness.relay.sql("select purge_customer($1, 100)", bob))[0][0]:
         pass

@@ -30,7 +30,7 @@ async def test_organization_creates_changes_and_switches_to_a_customer(harness):
     assert "dees-hook" not in (await browser.get("/console/endpoints")).text
     assert (await browser.post(f"{TENANTS}/look", {"tenant": other.customers["zed"]})).status == 404
     assert (await browser.post(f"{TENANTS}/look", {"tenant": "dee"})).status == 303
-    for path in ("/console/endpoints", "/console/customers/endpoints"):
+    for path in ("/console/endpoints?tenant=dee", "/console/customers/endpoints"):
         assert "dees-hook" in (await browser.get(path)).text
     assert "order.lost" in (await browser.get("/console/customers/dead-letters")).text
 

@@ -331,52 +331,11 @@ async def test_operator_switches_tenant_and_back(harness: ConsoleHarness, operat
     browser = await signed_in(harness, operator)
     await browser.post(TENANTS, {"id": "acct_acme", "name": "Acme"})
     assert "acct_acme" in (await browser.get(TENANTS)).text
-    assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).location == "/console/?said=moved"
-    banner = (await browser.get("/console/")).texts("notice elsewhere")[0]
+    there = await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    banner = (await browser.get(there.location)).texts("notice elsewhere")[0]
     assert all(each in banner for each in ("Acme", "acct_acme"))
-    await browser.post(f"{TENANTS}/look", {"tenant": ""})
-    assert (await browser.get("/console/")).texts("notice elsewhere") == []
-
-
-async def test_tenant_switch_does_not_affect_other_sessions(
-    harness: ConsoleHarness, operator: IssuedCredential
-) -> None:
-    one, other = await signed_in(harness, operator), await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    await one.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    assert "acct_acme" not in (await other.get("/console/")).text
-
-
-async def test_new_key_belongs_to_selected_tenant(harness: ConsoleHarness, operator: IssuedCredential) -> None:
-    browser = await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    await browser.get(KEYS)
-    await browser.post(KEYS, {"name": "theirs", "scopes": "admin"})
-    (row,) = await harness.relay.sql("select tenant from keys where name = 'theirs'")
-    assert row["tenant"] == "acct_acme"
-
-
-async def test_form_from_before_tenant_switch_is_rejected(harness: ConsoleHarness, operator: IssuedCredential) -> None:
-    browser = await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    before = browser.csrf
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    page = await browser.post(KEYS, {"name": "misplaced", "scopes": "read"}, csrf=before)
-    assert page.status == 403
-    assert await harness.relay.sql("select from keys where name = 'misplaced'") == []
-
-
-async def test_sign_out_form_from_before_tenant_switch_works(
-    harness: ConsoleHarness, operator: IssuedCredential
-) -> None:
-    browser = await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    before = browser.csrf
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    assert (await browser.post("/console/sign-out", csrf="0" * 32 + before[32:])).status == 403
-    assert (await browser.post("/console/sign-out", csrf=before)).status == 303
-    assert await harness.relay.count("console_sessions") == 0
+    back = await browser.post(f"{TENANTS}/look?tenant=acct_acme", {"tenant": ""})
+    assert (await browser.get(back.location)).texts("notice elsewhere") == []
 
 
 async def test_removing_selected_tenant_returns_to_own_tenant(
@@ -384,25 +343,9 @@ async def test_removing_selected_tenant_returns_to_own_tenant(
 ) -> None:
     browser = await signed_in(harness, operator)
     await harness.relay.credentials.tenant("acct_acme")
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    await browser.get(TENANTS)
-    removed = await browser.post(f"{TENANTS}/acct_acme/remove")
+    await browser.get(f"{TENANTS}?tenant=acct_acme")
+    removed = await browser.post(f"{TENANTS}/acct_acme/remove?tenant=acct_acme")
     assert (await browser.get(removed.location)).texts('role="status"') == [NOTICES["tenant_removed"]]
-
-
-async def test_live_updates_end_after_tenant_switch(harness: ConsoleHarness, operator: IssuedCredential) -> None:
-    browser = await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    browser.headers = [("Accept", "text/event-stream")]
-    page = await browser.get("/console/overview/live?tenant=acct_default")
-    assert page.markup == "event: over\ndata: \n\n"
-    browser.headers = [("HX-Request", "true")]
-    page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
-    assert page.reply.headers["hx-redirect"] == "/console/tail?type=a.b"
-    browser.headers = []
-    page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
-    assert (page.status, page.location) == (303, "/console/tail?type=a.b")
 
 
 @pytest.mark.parametrize("tenant", ["acct_missing", HOSTILE])
@@ -419,23 +362,6 @@ async def test_only_operators_can_switch_tenant(harness: ConsoleHarness, admin: 
     browser = await signed_in(harness, admin)
     assert "acct_acme" not in (await browser.get(TENANTS)).text
     assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).status == 403
-
-
-async def test_session_ends_when_its_selected_tenant_is_removed(
-    harness: ConsoleHarness, operator: IssuedCredential
-) -> None:
-    browser = await signed_in(harness, operator)
-    await harness.relay.credentials.tenant("acct_acme")
-    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
-    other = await signed_in(harness, operator)
-    assert (await other.post(f"{TENANTS}/acct_acme/remove")).location == f"{TENANTS}?said=tenant_removed"
-    assert (await browser.get("/console/")).status == 303
-
-
-async def test_anonymous_user_cannot_switch_tenant(browser: Browser) -> None:
-    await browser.get(TENANTS)
-    page = await browser.post(f"{TENANTS}/look", {"tenant": "acct_default"})
-    assert page.status == 401
 
 
 async def test_tenant_strict_mode_can_be_toggled(harness: ConsoleHarness, operator: IssuedCredential) -> None:

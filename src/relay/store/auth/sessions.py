@@ -6,24 +6,12 @@ session has no permissions of its own: its API key is checked on every request.
 
 from __future__ import annotations
 
-from typing import NamedTuple
-
 from relay.domain.auth.credentials import hash_secret
 from relay.store.db import statements
 from relay.store.db.database import Database
 
 PRUNE_BATCH_SIZE = 100
 """Maximum number of expired sessions to delete whenever a session is opened."""
-
-
-class Session(NamedTuple):
-    """A console session. `secret_sha256` is the hash of its API key. `tenant` is the tenant that an operator selected,
-    or None for the key's own tenant.
-    """
-
-    secret_sha256: bytes
-    tenant: str | None
-    tenant_name: str | None = None
 
 
 class Sessions:
@@ -37,15 +25,11 @@ class Sessions:
             await connection.execute(statements.text("prune_sessions"), PRUNE_BATCH_SIZE)
             await connection.execute(statements.text("open_session"), hash_secret(token), secret_sha256, seconds)
 
-    async def read(self, token: str) -> Session | None:
-        """Return the session for a token, or None if it is unknown or expired."""
+    async def read(self, token: str) -> bytes | None:
+        """Return the SHA-256 of the session's API key, or None if the token is unknown or expired."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_session"), hash_secret(token))
-        return None if row is None else Session(*row)
-
-    async def switch_tenant(self, token: str, tenant: str | None) -> None:
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("move_session"), hash_secret(token), tenant)
+            digest: bytes | None = await connection.fetchval(statements.text("read_session"), hash_secret(token))
+        return digest
 
     async def close(self, token: str) -> None:
         async with self._database.connection() as connection:

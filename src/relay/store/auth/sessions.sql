@@ -9,13 +9,7 @@ values ($1, $2, now() + $3::double precision * interval '1 second');
 -- name: read_session
 -- parameters: token's sha256
 -- index: console_sessions_pkey
-select s.secret_sha256, s.tenant, (select t.name from tenants t where t.id = s.tenant)
-from console_sessions s where s.token_sha256 = $1 and s.expires_at > now();
-
--- name: move_session
--- parameters: token's sha256, tenant
--- index: console_sessions_pkey
-update console_sessions set tenant = $2 where token_sha256 = $1;
+select s.secret_sha256 from console_sessions s where s.token_sha256 = $1 and s.expires_at > now();
 
 -- name: close_session
 -- parameters: token's sha256

@@ -131,16 +131,13 @@ class Authenticator:
             fresh=True,
         )
 
-    async def authenticate_digest(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
+    async def authenticate_digest(self, secret_sha256: bytes | None) -> Caller:
         """Authenticate a bearer token, given as its SHA-256 digest, against the latest credentials.
 
-        Pass None to authenticate anonymously. `tenant` defaults to the credential's own tenant. Raises `ProblemError`
-        on failure.
+        Pass None to authenticate anonymously. Raises `ProblemError` on failure.
         """
         credentials = await self.credential_cache.latest()
         result = self._identify(credentials, PresentedCredentials(secret_sha256), None, b"")
-        if tenant is not None and isinstance(result, Caller):
-            result = (await self.switch(result, [tenant]))[tenant]
         if isinstance(result, Problem):
             raise ProblemError(result)
         return result

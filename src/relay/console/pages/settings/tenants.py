@@ -1,7 +1,6 @@
 """The pages that list and change tenants.
 
-An operator sees all tenants, and an organization sees its customers. Switching tenants affects only
-the current session.
+An operator sees all tenants, and an organization sees its customers.
 """
 
 from __future__ import annotations
@@ -11,15 +10,18 @@ import json
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.links import tenant_url
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
+from relay.console.sessions import select_tenant
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
 from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
 from relay.web.auth.caller import require_scope
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.problems import ProblemError
 
 TENANTS = f"{PATH}/tenants"
 
@@ -117,26 +119,18 @@ async def remove_tenant(visit: PageVisit) -> Response:
         await tenants.remove_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, ()))
-    if visit.request.path_params["id"] == visit.caller.tenant:
-        # A session becomes invalid if its selected tenant does not exist.
-        await visit.deps.sessions.switch_tenant(visit.visitor.token, None)
-    return visit.redirect_with_notice(TENANTS, "tenant_removed")
+    return visit.redirect_with_notice(tenant_url(TENANTS, ALL_TENANTS if visit.caller.home else None), "tenant_removed")
 
 
 async def switch_tenant(visit: PageVisit) -> Response:
-    """Switch the session to another tenant, or back to the tenant that owns the session's API key."""
-    session = await visit.deps.sessions.read(visit.visitor.token)
-    if session is None:
-        raise reject(
-            ErrorCode.CREDENTIAL_MISSING, "You must be signed in to switch tenants. Create a key and sign in with it."
-        )
+    """Open another tenant's overview, or by default that of the key's own tenant."""
+    assert visit.visitor.caller is not None, "the user is signed in"
     if not visit.own_client.caller.is_organization:
         require_scope(visit.caller, Scope.OPERATOR)
-    requested = visit.form.text("tenant") or None
-    # Store the id, because a uid can be given to another customer.
-    caller = await visit.deps.services.authenticator.authenticate_digest(session.secret_sha256, requested)
-    await visit.deps.sessions.switch_tenant(visit.visitor.token, None if caller.home is None else caller.tenant)
-    return visit.redirect_with_notice("/console/", "moved")
+    tenant = ALL_TENANTS
+    if requested := visit.form.text("tenant"):
+        tenant = (await select_tenant(visit.deps, visit.visitor.caller, requested)).tenant
+    return visit.redirect_with_notice(tenant_url("/console/", tenant), "moved")
 
 
 routes = [

@@ -46,7 +46,7 @@ async def show_sign_in(request: Request) -> Response:
     destination = _safe_redirect(request.query_params.get("next"))
     if visitor.caller is not None:
         return RedirectResponse(destination, 303)
-    return _form(request, visitor.form_token, destination, token=visitor.token if visitor.is_new else None)
+    return _form(request, visitor.form_token(), destination, token=visitor.token if visitor.is_new else None)
 
 
 async def sign_in(request: Request) -> Response:
@@ -60,7 +60,7 @@ async def sign_in(request: Request) -> Response:
         opened = await open_session(deps, form.text("key"))
     except ProblemError as rejection:
         error = rejection.problem.detail
-        return _form(request, visitor.form_token, destination, status=rejection.problem.kind.status, error=error)
+        return _form(request, visitor.form_token(), destination, status=rejection.problem.kind.status, error=error)
     response = RedirectResponse(with_notice(destination, "signed_in"), 303)
     set_session_cookie(request, response, opened.token)
     return response
