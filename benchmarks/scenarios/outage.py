@@ -1,0 +1,59 @@
+"""An organization's console during an outage, with 100,000 customers and a million deliveries.
+
+Each failing customer has two pending deliveries behind an open circuit breaker.
+"""
+
+import asyncio
+import time
+from collections.abc import Mapping
+
+from benchmarks.deployment import Deployment
+from benchmarks.meter import Figures, percentiles
+from benchmarks.pages import get_page, sign_in
+from benchmarks.receivers import Receivers
+from benchmarks.seed import history
+from benchmarks.seed.customers import ORGANIZATION, add_customers, customer_id
+
+CASES = {"few": {"failing": 1_000}, "all": {"failing": 100_000}}
+
+_OPEN_BREAKERS = """
+update endpoint_state s
+set breaker = 'open', failures = 5, trips = 1, opened_at = now(), cooldown_until = now() + interval '1 day',
+    failing_since = now(), answered_at = null
+from endpoints e where e.id = s.endpoint_id and e.tenant between $1 and $2
+returning e.id
+"""
+
+
+async def measure(relay: Deployment, *, failing: int) -> Figures:
+    await relay.start(dispatchers=0)
+    await _fill(relay, relay.count(failing))
+    relay.start_dispatcher()
+    await relay.wait_until_ready()
+    await asyncio.sleep(relay.seconds(30))  # The dispatcher takes its first measurements.
+    key = await relay.call("POST", "/v1/keys", {"name": "support", "scopes": ["admin"], "tenant": ORGANIZATION})
+    session = await sign_in(relay, key["secret"])
+    # The signals of a read that takes under 200 ms are cached for under 4 seconds.
+    figures = await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
+    figures |= await _time_page(relay, "overview", "/console/", session)
+    return figures
+
+
+async def _fill(relay: Deployment, failing: int) -> None:
+    await add_customers(relay, relay.count(100_000), Receivers(relay).url())
+    await history.events(relay.sql, history.days_ago(2), relay.count(1_000_000), with_attempts=True)
+    await relay.sql.execute("update endpoint_state set answered_at = now()")
+    blocked = [row["id"] for row in await relay.sql.fetch(_OPEN_BREAKERS, customer_id(1), customer_id(failing))]
+    await history.events(relay.sql, history.days_ago(1), 2 * failing, endpoints=blocked, pending=True)
+    await history.finish(relay.monitor)
+
+
+async def _time_page(relay: Deployment, name: str, path: str, session: Mapping[str, str], pause: float = 0) -> Figures:
+    await get_page(relay, path, session)  # Compile the templates.
+    durations = []
+    for _ in range(relay.count(20)):
+        await asyncio.sleep(pause)
+        started = time.monotonic()
+        await get_page(relay, path, session)
+        durations.append(time.monotonic() - started)
+    return percentiles(name, durations, (50, 95))
