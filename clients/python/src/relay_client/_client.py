@@ -15,7 +15,7 @@ from typing import Any, Self, TypeVar, cast
 import httpx
 
 from relay_client import _typed_calls
-from relay_client._connections import DefaultAsyncClient, DefaultClient, isolate
+from relay_client._connections import default_client, isolate
 from relay_client._consumer import Consumer
 from relay_client._errors import APIError
 from relay_client._json import Encoder
@@ -50,7 +50,7 @@ class Relay:
         http_client: httpx.Client | None = None,
         encoder: Encoder | None = None,
     ) -> None:
-        self._http = http_client or DefaultClient()
+        self._http = http_client or default_client(httpx.Client)
         self._owns_http = http_client is None
         self._operations = Operations(
             self._http.build_request,
@@ -222,7 +222,7 @@ class AsyncRelay:
         http_client: httpx.AsyncClient | None = None,
         encoder: Encoder | None = None,
     ) -> None:
-        self._http = http_client or DefaultAsyncClient()
+        self._http = http_client or default_client(httpx.AsyncClient)
         self._owns_http = http_client is None
         self._operations = Operations(
             self._http.build_request,

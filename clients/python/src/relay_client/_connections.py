@@ -16,11 +16,14 @@ import asyncio
 import copy
 import os
 import threading
-from collections.abc import AsyncGenerator, AsyncIterator, Iterator
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
 from http.cookiejar import CookieJar
-from typing import Any, NamedTuple, Self
+from typing import Any, NamedTuple, Self, TypeVar
 
-import httpx
+# Import the classes themselves, because an application's tests may later replace them with mocks.
+from httpx import AsyncBaseTransport, AsyncClient, AsyncHTTPTransport, BaseTransport, Client, HTTPTransport
+
+C = TypeVar("C", Client, AsyncClient)
 
 _MAX_STOPPED_LOOPS = 32
 """Limits the sockets of an application that abandons event loops without closing them."""
@@ -38,35 +41,25 @@ def _process() -> tuple[int, int]:
     return os.getpid(), len(_forks)
 
 
-class DefaultClient(httpx.Client):
-    """An HTTP client whose pickle or deep copy is a new client."""
+def default_client(kind: Callable[[], C]) -> C:
+    """Create an HTTP client whose pickle or deep copy is a new client.
 
-    def __init__(self) -> None:
-        super().__init__()
-        isolate(self)
-
-    def __reduce__(self) -> tuple[type[Self], tuple[()]]:
-        return type(self), ()
-
-
-class DefaultAsyncClient(httpx.AsyncClient):
-    """The asyncio version of `DefaultClient`."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        isolate(self)
-
-    def __reduce__(self) -> tuple[type[Self], tuple[()]]:
-        return type(self), ()
+    A subclass would escape an application's patch of `httpx.Client`, so its tests would send real events.
+    """
+    client = kind()
+    vars(client)["__reduce_ex__"] = lambda _: (default_client, (kind,))
+    isolate(client)
+    return client
 
 
-def isolate(client: httpx.Client | httpx.AsyncClient) -> bool:
+def isolate(client: Client | AsyncClient) -> bool:
     """Separate the client's connections by process and event loop. Return whether that worked for all of them."""
     for transport in _pooled_transports(client, set()):
         if not isinstance(transport._pool, _Pools):
-            kind = _SyncPools if isinstance(transport, httpx.HTTPTransport) else _AsyncPools
+            kind = _SyncPools if isinstance(transport, HTTPTransport) else _AsyncPools
             transport._pool = kind(transport._pool, client.cookies.jar)
-    routes = [getattr(client, "_transport", client), *getattr(client, "_mounts", {}).values()]
+    mounts = getattr(client, "_mounts", None)
+    routes = [getattr(client, "_transport", client), *(mounts.values() if isinstance(mounts, dict) else ())]
     return all(any(_pooled_transports(each, set())) for each in routes if each is not None)
 
 
@@ -75,9 +68,9 @@ def _pooled_transports(value: object, seen: set[int]) -> Iterator[Any]:
     if id(value) in seen:
         return
     seen.add(id(value))
-    if isinstance(value, httpx.HTTPTransport | httpx.AsyncHTTPTransport) and hasattr(value, "_pool"):
+    if isinstance(value, HTTPTransport | AsyncHTTPTransport) and hasattr(value, "_pool"):
         yield value
-    if isinstance(value, httpx.Client | httpx.AsyncClient | httpx.BaseTransport | httpx.AsyncBaseTransport):
+    if isinstance(value, Client | AsyncClient | BaseTransport | AsyncBaseTransport):
         value = vars(value)
     if isinstance(value, dict | list | tuple):
         for member in list(value.values() if isinstance(value, dict) else value):
