@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import Any
 from uuid import UUID
 
+import pydantic
 import pytest
 from django.core.serializers.json import DjangoJSONEncoder
 from hypothesis import given
@@ -40,6 +41,21 @@ class Order(BaseModel):
     @field_serializer("at", when_used="json")
     def year(self, value):
         return value.year
+
+
+@pydantic.dataclasses.dataclass
+class Account:
+    balance: Decimal
+    password: str = pydantic.Field(exclude=True)
+
+
+class Login(BaseModel, serialize_by_alias=True):
+    user_id: int = pydantic.Field(1, serialization_alias="userId")
+    token: pydantic.SecretStr = pydantic.SecretStr("hidden")
+
+
+class Wrapper(BaseModel):
+    data: BaseModel
 
 
 def sent(payload, encoder=None, **options):
@@ -80,6 +96,9 @@ def test_plain_values_keep_their_released_bytes(value):
             b'{"lines":[{"price":1.10}],"url":"https://a.example/","sizes":[1.0,2.0],"at":2026}',
         ),
         (RootModel[dict[int, Decimal]]({1: "1.10"}), b'{"1":1.10}'),
+        (Account(Decimal("1.10"), "hidden"), b'{"balance":1.10}'),
+        (RootModel[pydantic.SerializeAsAny[BaseModel]](Login()), b'{"userId":1,"token":"**********"}'),
+        (Wrapper(data=pydantic.create_model("Empty")()), b'{"data":{}}'),
     ],
 )
 def test_a_value_has_one_form_alone_and_in_a_batch(value, expected):
@@ -94,6 +113,7 @@ def test_a_value_has_one_form_alone_and_in_a_batch(value, expected):
         *(float("nan"), float("-inf"), Decimal("NaN"), RootModel[Any](float("nan")), RootModel[float](float("inf"))),
         *({1: "a", "1": "b"}, {None: 1, "null": 2}, {(1, 2): 3}, RootModel[dict]({1: "a", "1": "b"})),
         *(object(), Line, Order, [b"bytes"], iter([1]), CYCLE, RootModel[Any](object())),
+        *(Wrapper(data=Login()), RootModel[dict[int, list[BaseModel]]]({1: [Login()]})),
     ],
 )
 def test_a_value_without_a_json_form_is_an_error(value):
@@ -119,13 +139,18 @@ def test_a_sqlmodel_row_keeps_its_fields_after_a_commit():
 
 def test_an_encoder_adds_and_overrides_types():
     def ratio(value):
-        return value.as_integer_ratio() if isinstance(value, Fraction) else None
+        return value.as_integer_ratio() if isinstance(value, Fraction) else value
 
     assert sent([Fraction(1, 3), RootModel[Any](Decimal("1.0"))], ratio) == b"[[1,3],1.0]"
     assert sent(Line(Decimal("1.0")), DjangoJSONEncoder) == b'{"price":"1.0"}'
     assert sent(Decimal("1.239"), lambda value: round(value, 2)) == b"1.24"
     with pytest.raises(TypeError):
         sent(object(), ratio)
+
+
+def test_a_value_for_which_the_encoder_returns_none_is_not_sent():
+    with pytest.raises(TypeError):
+        sent({"hidden": Line(Decimal(1))}, lambda _: None)
 
 
 @pytest.mark.parametrize(

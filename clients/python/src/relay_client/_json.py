@@ -16,6 +16,7 @@ from collections.abc import Set as AbstractSet
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
+from functools import partial
 from json.encoder import encode_basestring
 from typing import Any, TypeAlias
 from uuid import UUID
@@ -68,16 +69,20 @@ def _write(value: object, default: Callable[[Any], object] | None) -> str:
 def _write_other(value: object, default: Callable[[Any], object] | None) -> str:
     if isinstance(value, _Unordered):
         return f"[{','.join(sorted(_write(member, default) for member in value.members))}]"
-    replacement, declined = None, None
+    replacement, declined = value, None
     if default is not None:
         try:
             replacement = default(value)
         except TypeError as error:
             declined = error
-    if type(replacement) is type(value):  # For example, a rounded Decimal. It must not go to the encoder again.
-        value = replacement
-    elif replacement is not None:
+    if replacement is None:  # The encoder may have meant to hide the value, or may have overlooked its type.
+        raise TypeError(
+            f"The encoder returned None for a value of type {type(value).__name__}. Return a replacement, or the value "
+            "itself for the default handling. To send null, put None in the payload."
+        )
+    if type(replacement) is not type(value):
         return _write(replacement, default)
+    value = replacement  # For example, a rounded Decimal. It must not go to the encoder again.
     if isinstance(value, Decimal):
         return _literal(value)
     converted = _convert(value)
@@ -127,23 +132,31 @@ def _convert(value: Any) -> object:
         return dict(value)
     if isinstance(value, deque):
         return list(value)
+    return _convert_record(value)
+
+
+def _convert_record(value: Any) -> object:
+    """Convert a model or a dataclass, or return `NotImplemented`."""
     if hasattr(type(value), "model_dump"):
-        return _dump_model(value)
+        return _dump_model(value, value.model_dump)
+    if serializer := vars(type(value)).get("__pydantic_serializer__"):
+        return _dump_model(value, partial(serializer.to_python, value))
     if dataclasses.is_dataclass(type(value)):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     return NotImplemented
 
 
-def _dump_model(model: Any) -> object:
-    """Convert a Pydantic model with its own JSON serializers."""
+def _dump_model(model: Any, dump: Callable[..., object]) -> object:
+    """Convert a Pydantic model or dataclass with its own JSON serializers."""
     _load_fields(model)
-    exact = model.model_dump()
+    exact = dump()
     try:
-        dumped = _restore(model.model_dump(mode="json"), exact)
+        dumped = _restore(dump(mode="json"), exact)
     except ValueError as error:
         if "unknown type" not in str(error):
             raise
         dumped = exact  # The caller passes the value of that type to the encoder, or reports it.
+    _check_not_emptied(model, dumped)
     fields = getattr(type(model), "model_fields", ())
     if isinstance(dumped, dict):  # SQLModel loads fields in an order that differs between processes.
         return {name: dumped[name] for name in fields if name in dumped} | dumped
@@ -157,6 +170,29 @@ def _load_fields(value: Any) -> None:
             _load_fields(member)
     for name in getattr(type(value), "model_fields", ()):
         _load_fields(vars(value)[name] if name in vars(value) else getattr(value, name, None))
+
+
+def _check_not_emptied(value: Any, dumped: object) -> None:
+    """Reject a nested model that became `{}`. Pydantic dumps only the fields of the class in the annotation."""
+    pairs: Iterable[tuple[object, object]] = ()
+    if isinstance(value, list | tuple) and isinstance(dumped, list):
+        pairs = zip(value, dumped, strict=False)
+    elif isinstance(value, dict) and isinstance(dumped, dict):
+        pairs = zip(value.values(), dumped.values(), strict=False)
+    elif getattr(type(value), "__pydantic_root_model__", False):
+        pairs = [(value.root, dumped)]
+    elif isinstance(dumped, dict) and (fields := getattr(type(value), "model_fields", None)):
+        if not dumped and value.model_dump(mode="json"):
+            raise TypeError(
+                f"Pydantic serializes a nested {type(value).__name__} as {{}}. Annotate its field with that class, or "
+                "with `SerializeAsAny`."
+            )
+        pairs = [
+            (vars(value).get(name), dumped.get(name, dumped.get(field.serialization_alias)))
+            for name, field in fields.items()
+        ]
+    for pair in pairs:
+        _check_not_emptied(*pair)
 
 
 def _restore(dumped: object, exact: object) -> object:
