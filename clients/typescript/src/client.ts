@@ -15,13 +15,21 @@ export type BatchResult = Accepted | components["schemas"]["EventRefused"];
 type UntypedOptions = CallOptions & { path?: unknown; query?: unknown; body?: unknown };
 type EventHeaders = NonNullable<Operation<"POST", "/v1/events">["parameters"]["header"]>;
 
+const RESOURCES = {
+  customers: Customers,
+  endpoints: Endpoints,
+  eventTypes: EventTypes,
+  portalSessions: PortalSessions,
+  receipts: Receipts,
+};
+
 /** A client for one Relay installation. */
 export class Relay {
-  readonly customers: Customers = new Customers(this);
-  readonly endpoints: Endpoints = new Endpoints(this);
-  readonly eventTypes: EventTypes = new EventTypes(this);
-  readonly portalSessions: PortalSessions = new PortalSessions(this);
-  readonly receipts: Receipts = new Receipts(this);
+  declare readonly customers: Customers;
+  declare readonly endpoints: Endpoints;
+  declare readonly eventTypes: EventTypes;
+  declare readonly portalSessions: PortalSessions;
+  declare readonly receipts: Receipts;
   readonly #transport: Transport;
   readonly #encoder?: Encoder | null;
 
@@ -29,6 +37,10 @@ export class Relay {
     this.#transport = new Transport(url, apiKey, options ?? {});
     this.#encoder = options?.encoder;
     if (this.#encoder != null && typeof this.#encoder !== "function") throw new TypeError("`encoder` must be a function.");
+    for (const [name, Resource] of Object.entries(RESOURCES)) {
+      // A class field would hide a subclass's method of the same name.
+      if (!(name in this)) Object.assign(this, { [name]: new Resource(this) });
+    }
   }
 
   /**

@@ -75,8 +75,9 @@ function entriesOf(value: object, path: string): [string, unknown][] {
   if (isPending || ArrayBuffer.isView(value) || /^(Blob|File|RegExp)$/.test(tag)) reject(path, className(value));
   const entries = Object.entries(value);
   if ((tag === "Error" || tag === "DOMException") && !entries.some(([key]) => key === "message")) {
-    const { name, message, cause, errors } = value as AggregateError;
-    return Object.entries({ name, message, cause, errors, ...value });
+    // Leave out `cause`, which often holds a failed request with its credentials.
+    const { name, message } = value as Error;
+    return Object.entries({ name, message, ...value });
   }
   return !entries.length && mayHideState(value) ? reject(path, className(value)) : entries;
 }

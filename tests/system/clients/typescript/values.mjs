@@ -40,9 +40,9 @@ test("values that JSON.stringify handles keep their bytes", async () => {
 });
 
 test("BigInt, Set, Map and Error keep their content, from any realm", async () => {
-  const create = () => [9007199254740993n, new Set(["b", "a"]), new Map([[1n, new Set()]]), new RangeError("no", { cause: 1 })];
+  const create = () => [9007199254740993n, new Set(["b", "a"]), new Map([[1n, new Set()]]), new RangeError("no", { cause: "secret" })];
   for (const value of [create(), foreign(`(${create})()`)]) {
-    await assertSentAs(value, '[9007199254740993,["b","a"],{"1":[]},{"name":"RangeError","message":"no","cause":1}]');
+    await assertSentAs(value, '[9007199254740993,["b","a"],{"1":[]},{"name":"RangeError","message":"no"}]');
   }
 });
 
@@ -136,4 +136,15 @@ test("a corrupted body is sent again, as it was at the call", async (t) => {
 test("a signal ends the wait for a retry", async (t) => {
   t.mock.method(globalThis, "fetch", async () => new Response("", { status: 503, headers: { "Retry-After": "60" } }));
   await assert.rejects(relay.send("a", 1, { signal: AbortSignal.timeout(20) }), { name: "AbortError" });
+});
+
+test("the typed calls do not hide a subclass's members", () => {
+  class Shop extends Relay {
+    receipts = "field";
+    endpoints() {
+      return "method";
+    }
+  }
+  const shop = new Shop(url);
+  assert.deepEqual([shop.receipts, shop.endpoints(), typeof shop.customers.put], ["field", "method", "function"]);
 });
