@@ -20,6 +20,7 @@ from relay_client._forwarder_connection import ForwarderConnection
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually
 from tests.support.outbox import count_rows, released_tables
+from tests.support.pgbouncer import PgBouncer
 from tests.support.releases import RELEASES, ReleasedCode
 from tests.system.conftest import LONG_TIMEOUTS, shared_installation
 
@@ -244,3 +245,16 @@ async def test_a_forwarder_outwaits_a_busy_lock(db, shared_dsn, relay):
         await until(has_tried_twice)
         assert relay.posted == []
     assert await task == 1
+
+
+@pytest.mark.slow
+async def test_two_forwarders_keep_order_through_a_restart_of_pgbouncer(
+    db, shared_dsn, relay, pgbouncer_program, tmp_path
+):
+    for number in range(60):
+        outbox.enqueue(db, "a", number, ordering_key="k")
+    with PgBouncer(pgbouncer_program, tmp_path / "pgbouncer", shared_dsn) as pooler:
+        relay.after_next_batch += [pooler.start, pooler.kill]
+        async with forwarding(pooler.dsn, relay), forwarding(pooler.dsn, relay):
+            await until(lambda: not count_rows(db))
+    assert list(dict.fromkeys(relay.accepted)) == list(range(60))
