@@ -61,7 +61,8 @@ async def _sign_in(request: Request) -> Response:
     """Exchange the one-time code from a link's fragment for a bearer token."""
     code = (await read_form(request)).get("code", "")
     signed_in = await redeem_code(request.app.state.deps, request.path_params["organization"], code)
-    return JSONResponse({"token": signed_in.token.expose()}, headers=security_headers(None))
+    body = {"token": signed_in.token.expose(), "customer": signed_in.session.tenant}
+    return JSONResponse(body, headers=security_headers(None))
 
 
 async def _not_found(_: Visit) -> Response:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from jinja2 import PackageLoader
 from starlette.responses import HTMLResponse, Response
 
@@ -25,9 +27,14 @@ def html(template: str, settings: PortalSettings | None, status: int = 200, /, *
     return HTMLResponse(markup, status, security_headers(settings))
 
 
-def shell(base: str, settings: PortalSettings | None, status: int = 200, error: str = "") -> Response:
-    """Render the document into which the script loads pages. `base` is the path of the organization's portal."""
-    return html("shell.html", settings, status, base=base, error=error)
+def shell(
+    base: str, settings: PortalSettings | None, status: int = 200, error: str = "", without: Sequence[str] = ()
+) -> Response:
+    """Render the document into which the script loads pages.
+
+    `base` is the path of the organization's portal. `without` names the parts that the host page has turned off.
+    """
+    return html("shell.html", settings, status, base=base, error=error, without=without)
 
 
 def security_headers(settings: PortalSettings | None) -> dict[str, str]:

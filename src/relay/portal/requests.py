@@ -35,6 +35,7 @@ FORM_BYTES = 256 * 1024
 PAGE_SIZE = 25
 
 _MAX_FIELDS = 50
+_OPTIONAL_PARTS = ("header", "background", "font")
 _CHANGE = Permission(Scope.ADMIN, portal=True)
 
 
@@ -102,7 +103,7 @@ def page(method: str, path: str, handler: Callable[[Visit], Awaitable[Response]]
         try:
             settings = await load_settings(request)
             if is_shell:
-                return shell(f"{PREFIX}/{organization}", settings)
+                return _shell_page(request, settings)
             client = await portal_client(request.app.state.deps, organization, token)
             if is_form or method == "POST":
                 require_permission(client.caller, _CHANGE)
@@ -136,6 +137,13 @@ async def read_form(request: Request) -> dict[str, str]:
     except ValueError:
         raise reject(ErrorCode.MALFORMED, "The form could not be parsed.") from None
     return {name: value.replace("\r\n", "\n").strip() for name, value in fields}
+
+
+def _shell_page(request: Request, settings: PortalSettings) -> Response:
+    without = request.query_params.get("without", "").replace(",", " ").split()
+    if not set(without).issubset(_OPTIONAL_PARTS):
+        return shell("", settings, 400, f"The link's 'without' parameter can list only {', '.join(_OPTIONAL_PARTS)}.")
+    return shell(f"{PREFIX}/{request.path_params['organization']}", settings, without=without)
 
 
 def _error_page(problem: Problem, organization: str, settings: PortalSettings | None, *, is_shell: bool) -> Response:

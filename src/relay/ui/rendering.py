@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
@@ -14,6 +15,7 @@ from relay.ui.bidi import reveal_bidi_controls
 from relay.web.story.signals import format_count
 
 _SHORT_ID_LENGTH = 20
+_TYPE_PREFIX = re.compile(r"[^./]+[./]")
 
 
 class Renderer:
@@ -37,6 +39,7 @@ class Renderer:
             "thousands": format_count,
             "shorten": shorten,
             "picker_value": picker_value,
+            "by_prefix": by_prefix,
         }
 
     def render(self, template: str, view: Mapping[str, Any]) -> str:
@@ -72,6 +75,15 @@ def picker_value(text: str) -> str | None:
     except (ValueError, OverflowError):
         return None
     return at.isoformat(timespec="milliseconds" if at.microsecond else "seconds" if at.second else "minutes")
+
+
+def by_prefix(catalog: Iterable[tuple[str, str]]) -> list[tuple[str, list[tuple[str, str]]]]:
+    """Group event types and their descriptions by a prefix such as `invoice.`. Types without one come first."""
+    groups: dict[str, list[tuple[str, str]]] = {}
+    for name, description in catalog:
+        prefix = _TYPE_PREFIX.match(name)
+        groups.setdefault(prefix[0] if prefix else "", []).append((name, description))
+    return sorted(groups.items())
 
 
 def as_json(model: BaseModel) -> dict[str, Any]:

@@ -6,8 +6,18 @@
   const siteTitle = document.title;
   const TIMEOUT_MS = 30000, POLL_STEP_MS = 500, MAX_POLL_MS = 10000;
   const UNREACHABLE = "We could not reach the server. Check your connection and try again.";
+  const NOT_SUBMITTED = "Your session had expired, so nothing was changed. You can try again now.";
 
   // ---- The host page ----
+
+  // Every address keeps the link's `without` parameter, so that a reload looks the same.
+  const without = location.search.match(/[?&](without=[^&]*)/)?.[1];
+  const addressOf = (url) => {
+    const address = new URL(url, location.href);
+    for (const name of ["notice", "without"]) address.searchParams.delete(name);
+    address.search = [address.search, without].filter(Boolean).join("&");
+    return address.href;
+  };
 
   // Only the organization's sites can frame the portal, and no message holds customer data.
   const tell = (type, details) => parent !== window && parent.postMessage({ type: `relay.portal.${type}`, ...details }, "*");
@@ -31,6 +41,29 @@
 
   // Each navigation gets the next number, so that a late response cannot replace a newer page.
   let navigation = 0, expiryTimer;
+
+  // The page that was open when the session expired. It stays in memory, because storage may be blocked and a form may
+  // hold credentials.
+  let interrupted = null;
+
+  const expire = ({ url = location.href, wasSubmitting = false } = {}) => {
+    const forms = url === location.href ? [...page.querySelectorAll("form")] : [];
+    const customer = page.querySelector("main")?.dataset.customer;
+    interrupted = { customer, url, forms, wasSubmitting, focused: document.hasFocus() ? document.activeElement : null };
+    // The next link then differs from the address only in its fragment, so it does not reload this document.
+    history.replaceState(null, "", addressOf(base));
+    end("session");
+  };
+
+  // A form comes back only if the new session may use it too.
+  const restore = ({ forms, wasSubmitting, focused }) => {
+    for (const fresh of page.querySelectorAll("form")) {
+      const filled = forms.find((form) => form.action === fresh.action);
+      if (filled) fresh.replaceWith(filled);
+    }
+    if (wasSubmitting) fail(NOT_SUBMITTED);
+    else focused?.focus();
+  };
 
   const end = (reason) => {
     navigation++;
@@ -65,13 +98,14 @@
   const poll = (current, delay) => page.querySelector("[data-live]") && setTimeout(async () => {
     const result = current === navigation && !document.hidden && await request(location.href);
     if (current !== navigation) return;
-    if (result?.response?.status === 401) return end("session");
+    if (result?.response?.status === 401) return expire();
     const latest = result?.response?.ok && parse(result.text);
     for (const shown of latest ? page.querySelectorAll("[data-live]") : []) {
       const update = latest.getElementById(shown.id);
       if (!update || update.outerHTML === sources.get(shown)) continue;
       const focused = [...shown.querySelectorAll("a, button, summary")].indexOf(document.activeElement);
       sources.set(update, update.outerHTML);
+      for (const { id } of shown.querySelectorAll("details[id][open]")) latest.getElementById(id)?.setAttribute("open", "");
       shown.replaceWith(update);
       update.querySelectorAll("a, button, summary")[focused]?.focus({ preventScroll: true });
     }
@@ -87,7 +121,7 @@
     const main = page.querySelector("main");
     if (main.dataset.secondsLeft) {
       clearTimeout(expiryTimer);
-      expiryTimer = setTimeout(() => end("session"), main.dataset.secondsLeft * 1000);
+      expiryTimer = setTimeout(expire, main.dataset.secondsLeft * 1000);
     }
     tellHeight(); // The observer does not run while the frame is off screen.
     if (!moveFocus) return;
@@ -103,15 +137,14 @@
     const result = await request(url, body);
     if (current !== navigation) return;
     const { response, text } = result ?? {};
-    if (response?.status === 401) return end("session");
+    if (response?.status === 401) return expire(body ? { wasSubmitting: true } : { url });
     const content = parse(text ?? "");
     // If a click or a submission fails, keep the page and what the user entered. A 422 is the form with its errors.
     if (!content.querySelector("main h1") || (isNew && !response.ok && response.status !== 422)) {
       fail(content.querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
     } else {
-      const address = new URL(body && !response.redirected ? location.href : response.url);
-      address.searchParams.delete("notice");
-      history[isNew && address.href !== location.href ? "pushState" : "replaceState"]({ token }, "", address);
+      const address = addressOf(body && !response.redirected ? location.href : response.url);
+      history[isNew && address !== location.href ? "pushState" : "replaceState"]({ token }, "", address);
       show(content, isNew);
     }
     poll(current, POLL_STEP_MS);
@@ -132,9 +165,14 @@
       if (result?.response.status !== 401) fail(UNREACHABLE);
       return;
     }
-    keepToken(JSON.parse(result.text).token);
-    await visit(location.href, { isNew: false });
-    if (token) tell("ready");
+    const session = JSON.parse(result.text);
+    const previous = interrupted?.customer === session.customer ? interrupted : null;
+    interrupted = null;
+    keepToken(session.token);
+    await visit(previous?.url ?? location.href, { isNew: false });
+    if (!token) return;
+    if (previous && page.querySelector("main")?.dataset.customer === previous.customer) restore(previous);
+    tell("ready");
   };
 
   const start = () => {
@@ -146,9 +184,9 @@
   // This also fires if the host page gives the frame a new link, which differs only in its fragment.
   addEventListener("popstate", start);
   page.addEventListener("click", (event) => {
-    const link = event.target.closest("a[href]");
+    const link = event.target.closest("a[href]:not([target])");
     if (!link) return;
-    // A new tab would have no session, so every link opens here.
+    // A new tab would have no session, so the portal's own links open here.
     event.preventDefault();
     visit(link.href);
   });

@@ -93,16 +93,28 @@
     const area = document.getElementById(options.dataset.picks);
     const boxes = [...options.querySelectorAll("[type=checkbox]")];
     const lines = () => area.value.split(/[\s,]+/).filter(Boolean);
-    const check = () => boxes.forEach((box) => { box.checked = lines().includes(box.value); });
+    const check = () => {
+      const chosen = lines();
+      for (const box of boxes) {
+        box.disabled = chosen.includes(box.dataset.group);
+        box.checked = box.disabled || chosen.includes(box.value);
+      }
+      options.querySelector("[data-selection]").textContent = chosen.length && !chosen.includes("*")
+        ? `Only ${chosen.join(", ")}` : "All events. Select types to narrow them down.";
+    };
+    area.closest("details").open = area.matches("[aria-invalid]")
+      || lines().some((line) => line !== "*" && !boxes.some((box) => box.value === line));
     area.addEventListener("input", check);
     options.addEventListener("input", ({ target }) => {
       if (target.type === "search") {
         const query = target.value.toLowerCase();
         for (const { parentElement: label } of boxes) label.hidden = !label.textContent.toLowerCase().includes(query);
       } else {
-        // Picking a type replaces "*", which would make the choice meaningless.
-        const others = lines().filter((line) => line !== target.value && line !== "*");
+        // Picking a type replaces "*", which would make the choice meaningless. A group replaces its members.
+        const members = boxes.filter((box) => box.dataset.group === target.value).map((box) => box.value);
+        const others = lines().filter((line) => !["*", target.value, ...members].includes(line));
         area.value = (target.checked ? [...others, target.value] : others).join("\n");
+        check();
       }
     });
     check();

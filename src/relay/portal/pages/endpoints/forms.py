@@ -14,7 +14,7 @@ import msgspec
 from starlette.responses import Response
 
 from relay.domain import ids
-from relay.portal.pages.catalog.routes import current_event_types
+from relay.portal.pages.catalog.routes import current_event_types, summarize
 from relay.portal.requests import Visit, page
 from relay.portal.wording import form_errors
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
@@ -78,7 +78,7 @@ async def _form(
         errors,
         endpoint=endpoint,
         values={**(_EMPTY if endpoint is None else _values(endpoint)), **visit.form},
-        catalog=[(each.type, each.description) for each in await current_event_types(visit)],
+        catalog=(await summarize(await current_event_types(visit))).items(),
         preview=preview,
     )
 

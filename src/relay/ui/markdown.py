@@ -1,0 +1,66 @@
+"""Render other people's Markdown.
+
+Raw HTML stays text. An image becomes its description, so a page loads nothing from another host. A link must be an
+absolute web or email address, and opens in a new tab. Unusual text can be slow to parse, so use a thread.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from markdown_it import MarkdownIt
+from markdown_it.token import Token
+from markupsafe import Markup
+
+MAX_CHARACTERS = 4_000
+SUMMARY_CHARACTERS = 400
+
+_MAX_TABLE_CELLS = 2_000
+
+
+class _Parser(MarkdownIt):
+    def __init__(self, *extensions: str) -> None:
+        super().__init__("commonmark", {"html": False, "maxNesting": 10})
+        self.enable(["strikethrough", *extensions])
+        self.parse("text")  # The first use compiles the rules, which is not thread-safe.
+
+    def validateLink(self, url: str) -> bool:  # noqa: N802 - the library's name
+        return url.lower().startswith(("https://", "http://", "mailto:"))
+
+
+_WITH_TABLES, _WITHOUT_TABLES = _Parser("table"), _Parser()
+
+
+def to_html(text: str, limit: int = MAX_CHARACTERS) -> Markup:
+    """Render the first `limit` characters, for an element of the class `markdown`."""
+    tokens = _parse(text, limit)
+    for token in _walk(tokens):
+        if token.type == "image":
+            token.type = "text"
+        elif token.type == "link_open":
+            token.attrs |= {"target": "_blank", "rel": "noopener noreferrer"}
+        elif token.type in ("th_open", "td_open"):
+            token.attrs = {}  # Alignment is an inline style, which the Content-Security-Policy forbids.
+        elif token.type in ("heading_open", "heading_close"):
+            token.tag = "h2"  # The page has its own h1, and must skip no level.
+    return Markup(_WITH_TABLES.renderer.render(tokens, _WITH_TABLES.options, {}))  # noqa: S704 - the renderer escapes text
+
+
+def summary(text: str) -> str:
+    """Return the first paragraph or heading as plain text."""
+    first = next((each.children for each in _parse(text, SUMMARY_CHARACTERS) if each.children), [])
+    return "".join(" " if each.type.endswith("break") else each.content for each in first)
+
+
+def _parse(text: str, limit: int) -> list[Token]:
+    if len(text) > limit:
+        text = f"{text[:limit]}\N{HORIZONTAL ELLIPSIS}"
+    # Short rows are padded, so a little text can describe a huge table.
+    columns = max(line.count("|") for line in text.split("\n"))
+    return (_WITH_TABLES if columns * len(text.splitlines()) <= _MAX_TABLE_CELLS else _WITHOUT_TABLES).parse(text)
+
+
+def _walk(blocks: Sequence[Token]) -> Iterator[Token]:
+    for block in blocks:
+        yield block
+        yield from block.children or ()
