@@ -15,7 +15,7 @@ from tests.support.showcase import standalone_showcase
 
 DESKTOP = {"viewport": {"width": 1100, "height": 520}}
 VARIANTS = {"": DESKTOP | LIGHT, "-dark": DESKTOP | DARK, "-phone": PHONE | LIGHT, "-phone-dark": PHONE | DARK}
-FOR_DOCS = ("endpoints", "delivery")
+FOR_DOCS = ("endpoints", "endpoint-failing", "delivery")
 
 
 async def take(portal: Portal, directory: Path | None) -> None:

@@ -119,6 +119,7 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         await frame.get_by_label("Endpoint URL").fill(receiver.url("/status/404"))
         await frame.get_by_role("checkbox", name="invoice.paid").check()
         await frame.get_by_role("button", name="Add endpoint").click()
+        await expect(frame.locator(".secret")).to_contain_text("whsec_")
         await frame.get_by_role("button", name="Send test event").click()
         await expect(frame.locator("#summary")).to_contain_text("HTTP 404")
         portal.customer.send("invoice.paid")
@@ -147,6 +148,44 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         await expect_heading(frame, "Deliveries")
         await frame.wait_for_function("() => innerHeight === Math.ceil(document.body.getBoundingClientRect().height)")
         assert await monitor.context.cookies() == []
+
+
+async def test_renewal_keeps_the_form_for_the_same_customer_only(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.api.call("POST", "/v1/tenants", {"name": "Bob", "uid": "bob"})
+
+    def link(uid):
+        return portal.link(uid).replace("#", "?without=header,background,font#")
+
+    async with await browser.new_context() as context:
+        await context.add_init_script(BREAK_STORAGE)
+        page = await context.new_page()
+        frame = await embed(page, host, link("ada"))
+        field = frame.get_by_label("Endpoint URL")
+
+        async def submit_and_renew(uid):
+            portal.api.call("DELETE", "/v1/tenants/ada/portal-sessions")
+            await frame.get_by_role("button", name="Add endpoint").click()
+            await expect_message(page, type="relay.portal.expired", reason="session")
+            await expect(field).to_have_count(0)
+            await page.evaluate("(url) => { messages = []; document.querySelector('iframe').src = url; }", link(uid))
+            await expect_message(page, type="relay.portal.ready")
+
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await expect(field).to_be_visible()
+        async with frame.expect_navigation():
+            await frame.evaluate("location.reload()")
+        await field.fill(receiver.url("/draft"))
+        await expect(frame.get_by_role("banner")).to_have_count(0)
+        await expect(frame.locator("body")).to_have_css("background-color", "rgba(0, 0, 0, 0)")
+        await expect(frame.locator("body")).to_have_css("font-family", "system-ui, sans-serif")
+
+        await submit_and_renew("ada")
+        await expect(field).to_have_value(receiver.url("/draft"))
+        await expect(frame.locator("#failure")).to_be_visible()
+        await submit_and_renew("bob")
+        await frame.get_by_role("link", name="Add endpoint").click()
+        await expect(field).to_be_empty()
 
 
 @pytest.mark.slow
@@ -195,14 +234,14 @@ async def test_ended_session_tells_the_host_page(relay, browser, host, axe_scrip
 async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiver, axe_script, color, options):
     text = HOSTILE + "W" * 50
     portal = Portal.create(relay, text.replace("\u202e", ""), name=text, logo=BRAND["logo"], color=color)
-    await portal.populate(receiver, text)
+    await portal.populate(receiver, f"{text} [a](javascript:alert(1)) ![b]({receiver.url('/image')})")
     async with monitored(browser, relay.gateway.url, **options) as monitor:
         page = await monitor.context.new_page()
 
         async def check():
             await assert_accessible(page, axe_script)
             await assert_fits_viewport(page)
-            assert await page.locator("x-evil").count() == 0
+            assert await page.locator("x-evil, main img, [href^=javascript]").count() == 0
             assert "\u202e" not in await page.inner_text("body") + await page.title()
 
         await open_page(page, portal.link())
@@ -213,6 +252,7 @@ async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiv
         await open_page(page, portal.pages["endpoint"])
         await page.get_by_role("button", name="Reveal secret").click()
         await expect(page.locator("[data-focus]")).to_have_text(re.compile(r"whsec_\S+"))
+        await page.locator(".menu summary").click()
         await check()
         with monitor.expecting("status of 422", "status of 404"):
             await page.get_by_role("link", name="Edit endpoint").click()

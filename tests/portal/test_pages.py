@@ -11,7 +11,6 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.portal import create_portal, wording
 from relay.portal.app import PAGES
-from relay.portal.pages.deliveries.routes import Row, latest_failure
 from relay.services.receipts.models import DeliveryShown
 from tests.api.harness import JSON, attempt_record
 from tests.console.harness import FORM, Page
@@ -52,7 +51,8 @@ async def customer(organization, uid):
     harness = organization.harness
     token = (await new_session(organization, uid))["token"]
     await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": HOSTILE, "example": {HOSTILE: HOSTILE}})
-    await harness.send("PUT", "/v1/schemas/invoice.paid/v1", {"title": HOSTILE})
+    field = {"description": HOSTILE, "const": HOSTILE}
+    await harness.send("PUT", "/v1/schemas/invoice.paid/v1", {"properties": {HOSTILE: field}})
     organization.act_in(uid)
     endpoint = await harness.create(url=f"https://{uid}.example.com/", description=HOSTILE, headers={"X-Key": "k3y"})
     event = await harness.post_event()
@@ -254,11 +254,53 @@ def test_failure_cause_never_repeats_the_stored_error(status, last_error, cause)
     assert wording.failure_cause(delivery) == cause
 
 
-@pytest.mark.parametrize(
-    ("statuses", "position"), [(["pending", "dead"], 1), (["delivered", "dead"], None), (["pending"], None)]
-)
-def test_endpoint_is_failing_until_a_newer_delivery_succeeds(statuses, position):
-    rows = [
-        Row(None, DeliveryShown.model_construct(status=each, last_error=None, redriven_at=None)) for each in statuses
-    ]
-    assert latest_failure(rows) is (None if position is None else rows[position].delivery)
+async def test_failing_endpoint_shows_its_cause_backlog_and_next_try(harness, organization):
+    ada = await customer(organization, "ada")
+    for _ in range(11):  # The failed delivery is no longer among the recent ones.
+        await harness.post_event()
+    for path in (BASE, f"{BASE}/endpoints/{{id}}"):
+        page = await ada.open("GET", path)
+        assert page.states[0] == "bad"
+        assert set(page.values("data-fact")) == {"since", "cause", "waiting", "next"}
+        assert "422" in page.texts('data-fact="cause"')[0]
+        assert "11" in page.texts('data-fact="waiting"')[0].split()
+        assert "outage" not in page.values("id")
+    assert "advice" in page.values("id")
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    assert (await ada.open("GET", BASE)).states == ["good"]
+
+
+async def test_widespread_failure_is_not_blamed_on_the_customer(harness, organization):
+    await harness.send("POST", "/v1/tenants", {"name": "Eve", "uid": "eve"})
+    ada, *_ = [await customer(organization, uid) for uid in ("ada", "bob", "eve")]
+    for path in ("", "/endpoints/{id}", "/deliveries", "/deliveries/{id}"):
+        shown = (await ada.open("GET", BASE + path)).values("id")
+        assert ("outage" in shown, "advice" in shown) == (True, False), path
+
+
+async def test_delivery_opens_with_the_response(organization):
+    page = await (await customer(organization, "ada")).open("GET", f"{BASE}/deliveries/{{id}}")
+    assert page.values("data-copy") == ["response", "payload", "response-1", "request-1"]
+    assert "x-evil" in page.texts('id="response"')[0]
+
+
+async def test_new_secret_is_shown_at_once_but_not_to_a_read_only_session(organization):
+    ada = await customer(organization, "ada")
+    added = await ada.open("POST", f"{BASE}/endpoints/new", url="https://example.com/new")
+    assert "whsec_" in (await ada.open("GET", added.location)).texts("data-focus")[0]
+    ada.token = (await new_session(organization, read_only=True))["token"]
+    assert (await ada.open("GET", added.location)).status == 403
+
+
+async def test_log_previews_payloads_until_they_are_erased(harness, organization):
+    ada = await customer(organization, "ada")
+    log, payload = f"{BASE}/deliveries", f"/v1/receipts/{ada.ids['events']}/payload"
+    assert (await ada.open("GET", log)).texts("data-preview") == [(await harness.get(payload)).body.decode()]
+    assert (await ada.open("GET", f"{log}?until=2020-01-01")).is_empty
+    await harness.send("DELETE", payload)
+    assert (await ada.open("GET", log)).texts("data-preview") == [""]
+
+
+async def test_unknown_embedding_option_is_rejected(harness, organization):
+    app = create_portal(harness.api.state.deps)
+    assert (await call(app, "GET", f"/portal/{organization.id}?without=header,footer")).status == 400

@@ -23,7 +23,7 @@ BRAND = {
 INVOICE = {"invoice": "in_1042", "amount": 12900, "currency": "EUR"}
 CATALOG = {
     "customer.updated": "A customer's name or address changed.",
-    "invoice.paid": "An invoice was paid in full.",
+    "invoice.paid": "An invoice was paid **in full**.\n\nMatch `invoice` to your [orders](https://example.com/orders).",
     "invoice.sent": "An invoice was emailed to a customer.",
     "refund.created": "A payment was refunded.",
 }
@@ -50,16 +50,16 @@ class Portal:
         key = operator.call("POST", "/v1/keys", {"name": "ada", "scopes": ["admin"], "tenant": ada})
         return cls(api, f"/portal/{tenant}", replace(relay, admin=key["secret"], endpoints={}, receipts={}))
 
-    def link(self, **fields: Any) -> str:
+    def link(self, uid: str = "ada", **fields: Any) -> str:
         """Create a session and return its URL."""
-        return str(self.api.call("POST", "/v1/tenants/ada/portal-sessions", fields)["url"])
+        return str(self.api.call("POST", f"/v1/tenants/{uid}/portal-sessions", fields)["url"])
 
     async def populate(self, receiver: Receiver, text: str = "") -> None:
         """Create a catalog, endpoints and deliveries in each state. `text` is added to descriptions and payloads."""
         customer, payload = self.customer, {**INVOICE, "note": text} if text else INVOICE
         for name, description in CATALOG.items():
             self.api.call("PUT", f"/v1/event-types/{name}", {"description": description + text, "example": payload})
-        self.api.schema("invoice.paid/v1", {"type": "object", "description": f"A paid invoice.{text}"})
+        self.api.schema("invoice.paid/v1", _invoice_schema(text))
         unsent = customer.send("customer.updated", payload)
         for name, path, options in (
             ("Order system", "/ok/orders", {"event_types": ["invoice.*", "refund.created"]}),
@@ -79,6 +79,8 @@ class Portal:
             "endpoints": "",
             "endpoint-new": "/endpoints/new",
             "endpoint": endpoint,
+            "endpoint-failing": f"/endpoints/{customer.endpoints['Support desk']}",
+            "endpoint-added": f"/endpoints/{customer.endpoints['Order system']}?notice=added",
             "endpoint-paused": f"/endpoints/{customer.endpoints['Staging']}",
             "endpoint-edit": f"/endpoints/{customer.endpoints['Staging']}/edit",
             **{each: f"{endpoint}/{each}" for each in ("rotate-secret", "delete", "recover", "replay")},
@@ -91,6 +93,18 @@ class Portal:
             "event-type": "/event-types/invoice.paid",
         }
         self.pages = {name: self.base + path for name, path in paths.items()}
+
+
+def _invoice_schema(text: str) -> dict[str, Any]:
+    invoice = {
+        "invoice": {"type": "string", "description": f"The invoice's ID, which starts with `in_`.{text}"},
+        "amount": {"type": "integer", "description": "The total, in **cents**."},
+        "currency": {"type": "string", "enum": ["EUR", f"USD{text}"]},
+        f"paid_at{text}": {"type": ["string", "null"], "format": "date-time"},
+        "replaces": {"type": "array", "items": {"$ref": "#/$defs/invoice"}},
+    }
+    definition = {"type": "object", "properties": invoice, "required": ["invoice", "amount"]}
+    return {"$ref": "#/$defs/invoice", "$defs": {"invoice": definition}}
 
 
 async def open_page(page: Page, url: str) -> None:

@@ -28,15 +28,15 @@ class Status(NamedTuple):
 
 
 NOTICES = {
-    "added": "Endpoint added. Send a test event to check that it works.",
+    "added": "Endpoint added. Copy its signing secret to your server, then send a test event.",
     "saved": "Endpoint saved.",
     "deleted": "Endpoint deleted.",
     "paused": "Endpoint paused.",
     "resumed": "The endpoint is active again.",
-    "rotated": "Secret rotated. Reveal the new secret and update your server.",
+    "rotated": "Secret rotated. Copy the new secret to your server.",
 }
 
-ENDPOINT_STATES = {
+_ENDPOINT_STATES = {
     "active": Status("Active", "good"),
     "paused": Status("Paused", "warn", "This endpoint is paused. New events wait until you resume it."),
     "disabled": Status(
@@ -98,7 +98,7 @@ _FAILURES: Mapping[object, str] = {
     ErrorClass.CONNECT_FAILED: "Could not connect",
     ErrorClass.CONNECT_TIMEOUT: "Connection timed out",
     ErrorClass.TLS_FAILED: "TLS handshake failed",
-    ErrorClass.TLS_CERTIFICATE: "Invalid TLS certificate",
+    ErrorClass.TLS_CERTIFICATE: "Could not verify the TLS certificate",
     ErrorClass.RESET: "Connection closed early",
     ErrorClass.PROTOCOL: "Invalid HTTP response",
     ErrorClass.SILENCE_TIMEOUT: "Response timed out",
@@ -106,6 +106,7 @@ _FAILURES: Mapping[object, str] = {
     ErrorClass.OAUTH2_FAILED: "Could not get an OAuth2 token",
     ErrorClass.REFUSED_URL: "URL not allowed",
     ErrorClass.REFUSED_ADDRESS: "Address is not public",
+    "rejected": "Rejected",
 }
 
 _FINAL_FAILURES: Mapping[object, str] = {
@@ -122,9 +123,23 @@ _FINAL_FAILURES: Mapping[object, str] = {
 _WAITS: Mapping[object, str] = {
     "paused": "It will be sent when the endpoint is active again.",
     "order": "Events are sent in order, and another event must be delivered first.",
-    "breaker": "The endpoint keeps failing, so we are waiting before we try again.",
+    "breaker": "Deliveries to this endpoint keep failing, so we are waiting before we try again.",
     "retry_after": "Your endpoint asked us to slow down, so we are waiting.",
 }
+
+
+def endpoint_status(endpoint: EndpointShown) -> Status:
+    if endpoint.state == "active" and endpoint.health == "failing":
+        return Status("Failing", "bad", "Deliveries to this endpoint are failing.")
+    return _ENDPOINT_STATES[endpoint.state]
+
+
+def endpoint_error(endpoint: EndpointShown) -> str:
+    """Return a few words on why an endpoint is failing, or an empty string if that is not known."""
+    error = endpoint.last_error or ""
+    if error.startswith("http_"):
+        return error.replace("http_", "HTTP ")
+    return error and _FAILURES.get(error, "An error on our side")
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:

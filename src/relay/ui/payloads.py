@@ -16,6 +16,8 @@ MAX_TEXT_BYTES = 64 * 1024
 
 MAX_HEX_BYTES = 4 * 1024
 
+PREVIEW_BYTES = 200
+
 _MAX_INDENT = 64
 _MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
 _HEX_ROW = 16
@@ -53,6 +55,11 @@ def shown(body: bytes) -> PayloadView:
     return PayloadView(
         len(body), len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
     )
+
+
+def preview(start: bytes) -> str:
+    """Format the start of a payload as one line. Binary data has no preview."""
+    return escape_controls(" ".join((_decode(start, is_whole=False) or "").split()))
 
 
 def escape_controls(text: str) -> str:

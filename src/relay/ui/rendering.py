@@ -10,12 +10,14 @@ from typing import Any
 from jinja2 import BaseLoader, ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from pydantic import BaseModel
 
+from relay.domain.events.routing import SEPARATORS
+from relay.store.endpoints.health import MAX_COUNTED
 from relay.ui.assets import Assets
 from relay.ui.bidi import reveal_bidi_controls
 from relay.web.story.signals import format_count
 
 _SHORT_ID_LENGTH = 20
-_TYPE_PREFIX = re.compile(r"[^./]+[./]")
+_TYPE_PREFIX = re.compile(f"[^{SEPARATORS}]+[{SEPARATORS}]")
 
 
 class Renderer:
@@ -37,6 +39,7 @@ class Renderer:
         self._environment.filters |= {
             "timestamp": instant,
             "thousands": format_count,
+            "capped": format_capped,
             "shorten": shorten,
             "picker_value": picker_value,
             "by_prefix": by_prefix,
@@ -56,6 +59,11 @@ def instant(text: str | None) -> str:
         return "\N{EN DASH}"
     at = datetime.fromisoformat(text).astimezone(UTC)
     return f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d}"
+
+
+def format_capped(number: int) -> str:
+    """Format a count from an endpoint's health, which stops at a limit."""
+    return f"{format_count(MAX_COUNTED)} or more" if number >= MAX_COUNTED else format_count(number)
 
 
 def shorten(identifier: str) -> str:

@@ -312,6 +312,8 @@ def get_endpoint(relay: Showcase, path: str) -> Any:
 async def create_endpoint(user: User) -> None:
     name = new_name("made")
     await user.open("/console/endpoints/new")
+    if await user.page.locator("#event_types").is_hidden():
+        await user.page.locator(".type-picker summary").click()
     await user.fill(name=name, url=user.relay.unused_url, event_types="order.refunded")
     await user.submit()
     assert (await user.page.locator("#secret").input_value()).startswith("whsec_")
@@ -358,6 +360,7 @@ async def cancel_replay(user: User) -> None:
 async def pause_endpoint(user: User) -> None:
     path, _ = new_endpoint(user.relay)
     await user.open(path)
+    await user.page.locator(".menu summary").click()
     await user.follow(f"{path}/pause")
     await user.submit()
     assert get_endpoint(user.relay, path)["state"] == "paused"
@@ -366,6 +369,7 @@ async def pause_endpoint(user: User) -> None:
 async def disable_endpoint(user: User) -> None:
     path, _ = new_endpoint(user.relay)
     await user.open(path)
+    await user.page.locator(".menu summary").click()
     await user.follow(f"{path}/disable")
     await user.submit()
     assert get_endpoint(user.relay, path)["state"] == "disabled"
@@ -440,6 +444,7 @@ ACTIONS: Mapping[str, Action] = {
 """The action that tests each route."""
 
 TESTED_ELSEWHERE = {
+    "/console/endpoints/{id}/try-now": "../pages/test_endpoints.py",
     "/console/sign-in": "test_frame.py",
     "/console/sign-out": "test_frame.py",
     "/console/dead-letters/redrive": "test_dead_letters.py",

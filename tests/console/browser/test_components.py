@@ -42,11 +42,15 @@ async def test_times_are_relative_or_local(visitor: Visitor) -> None:
 
 async def test_event_type_picker_keeps_typed_patterns(visitor: Visitor) -> None:
     _, page = await visitor.open_page("/console/endpoints/new")
+    await page.locator(".type-picker summary").click()
     await page.locator("#event_types").fill("invoice.*\norder.paid")
     await expect(page.locator('[value="order.paid"]')).to_be_checked()
     await page.locator('[value="order.shipped"]').check()
     await page.locator('[value="order.paid"]').uncheck()
     await expect(page.locator("#event_types")).to_have_value("invoice.*\norder.shipped")
+    await page.locator('[value="order.*"]').check()
+    await expect(page.locator("#event_types")).to_have_value("invoice.*\norder.*")
+    await expect(page.locator('[value="order.paid"]')).to_be_checked()
 
 
 async def test_copy_button_copies_the_whole_id(visitor: Visitor) -> None:

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from relay.console.pages.endpoints.actions import backlog_warning
-from relay.console.pages.endpoints.view import format_capped
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.endpoints.health import MAX_COUNTED
+from relay.ui.rendering import format_capped
 from relay.web.story.signals import format_count
 from tests.console.harness import Browser, ConsoleHarness, Page
 

@@ -161,6 +161,34 @@ async def test_open_circuit_breaker_is_explained(harness: ConsoleHarness, browse
     assert (await browser.get(PATH)).states[0] == "bad"
 
 
+async def test_failing_endpoint_shows_its_cause_and_next_try(harness: ConsoleHarness, browser: Browser) -> None:
+    endpoint = await harness.relay.create(name="ledger")
+    await fail(harness)
+    for page in (await browser.get(PATH), await detail(browser, endpoint)):
+        assert page.states[0] == "bad"
+        assert set(page.values("data-fact")) >= {"since", "cause", "next"}
+        assert "503" in page.texts('data-fact="cause"')[0]
+
+
+async def test_try_now_ends_a_cooldown_but_not_a_pause(harness: ConsoleHarness, browser: Browser) -> None:
+    endpoint = await harness.relay.create(name="ledger")
+    url, api = f"{PATH}/{endpoint['id']}", f"/v1/endpoints/{endpoint['id']}"
+    await harness.relay.post_event()
+    assert f"{url}/try-now" not in (await browser.get(url)).markup
+    await harness.relay.sql(
+        "update endpoint_state set breaker = 'open', opened_at = now(), cooldown_until = now() + interval '1 hour'"
+    )
+    page = await browser.get(url)
+    assert f"{url}/try-now" in page.values("action")
+    assert f"{url}/resume" not in page.markup
+    await browser.post(f"{url}/try-now")
+    assert await harness.relay.claim()
+
+    await harness.relay.send("POST", f"{api}/pause")
+    assert (await browser.post(f"{url}/try-now")).status == 303
+    assert (await harness.relay.get(api)).json()["state"] == "paused"
+
+
 async def test_deliveries_link_to_receipts_and_filter_by_status(harness: ConsoleHarness, browser: Browser) -> None:
     endpoint = await harness.relay.create(name="ledger")
     failed = await fail(harness)

@@ -286,6 +286,7 @@ def test_journal_lookups_use_primary_key(
         "get_receipt",
         "show_receipts",
         "read_payload",
+        "read_payload_starts",
         "end_of_window",
         "examine_records",
         "examine_keys",

@@ -128,6 +128,7 @@ async def test_other_tenants_resources_are_not_found(harness: Harness) -> None:
     delivery = await harness.value("select id from deliveries")
     assert await harness.receipts.get(OTHER, receipt) is None
     assert await harness.receipts.payload(OTHER, receipt) is None
+    assert await harness.receipts.payload_starts(OTHER, [receipt], 10) == {}
     assert await harness.receipts.delivery(OTHER, delivery) is None
 
 

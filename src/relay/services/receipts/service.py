@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Collection
 from datetime import datetime, timedelta
 from typing import Literal
 from uuid import UUID
@@ -141,6 +141,12 @@ async def get_payload(ctx: Context, receipt_id: UUID) -> Payload:
     if payload.is_erased:
         raise reject(ErrorCode.PAYLOAD_ERASED, "The payload was erased.")
     return payload
+
+
+@query(portal=True)
+async def get_payload_starts(ctx: Context, receipt_ids: Collection[UUID], size: int) -> dict[UUID, bytes]:
+    """Return the first `size` bytes of each payload. An erased payload is empty."""
+    return await ctx.deps.receipts.payload_starts(ctx.tenant, receipt_ids, size)
 
 
 @query(portal=True)

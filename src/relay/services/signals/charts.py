@@ -10,7 +10,7 @@ from relay.domain.telemetry.attempt_stats import AttemptCounts, Period
 from relay.services.context import Context, query
 
 
-@query()
+@query(portal=True)
 async def read_attempt_counts(
     ctx: Context, period: Period, endpoint_id: UUID | None = None
 ) -> Mapping[datetime, AttemptCounts]:

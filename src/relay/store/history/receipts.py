@@ -195,6 +195,12 @@ class ReceiptReader:
             row = await connection.fetchrow(statements.text("read_payload"), tenant, receipt, ids.day_of(receipt))
         return Payload(*row) if row else None
 
+    async def payload_starts(self, tenant: str, receipts: Collection[UUID], size: int) -> dict[UUID, bytes]:
+        days = [ids.day_of(each) for each in receipts]
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("read_payload_starts"), tenant, list(receipts), days, size)
+        return {row["receipt_id"]: row["start"] for row in rows}
+
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_delivery"), tenant, delivery)

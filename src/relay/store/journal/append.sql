@@ -60,6 +60,16 @@ from head h
 returning number, case when $quorum then wal_position() end as lsn_before,
           case when $quorum then wal_timeline() else synchronous_epoch() end as timeline;
 
+-- name: read_payload_starts
+-- parameters: tenant text, receipts uuid[], journal_days date[], bytes integer
+-- index: journal_pkey, receipts_pkey
+select w.receipt_id, j.start from unnest($2::uuid[], $3::date[]) as w (receipt_id, day)
+cross join lateral (
+    select j0.tenant, substring(j0.payload for $4::integer) as start from journal j0
+    where j0.day = w.day and j0.receipt_id = w.receipt_id offset 0
+) j
+where j.tenant = $1 and (select r.void_at from receipts r where r.id = w.receipt_id) is null;
+
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date
 -- index: journal_pkey, receipts_pkey

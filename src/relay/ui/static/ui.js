@@ -32,6 +32,18 @@
     }, FEEDBACK_MS);
   });
 
+  // ---- Menus ----
+
+  const openMenu = () => document.querySelector("details.menu[open]");
+  document.addEventListener("click", ({ target }) => {
+    if (openMenu()?.contains(target) === false) openMenu().open = false;
+  });
+  document.addEventListener("keydown", ({ key }) => {
+    if (key !== "Escape" || !openMenu()) return;
+    openMenu().querySelector("summary").focus();
+    openMenu().open = false;
+  });
+
   // ---- Forms ----
 
   // A double click would make the browser drop the first response, which may contain a secret that is shown only once.

@@ -1,7 +1,7 @@
 """Pause, disable, resume, test or remove an endpoint, or rotate its secret.
 
-Every action has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has no effect,
-because a second rotation would invalidate the secret that the receiver still uses.
+Every action but "Try now" has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has
+no effect, because a second rotation would invalidate the secret that the receiver still uses.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from relay.console.lists import form_errors
-from relay.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_url, format_capped
+from relay.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_url
 from relay.console.pages.events.routes import receipt_url
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
@@ -36,7 +36,7 @@ from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
-from relay.ui.rendering import as_json
+from relay.ui.rendering import as_json, format_capped
 from relay.ui.snippets import snippets
 from relay.web.auth.caller import require_scope
 from relay.web.paging import MAX_LIMIT
@@ -108,22 +108,21 @@ async def disable(visit: PageVisit) -> Response:
 
 async def show_resume(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
-    confirmation = Confirmation(
-        "Resume",
-        (
-            "Relay starts sending the waiting deliveries immediately, within the endpoint's rate limit.",
-            (
-                "Resuming also ends a wait caused by a 429 response. If the circuit breaker is open, Relay sends "
-                "one delivery to test the endpoint."
-            ),
-        ),
-    )
-    return _confirm(visit, endpoint, "resume", confirmation)
+    effect = "Relay starts sending the waiting deliveries immediately, within the endpoint's rate limit."
+    return _confirm(visit, endpoint, "resume", Confirmation("Resume", (effect,)))
 
 
 async def resume(visit: PageVisit) -> Response:
     await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
     return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_resumed")
+
+
+async def try_now(visit: PageVisit) -> Response:
+    """End the wait after a 429 or an open circuit breaker, unless someone has stopped the endpoint meanwhile."""
+    if (await current_endpoint(visit)).value.state != "active":
+        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_not_tried")
+    await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_tried")
 
 
 async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -193,7 +192,7 @@ async def show_test(visit: PageVisit) -> Response:
         (
             "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
             "The event is signed, retried and listed like any other.",
-            "If the endpoint's deliveries are on hold or delayed, the test event waits too.",
+            "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
@@ -312,3 +311,4 @@ routes = [
     for name, handlers in _ACTIONS.items()
     for method, handler in zip(("GET", "POST"), handlers, strict=True)
 ]
+routes.append(Route(f"{PATH}/{{id}}/try-now", page_endpoint(try_now), methods=["POST"]))

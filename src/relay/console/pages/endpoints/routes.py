@@ -17,10 +17,11 @@ from relay.console.pages.endpoints.view import (
     endpoint_row,
     endpoint_status,
     endpoint_url,
+    failure_cause,
     failure_row,
-    format_capped,
     format_milliseconds,
     format_rate,
+    primary_action,
     redacted_url,
 )
 from relay.console.requests import PageVisit, page_endpoint
@@ -33,6 +34,7 @@ from relay.services.endpoints.service import (
     list_deliveries,
     list_endpoints,
 )
+from relay.ui.rendering import format_capped
 from relay.ui.snippets import snippets
 from relay.web.problems import ProblemError
 
@@ -89,6 +91,8 @@ async def show_endpoint(visit: PageVisit) -> Response:
         address=redacted_url(endpoint),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),
+        cause=failure_cause(endpoint),
+        primary=primary_action(endpoint, health),
         facts=configuration_rows(endpoint),
         snippets=snippets(endpoint.signature),
         dead_href=dead_letters_url(endpoint.name),

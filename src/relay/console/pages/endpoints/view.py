@@ -11,13 +11,11 @@ from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS, Transport, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
-from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
+from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
-from relay.store.endpoints.health import MAX_COUNTED
-from relay.ui.rendering import as_json
+from relay.ui.rendering import as_json, format_capped
 from relay.web.story.limits import describe_limit, wait_reason
-from relay.web.story.signals import format_count
 from relay.web.story.timeline import attempt_result
 
 PATH = "/console/endpoints"
@@ -31,7 +29,6 @@ DISABLED_EFFECTS = {
 }
 
 _BLOCKED_STATES: Mapping[str, StatusBadge] = {
-    "breaker": StatusBadge("circuit breaker open", "bad"),
     "retry_after": StatusBadge("active, delayed by Retry-After", "warn"),
     "rate_limit": StatusBadge("active, rate limited", "wait"),
     "endpoint_concurrency": StatusBadge("active, at concurrency limit", "wait"),
@@ -55,6 +52,8 @@ class EndpointRow:
     event_types: str
     state: StatusBadge
     why: str
+    health: EndpointHealthListed | None
+    cause: str
     pending: str
     dead: str
     dead_href: str
@@ -108,6 +107,8 @@ def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
         return StatusBadge("disabled", "bad")
     if endpoint.state == "paused":
         return StatusBadge("paused", "warn")
+    if endpoint.health == "failing":
+        return StatusBadge("failing", "bad")
     if endpoint.closed_by is None:
         return StatusBadge("active", "good")
     return _BLOCKED_STATES.get(endpoint.closed_by, StatusBadge("active, blocked", "wait"))
@@ -123,8 +124,17 @@ def blocked_reason(endpoint: EndpointShown) -> str:
     return "" if limit is None else f"Deliveries are waiting because {describe_limit(limit)}."
 
 
-def format_capped(number: int) -> str:
-    return f"{format_count(MAX_COUNTED)} or more" if number >= MAX_COUNTED else format_count(number)
+def failure_cause(endpoint: EndpointShown) -> str:
+    return (endpoint.last_error or "").replace("http_", "HTTP ")
+
+
+def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
+    """Choose the next step toward a working endpoint. Dead letters come last, because they would fail again."""
+    if endpoint.state != "active":
+        return "resume"
+    if endpoint.closed_by in ("breaker", "retry_after") and health.pending:
+        return "try-now"
+    return "redrive" if health.dead and endpoint.health != "failing" else "test"
 
 
 def format_milliseconds(value: float | None) -> str:
@@ -159,6 +169,8 @@ def endpoint_row(endpoint: EndpointShown, health: EndpointHealthListed | None) -
         event_types=", ".join(endpoint.event_types),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),
+        health=health,
+        cause=failure_cause(endpoint),
         pending=format_capped(health.pending) if health else NO_VALUE,
         dead=format_capped(health.dead) if health else NO_VALUE,
         dead_href=dead_letters_url(endpoint.name),

@@ -38,7 +38,12 @@ async def summarize(types: Sequence[EventTypeShown]) -> dict[str, str]:
 
 async def show_list(visit: Visit) -> Response:
     listed = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=visit.query("cursor")))
-    return visit.render("catalog/list.html", types=listed.data, summaries=await summarize(listed.data), links=visit.page_links(listed.next_cursor))
+    return visit.render(
+        "catalog/list.html",
+        types=listed.data,
+        summaries=await summarize(listed.data),
+        links=visit.page_links(listed.next_cursor),
+    )
 
 
 async def show(visit: Visit) -> Response:

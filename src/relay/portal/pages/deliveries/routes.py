@@ -9,18 +9,28 @@ from starlette.responses import Response
 
 from relay.domain import ids
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.attempt_stats import Period
 from relay.portal.pages.catalog.routes import current_event_types
 from relay.portal.requests import PAGE_SIZE, Visit, page
 from relay.portal.wording import has_failed
 from relay.services.dead_letters.redrive import redrive_delivery
 from relay.services.endpoints.service import EndpointListQuery, get_endpoint, list_endpoints
 from relay.services.parsing import parse_delivery_id, parse_filter, parse_id
+from relay.services.portal.outage import is_outage
 from relay.services.receipts.models import DeliveryShown, ReceiptShown
-from relay.services.receipts.service import ReceiptQuery, get_delivery, get_payload, get_receipt, list_receipts
+from relay.services.receipts.service import (
+    ReceiptQuery,
+    get_delivery,
+    get_payload,
+    get_payload_starts,
+    get_receipt,
+    list_receipts,
+)
+from relay.services.signals.charts import read_attempt_counts
 from relay.ui import payloads
 from relay.web.problems import ErrorCode, ProblemError
 
-_FILTERS = ("type", "search", "since")
+_FILTERS = ("type", "search", "since", "until")
 _MAX_ENDPOINTS = 100
 _MAX_ATTEMPTS = 50
 
@@ -39,12 +49,11 @@ def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> 
     return [Row(event, each) for event in events for each in event.deliveries if each.endpoint_id == endpoint_id]
 
 
-def latest_failure(rows: Iterable[Row]) -> DeliveryShown | None:
-    """Return the newest delivery that has a result, if that result is a failure."""
-    for _, delivery in rows:
-        if delivery is not None and (delivery.status == "delivered" or has_failed(delivery)):
-            return delivery if has_failed(delivery) else None
-    return None
+async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
+    """Return the start of each event's payload, by receipt id."""
+    receipts = {ids.parse(ids.RECEIPT, row.event.receipt_id) for row in rows}
+    starts = await get_payload_starts(visit.client, receipts, payloads.PREVIEW_BYTES)
+    return {ids.write(ids.RECEIPT, receipt): payloads.preview(start) for receipt, start in starts.items()}
 
 
 async def show_list(visit: Visit) -> Response:
@@ -52,15 +61,20 @@ async def show_list(visit: Visit) -> Response:
         return visit.redirect(f"/deliveries/{delivery_id}")
     endpoint_id, only_failed = visit.query("endpoint"), visit.query("status") == "failed"
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
-    if endpoint_id is not None:
-        params["consumer"] = (await get_endpoint(visit.client, parse_id(ids.ENDPOINT, endpoint_id))).value.name
+    selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
+    if selected is not None:
+        params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
     if only_failed:
         params["state"] = "failed"
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
+    failed = [row for row in rows if row.delivery and has_failed(row.delivery)]
     return visit.render(
         "deliveries/list.html",
-        rows=[row for row in rows if row.delivery and has_failed(row.delivery)] if only_failed else rows,
+        rows=failed if only_failed else rows,
+        previews=await payload_previews(visit, rows),
+        hours=await read_attempt_counts(visit.client, Period.DAY, selected),
+        is_outage=bool(failed) and await is_outage(visit.client),
         urls=await _endpoint_urls(visit),
         types=[each.type for each in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
@@ -94,6 +108,7 @@ async def show_delivery(visit: Visit) -> Response:
         endpoint=endpoint,
         payload=await _payload(visit, event),
         attempts=attempts[:_MAX_ATTEMPTS],
+        is_outage=delivery.status != "delivered" and await is_outage(visit.client),
         attempt_count=len(attempts),
     )
 

@@ -9,16 +9,17 @@ from starlette.responses import Response
 
 from relay.domain import ids
 from relay.portal.pages.catalog.routes import current_event_types
-from relay.portal.pages.deliveries.routes import latest_failure, log_rows
+from relay.portal.pages.deliveries.routes import log_rows, payload_previews
 from relay.portal.pages.endpoints.forms import current_endpoint, filter_text
 from relay.portal.requests import PAGE_SIZE, Visit, page
 from relay.services.endpoints import service
-from relay.services.endpoints.health import list_endpoint_health
+from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
 from relay.services.endpoints.models import SecretGiven
 from relay.services.endpoints.secret import get_secret
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_filter
+from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.replays.service import list_replays
 from relay.ui.snippets import snippets
@@ -34,12 +35,16 @@ async def show_list(visit: Visit) -> Response:
         "endpoints/list.html",
         endpoints=endpoints.data,
         health={each.id: each for each in health.data},
+        is_outage=any(each.health == "failing" for each in endpoints.data) and await is_outage(visit.client),
         links=visit.page_links(endpoints.next_cursor),
     )
 
 
-async def show(visit: Visit, secret: str | None = None) -> Response:
+async def show(visit: Visit, *, reveal: bool = False) -> Response:
     endpoint = await current_endpoint(visit)
+    # The script removes the notice from the address, so a reload hides a new secret again.
+    reveal = reveal or visit.query("notice") in ("added", "rotated")
+    secret = (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret if reveal else None
     recent = parse_filter(ReceiptQuery, {"consumer": endpoint.name, "limit": _RECENT})
     replays = await list_replays(visit.client, visit.path_id(ids.ENDPOINT), PageQuery(limit=_RECENT, cursor=None))
     rows = log_rows((await list_receipts(visit.client, recent)).data, endpoint.id)
@@ -47,7 +52,9 @@ async def show(visit: Visit, secret: str | None = None) -> Response:
         "endpoints/detail.html",
         endpoint=endpoint,
         rows=rows,
-        failure=latest_failure(rows),
+        previews=await payload_previews(visit, rows),
+        health=await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT)),
+        is_outage=endpoint.health == "failing" and await is_outage(visit.client),
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),
@@ -58,10 +65,6 @@ async def show(visit: Visit, secret: str | None = None) -> Response:
 
 async def confirm(action: str, visit: Visit) -> Response:
     return visit.render("endpoints/confirm.html", action=action, endpoint=await current_endpoint(visit))
-
-
-async def reveal_secret(visit: Visit) -> Response:
-    return await show(visit, (await get_secret(visit.client, visit.path_id(ids.ENDPOINT))).secret)
 
 
 async def rotate_secret(visit: Visit) -> Response:
@@ -95,7 +98,7 @@ routes = [
     page("GET", "", show_list),
     page("GET", "/", show_list),
     page("GET", "/endpoints/{id}", show),
-    page("POST", "/endpoints/{id}/reveal-secret", reveal_secret),
+    page("POST", "/endpoints/{id}/reveal-secret", partial(show, reveal=True)),
     page("GET", "/endpoints/{id}/rotate-secret", partial(confirm, "rotate-secret"), is_form=True),
     page("POST", "/endpoints/{id}/rotate-secret", rotate_secret),
     page("POST", "/endpoints/{id}/test", send_test),
