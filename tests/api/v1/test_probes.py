@@ -121,20 +121,28 @@ async def test_good_event_is_found_while_bad_ones_keep_arriving(harness, custome
     assert "good" in sent
 
 
-@pytest.mark.parametrize("later", [1, 5])
-async def test_good_event_after_the_rush_that_opened_the_breaker_is_found(harness, customer, later):
+@pytest.mark.parametrize("earlier_probes", [0, 1, 2, 4])
+@pytest.mark.parametrize("keeps_arriving", [False, True])
+async def test_first_event_after_a_lull_is_found_in_two_probes(harness, customer, earlier_probes, keeps_arriving):
     await customer.start(5)
-    rush = [await harness.post_event("bad") for _ in range(6)]
+    rush = [await harness.post_event("bad") for _ in range(10)]
     await harness.sql(
         "update deliveries d set due_at = s.opened_at + array_position($1::uuid[], d.id) * interval '1 microsecond'"
         " from endpoint_state s where d.id = any ($1)",
         [each["deliveries"][0]["id"] for each in rush],
     )
+    await harness.sql("update endpoint_state set cooldown_until = now() + interval '5 minutes'")
+    for _ in range(earlier_probes):
+        await customer.wait(5)
+        assert await customer.send(1) == ["bad"]
     await customer.wait(2)
-    wanted, *_ = [await harness.post_event("bad") for _ in range(1 + later)]
+    wanted, *_ = [await harness.post_event("bad") for _ in range(4)]
     probed = []
     for pause in (3, 5):
-        await customer.wait(pause)
+        for _ in range(pause):
+            await customer.wait(1)
+            if keeps_arriving:
+                await harness.post_event("bad")
         await customer.send(1)
         probed.append(customer.last.event_id)
     assert wanted["event_id"] in probed

@@ -12,13 +12,14 @@ declare
     is_first constant boolean := coalesce(previous.probed_at, '-infinity') <= coalesce(s.recovered_at, '-infinity');
     since constant timestamptz := case when is_first then s.opened_at else previous.probed_at end;
     shortcuts constant integer := case when is_first then 0 else coalesce(previous.shortcuts, 0) end;
+    lull_from constant timestamptz := now() - interval '3 seconds';
     is_arriving constant boolean := p_newest_at > now() - interval '2 seconds';
     starts_burst constant boolean := p_newest_at > since and (is_first or previous.in_burst is not true);
     ends_burst constant boolean := not is_arriving and p_newest_at > coalesce(previous.probed_newest_at, '-infinity');
 begin
     progress := previous;
     progress.probed_at := now();
-    progress.in_burst := p_newest_at > since or previous.in_burst and p_newest_at > now() - interval '5 seconds';
+    progress.in_burst := p_newest_at > case when is_early then lull_from else least(since, lull_from) end;
     if starts_burst then
         -- The rest of the rush that opened the breaker is probably as bad as its start.
         progress.burst_cursor := case when is_first then end_of_rush(s.endpoint_id, since) else since end;
@@ -28,6 +29,8 @@ begin
         when shortcuts >= 2 then null
         when is_early and starts_burst and is_arriving then 'burst'
         when is_first or starts_burst or is_early and ends_burst or s.probe_requests is not null then 'newest'
+        -- The last shortcut tried the end of the burst, so try its start.
+        when is_early and shortcuts = 1 and previous.probed_newest_at = previous.probed_at then 'burst'
     end;
     if strategy is not null then
         progress.shortcuts := shortcuts + 1;
