@@ -58,7 +58,8 @@ class Portal:
         """Create a catalog, endpoints and deliveries in each state. `text` is added to descriptions and payloads."""
         customer, payload = self.customer, {**INVOICE, "note": text} if text else INVOICE
         for name, description in CATALOG.items():
-            self.api.call("PUT", f"/v1/event-types/{name}", {"description": description + text, "example": payload})
+            example = {"type": name, "data": payload}
+            self.api.call("PUT", f"/v1/event-types/{name}", {"description": description + text, "example": example})
         self.api.schema("invoice.paid/v1", _invoice_schema(text))
         unsent = customer.send("customer.updated", payload)
         for name, path, options in (
@@ -104,7 +105,7 @@ def _invoice_schema(text: str) -> dict[str, Any]:
         "replaces": {"type": "array", "items": {"$ref": "#/$defs/invoice"}},
     }
     definition = {"type": "object", "properties": invoice, "required": ["invoice", "amount"]}
-    return {"$ref": "#/$defs/invoice", "$defs": {"invoice": definition}}
+    return {"properties": {"data": {"$ref": "#/$defs/invoice"}}, "$defs": {"invoice": definition}}
 
 
 async def open_page(page: Page, url: str) -> None:
