@@ -43,6 +43,7 @@ nav:
       - guides/retries.md
       - guides/troubleshooting-deliveries.md
       - guides/replay.md
+      - guides/recovery.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
   - Serving customers:

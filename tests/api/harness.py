@@ -58,6 +58,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
@@ -279,6 +280,7 @@ class Harness:
                 endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),
+                recoveries=RecoveryStore(database),
                 stored_events=StoredEvents(database),
                 messages=MessageStore(database),
                 attempts=AttemptStore(database),

@@ -53,6 +53,7 @@ from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
+from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import ReplaySteps
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
@@ -236,6 +237,7 @@ class DispatchHarness:
                     Queue(claims, records, gates),
                     AckStore(records),
                     ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
+                    RecoverySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     ExpiryStore(records) if self.housekeeping else _Parked(),
                     OrderingStore(claims, records) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),

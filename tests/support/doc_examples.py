@@ -280,6 +280,9 @@ class ExampleResources:
         )
         self._environment.ids["rpl"] = replay["id"]
 
+    def create_recovery(self) -> None:
+        self._environment.ids["rcv"] = self._call("POST", "/recoveries", {"since": "2020-01-01", "dry_run": True})["id"]
+
     def create_erasure(self) -> None:
         self._environment.ids["era"] = self._call("POST", "/erasures", {"subject": "user_4711"})["id"]
 

@@ -119,6 +119,8 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.create_pull_endpoint()
     if "rpl_" in example:
         resources.create_replay()
+    if "rcv_" in example:
+        resources.create_recovery()
     if "era_" in example:
         resources.create_erasure()
     if "relay event-types" in example:

@@ -28,6 +28,7 @@ from relay.services.fields import (
     EXAMPLE_ENDPOINT,
     EXAMPLE_KEY,
     EXAMPLE_RECEIPT,
+    EXAMPLE_RECOVERY,
     EXAMPLE_REPLAY,
     EXAMPLE_SOURCE,
     PageQuery,
@@ -162,6 +163,7 @@ EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), p
 ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]
 DeliveryId = Annotated[UUID, _path_id("delivery", id_schema(EXAMPLE_DELIVERY), parse_delivery_id)]
 ReplayId = Annotated[UUID, _path_id("replay", id_schema(EXAMPLE_REPLAY), partial(parse_id, ids.REPLAY))]
+RecoveryId = Annotated[UUID, _path_id("recovery", id_schema(EXAMPLE_RECOVERY), partial(parse_id, ids.RECOVERY))]
 KeyId = Annotated[UUID, _path_id("key", id_schema(EXAMPLE_KEY), partial(parse_id, ids.KEY))]
 SourceId = Annotated[UUID, _path_id("source", id_schema(EXAMPLE_SOURCE), partial(parse_id, ids.SOURCE))]
 ErasureId = Annotated[UUID, _path_id("erasure", id_schema(EXAMPLE_ERASURE), partial(parse_id, ids.ERASURE))]

@@ -66,6 +66,7 @@ from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.limits import QueueLimits
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
+from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
 from relay.transports.registry import prepare
@@ -192,6 +193,7 @@ def _dispatcher(
             queue=Queue(pools.claims, pools.records, queue_limits(settings)),
             acks=AckStore(pools.housekeeping),
             replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
+            recoveries=RecoverySteps(pools.housekeeping, entropy=runtime.entropy),
             expiry=ExpiryStore(pools.records),
             ordering=OrderingStore(pools.claims, pools.records),
             health=HealthStore(pools.housekeeping),

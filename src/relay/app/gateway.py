@@ -82,6 +82,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
@@ -270,6 +271,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         endpoints_health=EndpointHealthReader(pools.api),
         dead_letters=DeadLetters(pools.api),
         replays=ReplayStore(pools.api),
+        recoveries=RecoveryStore(pools.api),
         stored_events=StoredEvents(pools.api),
         messages=MessageStore(pools.api),
         attempts=AttemptStore(pools.api),

@@ -48,6 +48,7 @@ COMMANDS = {
     "deliveries": _CommandEntry("deliveries", "List an endpoint's deliveries, or show one delivery."),
     "redrive": _CommandEntry("redrive", "Retry an event's unacknowledged deliveries."),
     "replays": _CommandEntry("replays", "Send past events to one endpoint."),
+    "recover": _CommandEntry("recover", "Send everything that was missed during an outage."),
     "dlq": _CommandEntry("dlq", "List, re-drive and discard dead letters."),
     "event-types": _CommandEntry("event_types", "Manage the event catalog."),
     "erase": _CommandEntry("erase", "Erase an event's payload, or all payloads of a subject."),

@@ -20,7 +20,7 @@ from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
 from relay.dispatcher.maintenance.expiry import Expirer
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
-from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, replay_steps
+from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, recovery_steps, replay_steps
 from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
@@ -61,6 +61,7 @@ from relay.store.queue.deliveries import Queue
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
+from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import ReplaySteps
 
 RECORD_GRACE_SECONDS = 5.0
@@ -115,6 +116,7 @@ class DispatcherStores:
     queue: Queue
     acks: AckStore
     replays: ReplaySteps
+    recoveries: RecoverySteps
     expiry: ExpiryStore
     ordering: OrderingStore
     health: HealthStore
@@ -371,7 +373,10 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        replays = [replay_steps(self._stores.replays, self._scan_requests.notify, emit)]
+        replays = [
+            replay_steps(self._stores.replays, self._scan_requests.notify, emit),
+            *recovery_steps(self._stores.recoveries, self._scan_requests.notify, emit),
+        ]
         windows, retention = self._config.windows, self._stores.retention
         maintainer = PartitionMaintainer(
             store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit

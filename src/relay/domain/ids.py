@@ -19,6 +19,7 @@ SOURCE = "src_"
 AUDIT = "aud_"
 ERASURE = "era_"
 REPLAY = "rpl_"
+RECOVERY = "rcv_"
 
 ENTROPY_BYTES = 10
 """Number of random bytes that `uuid7` requires. Only 74 of the 80 bits are used."""

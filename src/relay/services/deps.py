@@ -41,6 +41,7 @@ from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
+from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
 from relay.store.svix.responses import ResponseStore
@@ -83,6 +84,7 @@ class ServiceDeps:
     erasures: ErasureStore
     deletions: CustomerDeletions
     replays: ReplayStore
+    recoveries: RecoveryStore
     stored_events: StoredEvents
     messages: MessageStore
     attempts: AttemptStore

@@ -28,6 +28,7 @@ EXAMPLE_DELIVERY = "019ad4f1-7c2a-7b3c-9d1e-2f3a8c9d0e1f"
 EXAMPLE_KEY = "key_019ad4e0aa107c5d8e9f0a1b2c3d4e60"
 EXAMPLE_SOURCE = "src_019ad4e0aa107c5d8e9f0a1b2c3d4e61"
 EXAMPLE_REPLAY = "rpl_019ad4e0aa107c5d8e9f0a1b2c3d4e63"
+EXAMPLE_RECOVERY = "rcv_019ad4e0aa107c5d8e9f0a1b2c3d4e63"
 EXAMPLE_TIME = "2026-11-30T09:05:00.120Z"
 
 TYPE_HELP = "Filter by event type: an exact type, a pattern such as `invoice.*` or `*.created`, or `*` for all types."

@@ -231,6 +231,18 @@ CREATE TABLE public.endpoint_state (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.disabled_periods (
+    endpoint_id uuid NOT NULL,
+    disabled_at timestamp with time zone NOT NULL,
+    enabled_at timestamp with time zone,
+    cause text NOT NULL,
+    reason text,
+    skips boolean NOT NULL,
+    is_confirmed boolean DEFAULT false NOT NULL,
+    rules_versions int8range NOT NULL,
+    CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
+);
+
 CREATE TABLE public.acks_counted (
     tenant text NOT NULL,
     at timestamp with time zone NOT NULL,
@@ -478,18 +490,6 @@ CREATE TABLE public.delivery_attempts_default (
     display_url text,
     late boolean DEFAULT false NOT NULL,
     response_headers text
-);
-
-CREATE TABLE public.disabled_periods (
-    endpoint_id uuid NOT NULL,
-    disabled_at timestamp with time zone NOT NULL,
-    enabled_at timestamp with time zone,
-    cause text NOT NULL,
-    reason text,
-    skips boolean NOT NULL,
-    is_confirmed boolean DEFAULT false NOT NULL,
-    rules_versions int8range NOT NULL,
-    CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
 );
 
 CREATE TABLE public.erasures (
@@ -781,6 +781,42 @@ CREATE TABLE public.recent_attempts (
     failed boolean[] NOT NULL,
     acked boolean[] NOT NULL,
     attempts integer[] NOT NULL
+);
+
+CREATE TABLE public.recoveries (
+    id uuid NOT NULL,
+    tenant text NOT NULL,
+    scope text NOT NULL,
+    endpoint_id uuid,
+    since timestamp with time zone NOT NULL,
+    dry_run boolean NOT NULL,
+    actor text NOT NULL,
+    actor_tenant text NOT NULL,
+    status text DEFAULT 'running'::text NOT NULL,
+    search_after text DEFAULT ''::text,
+    counts jsonb DEFAULT '{}'::jsonb NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    finished_at timestamp with time zone,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
+    CONSTRAINT recoveries_scope_check CHECK ((scope = ANY (ARRAY['tenant'::text, 'organization'::text, 'installation'::text]))),
+    CONSTRAINT recoveries_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
+);
+
+CREATE TABLE public.recovery_tasks (
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    recovery_id uuid NOT NULL,
+    tenant text NOT NULL,
+    endpoint_id uuid NOT NULL,
+    phase text DEFAULT 'start'::text NOT NULL,
+    started_at timestamp with time zone,
+    listed uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    holds_order boolean DEFAULT false NOT NULL,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
+    CONSTRAINT recovery_tasks_phase_check CHECK ((phase = ANY (ARRAY['start'::text, 'list'::text, 'send'::text, 'clean_up'::text])))
 );
 
 CREATE TABLE public.replay_events (
@@ -1148,6 +1184,12 @@ ALTER TABLE ONLY public.pruned_ranges
 ALTER TABLE ONLY public.receipts
     ADD CONSTRAINT receipts_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.recoveries
+    ADD CONSTRAINT recoveries_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.recovery_tasks
+    ADD CONSTRAINT recovery_tasks_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.replay_events
     ADD CONSTRAINT replay_events_pkey PRIMARY KEY (tenant, replay_id, number, receipt_id);
 
@@ -1326,6 +1368,16 @@ CREATE INDEX receipts_unrouted_page ON public.receipts USING btree (tenant, id) 
 
 CREATE INDEX recent_attempts_shard ON public.recent_attempts USING btree (shard, at);
 
+CREATE INDEX recoveries_of_tenant ON public.recoveries USING btree (tenant, created_at);
+
+CREATE INDEX recoveries_running ON public.recoveries USING btree (next_step_at) WHERE (status = 'running'::text);
+
+CREATE INDEX recovery_tasks_holding ON public.recovery_tasks USING btree (endpoint_id) WHERE holds_order;
+
+CREATE INDEX recovery_tasks_of_recovery ON public.recovery_tasks USING btree (recovery_id, failures);
+
+CREATE INDEX recovery_tasks_of_tenant ON public.recovery_tasks USING btree (tenant, next_step_at);
+
 CREATE INDEX replays_of_endpoint ON public.replays USING btree (endpoint_id, id);
 
 CREATE INDEX replays_running ON public.replays USING btree (due_at) WHERE (status = 'running'::text);
@@ -1433,6 +1485,9 @@ ALTER TABLE ONLY public.portal_tokens
 
 ALTER TABLE ONLY public.portal_usage
     ADD CONSTRAINT portal_usage_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.recovery_tasks
+    ADD CONSTRAINT recovery_tasks_recovery_id_fkey FOREIGN KEY (recovery_id) REFERENCES public.recoveries(id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.replays
     ADD CONSTRAINT replays_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id) ON DELETE CASCADE;

@@ -118,6 +118,11 @@ async def replay_case(harness: Harness) -> Change:
     return Change(f"{ENDPOINTS}/{await create_endpoint(harness)}/replays", "replay.create", None, REPLAY)
 
 
+async def recovery_cancel_case(harness: Harness) -> Change:
+    recovery = (await harness.send("POST", "/v1/recoveries", {"since": "2026-01-01"})).json()["id"]
+    return Change(f"/v1/recoveries/{recovery}", "replay.cancel", recovery)
+
+
 async def replay_cancel_case(harness: Harness) -> Change:
     replay = (await harness.send("POST", (await replay_case(harness)).path, REPLAY)).json()["id"]
     return Change(f"/v1/replays/{replay}", "replay.cancel", replay)
@@ -178,6 +183,8 @@ CASES: dict[tuple[str, str], Case] = {
     ("POST", "/v1/erasures"): plain_case("/v1/erasures", "erasure.create", None, {"subject": "user-7"}),
     ("POST", "/v1/endpoints/{id}/replays"): replay_case,
     ("DELETE", "/v1/replays/{id}"): replay_cancel_case,
+    ("POST", "/v1/recoveries"): plain_case("/v1/recoveries", "replay.create", None, {"since": "2026-01-01"}),
+    ("DELETE", "/v1/recoveries/{id}"): recovery_cancel_case,
     ("POST", "/v1/tenants/{id}/portal-sessions"): portal_sessions_case("portal_session.create"),
     ("DELETE", "/v1/tenants/{id}/portal-sessions"): portal_sessions_case("portal_session.revoke"),
 }
@@ -256,6 +263,7 @@ async def test_change_to_unknown_resource_is_not_audited(harness: Harness, metho
         "tenants": "acct_",
         "receipts": "rcp_",
         "replays": "rpl_",
+        "recoveries": "rcv_",
     }
     kind = route.split("/")[2]
     unknown_id = prefixes[kind] + UNKNOWN_ID if kind in prefixes else "00000000-0000-7000-8000-000000000000"

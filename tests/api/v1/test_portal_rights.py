@@ -7,12 +7,12 @@ from tests.support.credentials import bearer
 
 READS = {
     "list_endpoints", "get_endpoint", "list_deliveries", "list_endpoint_health", "get_endpoint_health",
-    "list_receipts", "get_receipt", "wait_for_receipt", "get_payload", "get_delivery",
+    "list_receipts", "get_receipt", "wait_for_receipt", "get_payload", "get_delivery", "get_recovery",
     "list_dead_letters", "group_dead_letters", "list_replays", "get_replay", "list_event_types", "get_event_type",
 }  # fmt: skip
 WRITES = {
     "create_endpoint", "change_endpoint", "remove_endpoint", "pause_endpoint", "disable_endpoint", "resume_endpoint",
-    "get_secret", "rotate_secret", "send_test_event", "test_filter",
+    "get_secret", "rotate_secret", "send_test_event", "test_filter", "create_recovery", "cancel_recovery",
     "redrive_receipt", "redrive_delivery", "redrive_dead_letters", "create_replay", "cancel_replay",
 }  # fmt: skip
 

@@ -38,7 +38,9 @@ BY_ID: dict[str, tuple[str, object]] = {
     "create_replay": ("endpoint", {"since": "2020-01-01", "mode": "all"}),
     "list_replays": ("endpoint", None),
     "get_replay": ("replay", None),
+    "get_recovery": ("recovery", None),
     "cancel_replay": ("replay", None),
+    "cancel_recovery": ("recovery", None),
     "get_receipt": ("receipt", None),
     "wait_for_receipt": ("receipt", None),
     "get_payload": ("receipt", None),
@@ -83,6 +85,7 @@ CREATES: dict[str, Any] = {
     "put_schema": {"type": "object"},
     "put_event_type": {"description": "theirs"},
     "create_source": {"name": "new-source", "auth": ["hmac"]},
+    "create_recovery": {"since": "2020-01-01"},
     "create_erasure": {"subject": "ours"},
     "create_key": {"name": "new-key", "scopes": ["read"]},
 }
@@ -140,6 +143,7 @@ def path_values(name: str, resource_ids: dict[str, str]) -> dict[str, str]:
 UNKNOWN_IDS = {
     "endpoint": f"ep_{'1' * 32}",
     "replay": f"rpl_{'1' * 32}",
+    "recovery": f"rcv_{'1' * 32}",
     "receipt": f"rcp_{'1' * 32}",
     "delivery": "11111111-1111-1111-1111-111111111111",
     "source": f"src_{'1' * 32}",
@@ -167,6 +171,7 @@ async def create_tenants(harness: Harness) -> TwoTenants:
     await harness.send("PUT", "/v1/event-types/our.type", {"description": "ours"})
     replay = await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/replays", BY_ID["create_replay"][1])
     resource_ids = {
+        "recovery": (await harness.send("POST", "/v1/recoveries", CREATES["create_recovery"])).json()["id"],
         "replay": replay.json()["id"],
         "endpoint": endpoint["id"],
         "receipt": accepted["receipt_id"],

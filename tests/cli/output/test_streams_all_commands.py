@@ -140,6 +140,16 @@ EVENT_TYPE = {
     "versions": ["v3"],
 }
 REPLAY = {"id": REPLAY_ID, "status": "done", "dry_run": False, "types": [UNUSUAL_TEXT], "progress": 1.0}
+RECOVERY = {
+    "id": "rcv_" + "5" * 32,
+    "status": "done",
+    "dry_run": False,
+    "since": AT,
+    "count": 0,
+    "redriven": 0,
+    "replayed": 0,
+    "endpoints": dict.fromkeys(("found", "recovered", "enabled", "probed", "left_alone"), 0),
+}
 SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
 
 RESPONSES = {
@@ -151,6 +161,7 @@ RESPONSES = {
     f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
     f"POST /v1/endpoints/{ENDPOINT_ID}/disable": ENDPOINT,
     f"POST /v1/endpoints/{ENDPOINT_ID}/replays": REPLAY,
+    "POST /v1/recoveries": RECOVERY,
     f"DELETE /v1/replays/{REPLAY_ID}": REPLAY,
     "PUT /v1/event-types/invoice.paid": EVENT_TYPE,
     "DELETE /v1/event-types/invoice.paid": None,
@@ -221,6 +232,7 @@ WRITE_COMMANDS = [
     "event-types remove invoice.paid --yes",
     f"replays start {ENDPOINT_ID} --since 1d --no-wait",
     f"replays cancel {REPLAY_ID}",
+    "recover --since 1d --no-wait",
     "ops-files {folder}/ops",
     "keys create shop --scope read",
     f"keys revoke {KEY_ID} --yes",

@@ -243,6 +243,35 @@ def backfill(world):
     checks.wait_until_drained(world, endpoint)
 
 
+@operation(times=1)
+def recover(world):
+    """Let a 410 disable an ordered endpoint. Recover it and the whole organization at once, during live traffic."""
+    customer = world.rng.choice(world.customers)
+    when_disabled = world.rng.choice(("hold", "skip", "skip"))
+    endpoint = _create_endpoint(
+        world, customer, consumer="push", types=["stock.low"], ordering="endpoint", when_disabled=when_disabled
+    )
+
+    def post_events(*responses):
+        _post_batch(world, [(customer, _new_event(world, customer, "stock.low", statuses=each)) for each in responses])
+
+    post_events((GONE, OK), (OK,), (OK,))
+    world.wait_for_no(
+        "active endpoint", lambda: [endpoint] * (world.call_endpoint(endpoint, "GET")["state"] == "active")
+    )
+    post_events((OK,), (RETRY, OK), (OK,))
+    body = {"since": (datetime.now(UTC) - timedelta(hours=1)).isoformat()}
+    jobs = [
+        world.call(customer, "POST", "recoveries", body | {"endpoint": endpoint.id}),
+        world.call(None, "POST", "recoveries", body, params={"tenant": "*"}),
+    ]
+    for job in jobs:
+        post_events((OK,), (OK,))
+        world.wait_for_job(None, f"recoveries/{job['id']}")
+    checks.wait_until_drained(world, endpoint)
+    assert {row["status"] for row in _shown_deliveries(world, endpoint).values()} == {"delivered"}
+
+
 # Erasure
 
 

@@ -21,6 +21,7 @@ TAGS = [
     {"name": "endpoints", "description": "Manage the endpoints that receive events."},
     {"name": "pull", "description": "Fetch events instead of receiving requests."},
     {"name": "replays", "description": "Send past events to one endpoint."},
+    {"name": "recoveries", "description": "Send everything that was missed during an outage."},
     {"name": "receipts", "description": "Track deliveries and retry failed ones."},
     {"name": "erasures", "description": "Erase payloads, one at a time or by subject."},
     {"name": "schemas", "description": "Manage the JSON Schemas that validate events."},

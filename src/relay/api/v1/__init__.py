@@ -1,11 +1,12 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, erasures, portal, pull, receipts, replays, schemas, signals
+from relay.api.v1 import credentials, endpoints, erasures, portal, pull, receipts, recoveries, replays, schemas, signals
 
 ROUTERS = (
     endpoints.router,
     pull.router,
     replays.router,
+    recoveries.router,
     receipts.router,
     erasures.router,
     signals.router,

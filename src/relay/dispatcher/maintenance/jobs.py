@@ -1,4 +1,4 @@
-"""Run replays, erasures and customer deletions. `relay.store.maintenance.jobs` decides whose turn it is."""
+"""Run background jobs. `relay.store.maintenance.jobs` decides whose turn it is."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.jobs import StepFailed
+from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import BACKLOG_WAIT_SECONDS, ReplaySteps
 
 IDLE_SECONDS = 1.0
@@ -81,6 +82,17 @@ def replay_steps(replays: ReplaySteps, on_queued: Callable[[], None], emit: List
         return step.examined
 
     return JobSteps(take, idle_ratio=1.0)
+
+
+def recovery_steps(recoveries: RecoverySteps, on_queued: Callable[[], None], emit: Listener) -> list[JobSteps]:
+    async def advance_task() -> int | None:
+        queued = await recoveries.advance_task()
+        if queued:
+            emit(ReceiptsRedriven(queued))
+            on_queued()
+        return queued
+
+    return [JobSteps(recoveries.advance_recovery, idle_ratio=1.0), JobSteps(advance_task, idle_ratio=1.0)]
 
 
 def erasure_steps(erasures: ErasureStore, emit: Listener) -> JobSteps:

@@ -35,7 +35,7 @@ class ReplayMode(StrEnum):
 
 
 class ReplayStatus(StrEnum):
-    """A replay is `running` until it has queued all of its deliveries or is canceled."""
+    """A replay or recovery is `running` until it has queued all of its deliveries or is canceled."""
 
     RUNNING = "running"
     DONE = "done"

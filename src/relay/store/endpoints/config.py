@@ -244,18 +244,7 @@ class EndpointStore:
                 # The endpoint is already stopped, so keep the original reason.
                 await connection.execute(statements.text("confirm_disabled"), tenant, endpoint_id)
                 return await self._read_one(connection, row)
-            row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
-            assert row is not None, "the row is locked"
-            if EndpointState.DISABLED in (old, state) and row["when_disabled"] == WhenDisabled.SKIP:
-                await connection.execute(statements.text("bump_rules"), endpoint_id)
-            await self._audit(connection, row, _STATE_ACTIONS[state])
-            if state is EndpointState.DISABLED:
-                await append_endpoint_event(
-                    connection, OperationalType.ENDPOINT_DISABLED, endpoint_id, cause="manual", failing_since=None
-                )
-            elif state is not old:
-                await _report_update(connection, row, ["state"])
-            return await self._read_one(connection, row)
+            return await self._read_one(connection, await change_state(connection, row, state, reason, self._author))
 
     async def rotate_secret(
         self,
@@ -445,6 +434,26 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
             raise EndpointUidTaken from error
         raise NameTaken("an endpoint with this name already exists") from error
     assert row is not None, "the row was locked or created in this transaction"
+    return row
+
+
+async def change_state(
+    connection: Connection, locked: asyncpg.Record, state: EndpointState, reason: str | None, author: AuditActor | None
+) -> asyncpg.Record:
+    """Set the state of a locked endpoint, audit and report the change, and return the new row."""
+    tenant, endpoint_id, old = locked["tenant"], locked["id"], EndpointState(locked["status"])
+    row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
+    assert row is not None, "the row is locked"
+    if EndpointState.DISABLED in (old, state) and row["when_disabled"] == WhenDisabled.SKIP:
+        await connection.execute(statements.text("bump_rules"), endpoint_id)
+    subject = ids.write(ids.ENDPOINT, endpoint_id)
+    await audit.append(connection, author, tenant, _STATE_ACTIONS[state], subject, name=row["name"])
+    if state is EndpointState.DISABLED:
+        await append_endpoint_event(
+            connection, OperationalType.ENDPOINT_DISABLED, endpoint_id, cause="manual", failing_since=None
+        )
+    elif state is not old:
+        await _report_update(connection, row, ["state"])
     return row
 
 

@@ -26,10 +26,6 @@ begin
         return;
     end if;
 
-    -- Keep release_ordered from dropping a mark whose cause the next statement cannot see.
-    perform pg_advisory_xact_lock(hashtext('release_ordered'));
-    insert into order_marks (endpoint_id, order_key)
-    select distinct d.endpoint_id, d.order_key from deliveries d
-    where d.endpoint_id = change.endpoint_id and d.order_key is not null and d.status in ('pending', 'in_flight', 'dead');
+    perform mark_order_keys(change.endpoint_id);
     delete from order_changes c where c.id = change.id;
 end $$;

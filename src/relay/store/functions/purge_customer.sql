@@ -9,7 +9,9 @@ declare
     endpoint_ids uuid[];
     unused uuid[];
 begin
-    if not delete_tenant_rows(p_tenant, '{replays, replay_events, erasures, idempotency_keys}', p_batch) then
+    if not delete_tenant_rows(
+        p_tenant, '{recovery_tasks, recoveries, replays, replay_events, erasures, idempotency_keys}', p_batch
+    ) then
         return false;
     end if;
     events := array(select r.id from receipts r where r.tenant = p_tenant order by r.id limit p_batch);

@@ -41,11 +41,12 @@ begin
             order by d.status = 'dead' or d.due_at = parked_at(), d.order_no limit 1
         ) f
         where f.status = 'pending' and f.due_at = parked_at()
-          -- A hold and a change of the endpoint's ordering both end with a new mark.
+          -- A hold, a change of the endpoint's ordering and a recovery all end with a new mark.
           and not exists (select from order_marks h
                           where h.endpoint_id = k.endpoint_id and h.order_key = k.order_key and h.held_until > now()
                           offset 0)
           and not exists (select from order_changes c where c.endpoint_id = k.endpoint_id offset 0)
+          and not exists (select from recovery_tasks t where t.endpoint_id = k.endpoint_id and t.holds_order offset 0)
     ), unparked as (
         update deliveries d set due_at = now()
         where d.id = any (array(

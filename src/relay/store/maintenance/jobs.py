@@ -1,7 +1,7 @@
-"""Choose, lock and reschedule the steps of background jobs: replays, erasures and customer deletions.
+"""Choose, lock and reschedule the steps of background jobs, such as replays, recoveries and erasures.
 
 Tenants take turns. A step is one transaction that waits only briefly for locks. If it fails, the job stores the cause
-and backs off, so it holds up no other job. A job never gives up.
+and backs off, so it holds up no other job.
 """
 
 from __future__ import annotations
@@ -33,6 +33,8 @@ class JobKind:
 
 
 REPLAYS = JobKind("replay", "any_replay_due", "lock_next_replay", "set_replay_failures")
+RECOVERIES = JobKind("recovery", "any_recovery_due", "lock_next_recovery", "set_recovery_failures")
+RECOVERY_TASKS = JobKind("recovery task", "any_task_due", "lock_next_task", "set_task_failures")
 ERASURES = JobKind("erasure", "any_erasure_due", "lock_next_erasure", "set_erasure_failures")
 DELETIONS = JobKind("deletion", "any_deletion_due", "lock_next_deletion", "set_deletion_failures")
 

@@ -20,6 +20,43 @@ update replays p set failures = $2, last_error = $3, next_step_at = now() + $4 *
     due_at = greatest(p.due_at, now() + 2 * $4 * interval '1 second')  -- See advance_replay.
 where p.id = $1;
 
+-- name: any_recovery_due
+-- parameters:
+-- index: recoveries_running
+select true from recoveries c where c.status = 'running' and c.next_step_at <= now()
+order by c.next_step_at limit 1;
+
+-- name: lock_next_recovery
+-- parameters: after tenant
+-- index: recoveries_running
+select c.* from recoveries c
+where c.status = 'running' and c.next_step_at <= now() and c.tenant || '' > $1  -- See lock_next_erasure.
+order by c.tenant || '', c.next_step_at limit 1 for no key update skip locked;
+
+-- name: set_recovery_failures
+-- parameters: id, failures, last error, seconds until the next step
+-- index: recoveries_pkey
+update recoveries c set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
+where c.id = $1;
+
+-- name: any_task_due
+-- parameters:
+-- index: recovery_tasks_of_tenant
+select true from recovery_tasks t where t.next_step_at <= now()
+order by t.tenant, t.next_step_at limit 1;
+
+-- name: lock_next_task
+-- parameters: after tenant
+-- index: recovery_tasks_of_tenant
+select t.id, t.tenant, t.failures from recovery_tasks t where t.next_step_at <= now() and t.tenant > $1
+order by t.tenant, t.next_step_at limit 1 for update skip locked;
+
+-- name: set_task_failures
+-- parameters: id, failures, last error, seconds until the next step
+-- index: recovery_tasks_pkey
+update recovery_tasks t set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
+where t.id = $1;
+
 -- name: any_erasure_due
 -- parameters:
 -- index: erasures_running
@@ -65,4 +102,6 @@ where d.tenant = $1;
 select 'deletion', d.tenant, d.last_error from customer_deletions d where d.failures > 0
 union all select 'erasure', e.tenant, e.last_error from erasures e where e.finished_at is null and e.failures > 0
 union all select 'replay', p.tenant, p.last_error from replays p where p.status = 'running' and p.failures > 0
+union all select 'recovery', c.tenant, c.last_error from recoveries c where c.status = 'running' and c.failures > 0
+union all select 'recovery', t.tenant, t.last_error from recovery_tasks t where t.failures > 0
 limit $1;

@@ -61,15 +61,16 @@ order by l.number, l.receipt_id limit $3;
 -- name: drop_replay_events
 -- parameters: tenant, replay, count
 -- index: replay_events_pkey, replays_pkey
--- Delete the first events of the replay's list, and return whether it is now empty.
+-- Delete the first events of a replay's or a recovery task's list, and return whether it is now empty.
 with first as materialized (
     select l.ctid as address from replay_events l where l.tenant = $1 and l.replay_id = $2
     order by l.number, l.receipt_id limit $3::integer + 1
 ), dropped as (
     delete from replay_events l where l.ctid = any (array(select f.address from first f limit $3))
+), emptied as (
+    update replays p set listed = null where p.id = $2 and (select count(*) from first) <= $3
 )
-update replays p set listed = case when (select count(*) from first) > $3 then p.listed end where p.id = $2
-returning p.listed is null;
+select count(*) <= $3 from first;
 
 -- name: lock_replayed_deliveries
 -- parameters: tenant, endpoint, receipts uuid[]

@@ -1,0 +1,114 @@
+"""`relay recover`: send everything that was missed during an outage."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.api.field_errors import errors_as_options
+from relay.cli.errors import CommandFailed
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.progress import ProgressBar
+from relay.cli.output.streams import Streams
+from relay.cli.output.suggestions import suggest
+from relay.cli.output.tables import key_values, show
+from relay.domain.auth.tenants import ALL_TENANTS
+
+PATH = "/v1/recoveries"
+POLL_SECONDS = 0.25
+
+_FLAGS = {"since": "--since", "endpoint": "--endpoint"}
+_PERCENT = 100
+
+
+@click.command(
+    "recover",
+    epilog=example(
+        "relay recover --since 2h --dry-run",
+        "relay recover --since 2h",
+        "relay recover --since 3d --tenant cus_42 --endpoint shop",
+    ),
+)
+@click.option("--since", type=TIMESTAMP, help=f"A time before the outage began: {TIME_FORMATS}.")
+@click.option("--endpoint", metavar="ID|NAME", help="Recover only this endpoint, even if a 410 disabled it.")
+@click.option("--dry-run", is_flag=True, help="Count without changing anything.")
+@click.option("--no-wait", is_flag=True, help="Return without waiting for the recovery to end.")
+@click.option("--watch", metavar="ID", help="Show the progress of an earlier recovery.")
+@click.option("--cancel", metavar="ID", help="Cancel a recovery. Queued deliveries are still sent.")
+@json_option
+@click.pass_obj
+def command(streams: Streams, /, watch: str | None, cancel: str | None, no_wait: bool, **given: object) -> None:
+    """Send everything that was missed during an outage.
+
+    Probe blocked endpoints, re-enable those that Relay disabled for failing, re-drive failed deliveries and replay
+    skipped events. With an organization's key, this covers all customers unless --tenant names one. With an operator's
+    key, --tenant '*' covers every tenant.
+
+    The recovery runs on the server, so it continues if you interrupt this command.
+    """
+    body = {name: value for name, value in given.items() if value not in (None, False)}
+    if sum(map(bool, (body, watch, cancel))) != 1 or (body and "since" not in body):
+        raise click.UsageError("Pass --since to start a recovery, or pass only --watch or --cancel.")
+    settings = read_settings()
+    everywhere = settings.tenant == ALL_TENANTS
+    with connect(settings, tenant_header=not everywhere) as relay, errors_as_options(_FLAGS):
+        if earlier := watch or cancel:
+            recovery = relay.call("DELETE" if cancel else "GET", _path(earlier))
+        else:
+            path = f"{PATH}?tenant={ALL_TENANTS}" if everywhere else PATH
+            recovery = relay.call("POST", path, body={**body, "include_customers": True})
+        if not watch:
+            streams.mark_done(f"recovery {recovery['id']} is {recovery['status']}")
+        if cancel or no_wait:
+            _show(recovery, streams)
+        else:
+            _watch(relay, recovery, streams)
+
+
+def _path(recovery_id: str) -> str:
+    return f"{PATH}/{quote(recovery_id, safe='')}"
+
+
+def _watch(relay: ApiClient, recovery: dict[str, Any], streams: Streams) -> None:
+    """Show a progress bar until the recovery ends. Raise `CommandFailed` if it left work undone."""
+    if recovery["status"] == "running":
+        streams.note(f"Running. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
+    label, reported = "Counting (%)" if recovery["dry_run"] else "Recovering (%)", None
+    with ProgressBar(streams, label, _PERCENT, threshold=0) as bar:
+        while recovery["status"] == "running":
+            time.sleep(POLL_SECONDS)
+            recovery = relay.call("GET", _path(recovery["id"]))
+            bar.update(int(recovery["progress"] * _PERCENT))
+            if recovery["last_error"] not in (None, reported):
+                reported = recovery["last_error"]
+                streams.note(f"A step failed and will be retried. {reported}")
+    _show(recovery, streams)
+    if recovery["status"] == "canceled":
+        raise CommandFailed("The recovery was canceled before it finished.")
+    if recovery["endpoints"]["incomplete"]:
+        raise CommandFailed("Some endpoints were disabled again, or their steps failed. Fix them and recover again.")
+
+
+def _show(recovery: dict[str, Any], streams: Streams) -> None:
+    if streams.json:
+        streams.document(recovery)
+        return
+    endpoints = recovery["endpoints"]
+    shown = {
+        "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
+        "deliveries": "{count:,} queued: {redriven:,} failed, {replayed:,} skipped".format_map(recovery),
+        "endpoints": "{recovered:,} of {found:,} recovered, {enabled:,} re-enabled, {probed:,} probed".format_map(
+            endpoints
+        ),
+        "since": recovery["since"],
+        "id": recovery["id"],
+    }
+    show(streams, key_values(shown.items()))
+    if endpoints["left_alone"]:
+        streams.note(f"Endpoints left alone because a person or a 410 stopped them: {endpoints['left_alone']:,}.")

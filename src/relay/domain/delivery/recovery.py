@@ -1,0 +1,76 @@
+"""Recoveries, which send endpoints everything that they missed during an outage."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from uuid import UUID
+
+from relay.domain.delivery.replay import ReplayStatus
+
+
+class RecoveryScope(StrEnum):
+    """The tenants that a recovery covers: its own, also that tenant's customers, or all."""
+
+    TENANT = "tenant"
+    ORGANIZATION = "organization"
+    INSTALLATION = "installation"
+
+
+@dataclass(slots=True)
+class RecoveryCounts:
+    """The work of a recovery, or of one of its steps. The first six fields count endpoints, and the rest events."""
+
+    found: int = 0
+    recovered: int = 0
+    left_alone: int = 0
+    incomplete: int = 0
+    enabled: int = 0
+    probed: int = 0
+    listed: int = 0
+    examined: int = 0
+    redriven: int = 0
+    replayed: int = 0
+
+    @property
+    def queued(self) -> int:
+        return self.redriven + self.replayed
+
+    @property
+    def progress(self) -> float:
+        """The finished share of the work that is known so far."""
+        finished = self.recovered + self.left_alone + self.incomplete + self.examined
+        return finished / max(self.found + self.listed, 1)
+
+
+@dataclass(frozen=True, slots=True)
+class RecoverySpec:
+    """The endpoints and the period to recover."""
+
+    tenant: str
+    scope: RecoveryScope
+    endpoint_id: UUID | None
+    since: datetime
+    dry_run: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Recovery:
+    """A recovery job."""
+
+    id: UUID
+    spec: RecoverySpec
+    status: ReplayStatus
+    counts: RecoveryCounts
+    created_at: datetime
+    finished_at: datetime | None
+    last_error: str | None
+
+
+def may_enable(cause: str | None, *, is_named: bool) -> bool:
+    """Return whether a recovery enables an endpoint that was disabled for this cause.
+
+    A receiver that returned 410 asked for no more events, so only a recovery that names its endpoint enables it.
+    """
+    return cause == "failing" or (cause == "gone" and is_named)

@@ -1,0 +1,1 @@
+"""Recover from an outage in one step."""

@@ -1,0 +1,98 @@
+"""Request and response models for recoveries."""
+
+from __future__ import annotations
+
+from dataclasses import asdict
+from typing import Annotated
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.delivery.recovery import Recovery, RecoveryScope
+from relay.domain.delivery.replay import ReplayStatus
+from relay.services.fields import EXAMPLE_RECOVERY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
+from relay.services.request_model import RequestModel
+from relay.web import timestamps
+
+Reference = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[^\x00]*$")]
+
+
+class RecoveryQuery(BaseModel):
+    """The tenants to act in."""
+
+    tenant: Reference | None = Field(
+        None,
+        description=(
+            "One customer, by id or uid, or `*` for the organization and all of its customers. For an operator, `*` "
+            "is every tenant."
+        ),
+    )
+
+
+class RecoveryNew(RequestModel):
+    """The outage to recover from."""
+
+    model_config = request_config({"since": "2026-11-23T00:00:00Z"}, nullable=("endpoint",))
+
+    since: TimestampInput = Field(description="Recover events that were dead-lettered or skipped from this time on.")
+    endpoint: Reference | None = Field(
+        None, description="Recover only the endpoint with this id or name, even if it was disabled by a 410."
+    )
+    include_customers: bool = Field(
+        False, strict=True, description="Include the tenant's customers, if any. Unlike `tenant=*`, any key can use it."
+    )
+    dry_run: bool = Field(False, strict=True, description="Count without changing anything.")
+
+
+class RecoveredEndpoints(BaseModel):
+    """The numbers of endpoints in a recovery."""
+
+    found: int = Field(description="Endpoints that were stopped or blocked, or had missed events.")
+    recovered: int = Field(description="Those whose missed events are all queued.")
+    left_alone: int = Field(description="Those that a person paused, disabled or removed, or that returned 410.")
+    incomplete: int = Field(description="Those that Relay disabled again, or whose steps failed for two minutes.")
+    enabled: int = Field(description="Those that the recovery re-enabled.")
+    probed: int = Field(description="Those whose open circuit breaker was asked to probe at once.")
+
+
+class RecoveryShown(BaseModel):
+    """A recovery job. A dry run's counts say what a recovery would do."""
+
+    id: Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECOVERY))]
+    status: ReplayStatus = Field(description="`done` means that all deliveries are queued. Some may not be sent yet.")
+    tenant: str = Field(examples=["acct_acme"])
+    scope: RecoveryScope
+    endpoint_id: EndpointText | None
+    since: Timestamp
+    dry_run: bool
+    count: int = Field(description="The number of deliveries queued so far: `redriven` plus `replayed`.")
+    redriven: int = Field(description="Dead letters, and deliveries that were waiting for a retry.")
+    replayed: int = Field(description="Events that were skipped while their endpoint was disabled.")
+    examined: int = Field(description="The number of candidate deliveries examined so far.")
+    endpoints: RecoveredEndpoints
+    progress: float = Field(description="The finished share of the work found so far, from 0 to 1.")
+    created_at: Timestamp
+    finished_at: Timestamp | None
+    last_error: str | None = Field(description="Why a step is failing, if one is.", examples=[None])
+
+    @classmethod
+    def of(cls, recovery: Recovery) -> RecoveryShown:
+        spec, counts = recovery.spec, recovery.counts
+        return cls(
+            id=ids.write(ids.RECOVERY, recovery.id),
+            status=recovery.status,
+            tenant=spec.tenant,
+            scope=spec.scope,
+            endpoint_id=None if spec.endpoint_id is None else ids.write(ids.ENDPOINT, spec.endpoint_id),
+            since=timestamps.write(spec.since),
+            dry_run=spec.dry_run,
+            count=counts.queued,
+            redriven=counts.redriven,
+            replayed=counts.replayed,
+            examined=counts.examined,
+            endpoints=RecoveredEndpoints.model_validate(asdict(counts)),
+            progress=1.0 if recovery.status is ReplayStatus.DONE else round(counts.progress, 4),
+            created_at=timestamps.write(recovery.created_at),
+            finished_at=timestamps.write_optional(recovery.finished_at),
+            last_error=None if recovery.finished_at else recovery.last_error,
+        )

@@ -1,0 +1,82 @@
+"""Start, read and cancel recoveries."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.portal import PortalQuota
+from relay.domain.delivery.recovery import Recovery, RecoveryScope, RecoverySpec
+from relay.services.context import Context, command, query
+from relay.services.parsing import not_found
+from relay.services.recoveries.models import RecoveryNew, RecoveryShown
+from relay.store.db.errors import NoSuchTenant
+from relay.store.recoveries.jobs import MAX_RUNNING
+from relay.web.problems import ErrorCode, reject
+
+RECENT = 20
+
+
+@command(portal=True)
+async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = None) -> RecoveryShown:
+    await ctx.use_portal_quota(PortalQuota.REPLAYS)
+    resolved = await ctx.resolve_tenants(tenants)
+    if isinstance(resolved, str):
+        tenant, scope = resolved, RecoveryScope.ORGANIZATION if new.include_customers else RecoveryScope.TENANT
+    else:
+        tenant, scope = ctx.tenant, _visible_scope(ctx)
+    endpoint_id = None
+    if new.endpoint is not None:
+        tenant, endpoint_id = await _find_endpoint(ctx, tenant, scope, new.endpoint)
+        scope = RecoveryScope.TENANT
+    since = min(max(new.since, ids.EPOCH), ctx.deps.runtime.now())
+    spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
+    try:
+        recovery = await ctx.deps.recoveries.create(ctx.new_id(), spec, ctx.author)
+    except NoSuchTenant:
+        raise not_found("tenant") from None
+    if recovery is None:
+        detail = f"A tenant can have at most {MAX_RUNNING} running recoveries. Cancel one, or wait for one to finish."
+        raise reject(ErrorCode.LIMIT_REACHED, detail)
+    return RecoveryShown.of(recovery)
+
+
+@query(portal=True)
+async def recent_recoveries(ctx: Context) -> list[RecoveryShown]:
+    return [RecoveryShown.of(each) for each in await ctx.deps.recoveries.list(ctx.tenant, _visible_scope(ctx), RECENT)]
+
+
+@query(portal=True)
+async def get_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
+    return RecoveryShown.of(await _load(ctx, recovery_id))
+
+
+@command(portal=True)
+async def cancel_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
+    await ctx.deps.recoveries.cancel(await _load(ctx, recovery_id), ctx.author)
+    return RecoveryShown.of(await _load(ctx, recovery_id))
+
+
+def _visible_scope(ctx: Context) -> RecoveryScope:
+    if ctx.manages_own_customers:
+        return RecoveryScope.ORGANIZATION
+    return RecoveryScope.INSTALLATION if ctx.is_operator and ctx.selected_tenant is None else RecoveryScope.TENANT
+
+
+async def _load(ctx: Context, recovery_id: UUID) -> Recovery:
+    recovery = await ctx.deps.recoveries.get(ctx.tenant, _visible_scope(ctx), recovery_id)
+    if recovery is None:
+        raise not_found("recovery")
+    return recovery
+
+
+async def _find_endpoint(ctx: Context, tenant: str, scope: RecoveryScope, id_or_name: str) -> tuple[str, UUID]:
+    try:
+        endpoint_id = ids.parse(ids.ENDPOINT, id_or_name)
+    except ValueError:
+        endpoint_id = None
+    found = await ctx.deps.recoveries.find_endpoint(tenant, scope, endpoint_id, id_or_name)
+    if found is None:
+        detail = "No endpoint has this id or name. For a customer's endpoint, also name the customer as the tenant."
+        raise reject(ErrorCode.NOT_FOUND, detail)
+    return found

@@ -1,0 +1,1 @@
+"""Recovery jobs, and the steps that carry them out."""

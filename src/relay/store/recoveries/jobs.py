@@ -1,0 +1,95 @@
+"""Create, read and cancel recoveries. Dispatchers carry them out: see `relay.store.recoveries.steps`.
+
+The audit log records a recovery with a replay's actions, because older gateways cannot list an action that is new.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import asdict
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.delivery.recovery import Recovery, RecoveryCounts, RecoveryScope, RecoverySpec
+from relay.domain.delivery.replay import ReplayStatus
+from relay.store.auth import audit
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.db.errors import NoSuchTenant
+
+MAX_RUNNING = 10
+"""Maximum number of running recoveries per tenant."""
+
+KEPT = 100
+"""Number of a tenant's newest recoveries that are kept. Starting a recovery deletes older finished ones."""
+
+
+class RecoveryStore:
+    """The recoveries of all tenants. A `scope` argument says which tenants besides `tenant` the caller can see."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def find_endpoint(
+        self, tenant: str, scope: RecoveryScope, endpoint_id: UUID | None, name: str
+    ) -> tuple[str, UUID] | None:
+        """Return the tenant and ID of the endpoint that has this ID in the scope, or this name in the tenant."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(
+                statements.text("find_recovered_endpoint"), tenant, scope, endpoint_id, name
+            )
+        return None if row is None else (row["tenant"], row["id"])
+
+    async def create(self, recovery_id: UUID, spec: RecoverySpec, author: AuditActor) -> Recovery | None:
+        """Start a recovery. Return None if the tenant already has `MAX_RUNNING`. Can raise `NoSuchTenant`."""
+        values = {**asdict(spec), "id": recovery_id, "actor": author.actor, "actor_tenant": author.tenant}
+        async with self._database.transaction() as connection:
+            if not await connection.fetchval(statements.text("lock_tenant_jobs"), spec.tenant):
+                raise NoSuchTenant
+            row = await connection.fetchrow(*statements.bind("insert_recovery", **values, max_running=MAX_RUNNING))
+            if row is None:
+                return None
+            await connection.execute(statements.text("prune_recoveries"), spec.tenant, KEPT)
+            if not spec.dry_run:
+                subject = ids.write(ids.RECOVERY, recovery_id)
+                endpoint = spec.endpoint_id and ids.write(ids.ENDPOINT, spec.endpoint_id)
+                details = {"mode": "recovery", "scope": spec.scope, "since": spec.since, "endpoint_id": endpoint}
+                await audit.append(connection, author, spec.tenant, AuditAction.REPLAY_CREATE, subject, details=details)
+        return _read(row)
+
+    async def get(self, tenant: str, scope: RecoveryScope, recovery_id: UUID) -> Recovery | None:
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_recovery"), tenant, scope, recovery_id)
+        return None if row is None else _read(row)
+
+    async def list(self, tenant: str, scope: RecoveryScope, limit: int) -> Sequence[Recovery]:
+        """List the tenant's own recoveries, newest first."""
+        async with self._database.connection() as connection:
+            return [
+                _read(row) for row in await connection.fetch(statements.text("list_recoveries"), tenant, scope, limit)
+            ]
+
+    async def cancel(self, recovery: Recovery, author: AuditActor) -> None:
+        """Cancel a recovery if it is running. Steps that are in progress still finish."""
+        tenant, subject = recovery.spec.tenant, ids.write(ids.RECOVERY, recovery.id)
+        async with self._database.transaction() as connection:
+            was_running = await connection.fetchval(statements.text("cancel_recovery"), tenant, recovery.id)
+            if was_running and not recovery.spec.dry_run:
+                details = {"mode": "recovery", "count": recovery.counts.queued}
+                await audit.append(connection, author, tenant, AuditAction.REPLAY_CANCEL, subject, details=details)
+
+
+def _read(row: asyncpg.Record) -> Recovery:
+    return Recovery(
+        id=row["id"],
+        spec=RecoverySpec(row["tenant"], RecoveryScope(row["scope"]), row["endpoint_id"], row["since"], row["dry_run"]),
+        status=ReplayStatus(row["status"]),
+        counts=msgspec.json.decode(row["counts"], type=RecoveryCounts),
+        created_at=row["created_at"],
+        finished_at=row["finished_at"],
+        last_error=row["last_error"] or row["task_error"],
+    )

@@ -1,0 +1,103 @@
+-- Recoveries as users see them, and their search for endpoints.
+
+-- name: find_recovered_endpoint
+-- parameters: tenant, scope, id, name
+-- index: endpoints_pkey, endpoints_name or endpoints_every_name or endpoints_page
+select e.tenant, e.id from (select * from endpoints e0 where e0.id = $3 offset 0) e
+where e.removed_at is null and is_in_scope(e.tenant, $1, $2)
+union all
+select e.tenant, e.id from endpoints e where e.tenant = $1 and e.name = $4 and e.removed_at is null;
+
+-- name: lock_tenant_jobs
+-- parameters: tenant
+-- index: tenants_pkey
+-- Serialize the creation of a tenant's jobs. There is no row if the tenant does not exist.
+select true, pg_advisory_xact_lock(hashtext('tenant_jobs'), hashtext(t.id)) from tenants t
+where t.id = $1 and t.removed_at is null;
+
+-- name: insert_recovery
+-- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, max_running
+-- index: recoveries_of_tenant or recoveries_running
+insert into recoveries (id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant)
+select $id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant
+where (select count(*) from recoveries c where c.tenant = $tenant and c.status = 'running') < $max_running
+returning *, null::text as task_error;
+
+-- name: prune_recoveries
+-- parameters: tenant, number to keep
+-- index: recoveries_of_tenant
+delete from recoveries c
+where c.tenant = $1 and c.status <> 'running'
+  and not exists (select from recovery_tasks t where t.recovery_id = c.id offset 0)
+  and c.created_at <= (select k.created_at from recoveries k where k.tenant = $1
+                       order by k.created_at desc offset $2 limit 1);
+
+-- name: get_recovery
+-- parameters: tenant, the caller's scope, id
+-- index: recoveries_pkey, recovery_tasks_of_recovery
+select c.*, (select t.last_error from recovery_tasks t where t.recovery_id = c.id
+             order by t.failures desc limit 1) as task_error
+from recoveries c where c.id = $3 and is_in_scope(c.tenant, $1, $2) and (c.scope <> 'installation' or c.scope = $2);
+
+-- name: list_recoveries
+-- parameters: tenant, the caller's scope, limit
+-- index: recoveries_of_tenant
+select c.*, null::text as task_error from recoveries c
+where c.tenant = $1 and (c.scope <> 'installation' or c.scope = $2) order by c.created_at desc limit $3;
+
+-- name: cancel_recovery
+-- parameters: tenant, id
+-- index: recoveries_pkey or recoveries_running or recoveries_of_tenant
+update recoveries c set status = 'canceled', finished_at = now()
+where c.tenant = $1 and c.id = $2 and c.status = 'running'
+returning true;
+
+-- name: tenants_to_recover
+-- parameters: tenant, scope, after tenant, limit
+-- index: tenants_of_parent or tenants_pkey
+select $1::text as id where $1 > $3::text
+union (select t.id from tenants t where $2::text = 'organization' and t.parent <> '' and t.parent = $1 and t.id > $3
+       order by t.id limit $4)
+union (select t.id from tenants t where $2 = 'installation' and t.id > $3 order by t.id limit $4)
+order by id limit $4;
+
+-- name: add_recovery_tasks
+-- parameters: recovery, tenants text[], endpoint or null, since
+-- index: deliveries_dead_endpoint, deliveries_pending
+-- Add a task for each endpoint that is stopped or blocked, or has skipped events, dead letters or scheduled retries.
+with added as (
+    insert into recovery_tasks (recovery_id, tenant, endpoint_id)
+    select $1, t.id, e.id from unnest($2::text[]) as t (id)
+    cross join lateral (select * from endpoints e0 where e0.tenant = t.id and e0.removed_at is null offset 0) e
+    where e.id = coalesce($3, e.id)
+      and (e.status <> 'active' or (select s.breaker <> 'closed' from state_of(e.id) s)
+           or exists (select from periods_to_recover(e.id, $4) offset 0)
+           or (select true from deliveries d
+               where (d.endpoint_id, d.dead_at) >= (e.id, $4) and d.endpoint_id <= e.id
+                 and d.status = 'dead' and d.discarded_at is null
+               order by d.endpoint_id, d.dead_at limit 1)
+           or (select true from deliveries d
+               where d.endpoint_id = e.id and d.status = 'pending' and d.due_at > now() and d.due_at < parked_at()
+               order by d.due_at limit 1))
+    returning 1
+)
+select count(*) from added;
+
+-- name: advance_recovery
+-- parameters: id, last searched tenant or null, seconds between checks of its tasks
+-- index: recoveries_pkey, recovery_tasks_of_recovery
+update recoveries c
+set search_after = $2, status = case when r.is_done then 'done' else c.status end,
+    finished_at = case when r.is_done then now() end,
+    next_step_at = now() + case when $2::text is null then $3 * interval '1 second' else interval '0' end
+from (select $2::text is null and (select max(t.failures) from recovery_tasks t where t.recovery_id = $1) is null
+          as is_done) r
+where c.id = $1;
+
+-- name: add_recovery_counts
+-- parameters: id, counts as JSON
+-- index: recoveries_pkey
+update recoveries c
+set counts = c.counts || (select jsonb_object_agg(n.key, n.value::bigint + coalesce((c.counts ->> n.key)::bigint, 0))
+                          from jsonb_each_text($2::text::jsonb) n)
+where c.id = $1;

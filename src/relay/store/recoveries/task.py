@@ -1,0 +1,175 @@
+"""Recover one endpoint: enable it, list the events that it missed, and queue them in journal order.
+
+Each step commits with the task's position, so a crash neither skips nor repeats an event. An ordered endpoint sends
+nothing from the first step to the last, so live events cannot overtake older ones. A task never waits for the receiver.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+from enum import StrEnum
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditActor
+from relay.domain.delivery.recovery import RecoveryCounts, may_enable
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.events.routing import TEST_EVENT_TYPE
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.dead_letters.redrive import Entropy
+from relay.store.endpoints.config import change_state
+from relay.store.queue.probes import request_probes
+from relay.store.replays.sender import EventSender, endpoint_rule
+from relay.store.replays.steps import LISTED_PAGES, PAGE_SIZE
+
+CLOCK_MARGIN = timedelta(minutes=5)
+"""How far the time in a receipt's ID may be from the database's time at its append."""
+
+
+@dataclass(frozen=True, slots=True)
+class RecoveryLimits:
+    """The sizes of a recovery's steps, and its waits."""
+
+    tenants: int = 200
+    listed: int = LISTED_PAGES * PAGE_SIZE
+    page: int = PAGE_SIZE
+    poll_seconds: float = 0.25
+    settle_seconds: float = 1.0
+    """The time allowed for the commit that enables an endpoint. Appends that begin later do not skip it."""
+    max_failures: int = 7
+    """A task is given up after this many failed steps in a row, which take two minutes."""
+
+
+class Phase(StrEnum):
+    """A task's next kind of step."""
+
+    START = "start"
+    LIST = "list"
+    SEND = "send"
+    CLEAN_UP = "clean_up"
+
+
+class TaskStep:
+    """One step of a locked task. `task` is its row from `read_recovery_task`."""
+
+    def __init__(self, connection: Connection, task: asyncpg.Record, entropy: Entropy, limits: RecoveryLimits) -> None:
+        self._connection = connection
+        self._task = task
+        self._endpoint = (task["tenant"], task["endpoint_id"])
+        self._list_key = (task["tenant"], task["id"])
+        self._entropy = entropy
+        self._limits = limits
+        self._counts = RecoveryCounts()
+
+    async def take(self, failures: int) -> RecoveryCounts:
+        task, phase = self._task, Phase(self._task["phase"])
+        # A dry run enables nothing, so its endpoint is still disabled in the later phases.
+        can_enable = (phase is Phase.START or task["dry_run"]) and may_enable(task["cause"], is_named=task["is_named"])
+        is_disabled_again = phase is not Phase.START and task["cause"] in ("failing", "gone") and not can_enable
+        if phase is Phase.CLEAN_UP or task["is_canceled"]:
+            await self._end()
+        elif failures >= self._limits.max_failures or is_disabled_again:
+            self._counts.incomplete = 1
+            await self._end()
+        elif not task["is_in_scope"] or not (task["is_active"] or can_enable):
+            self._counts.left_alone = 1
+            await self._end()
+        else:
+            await {Phase.START: self._start, Phase.LIST: self._list, Phase.SEND: self._send}[phase]()
+        return self._counts
+
+    async def _start(self) -> None:
+        task = self._task
+        if task["is_ordered"] and not task["dry_run"]:
+            await self._hold_order()
+        if task["is_active"]:
+            self._counts.probed = int(task["is_blocked"])
+        else:
+            self._counts.enabled = int(task["dry_run"] or await self._enable())
+        await self._continue(Phase.LIST)
+
+    async def _hold_order(self) -> None:
+        """Stop the release of ordered deliveries, and take the turn from those that have it."""
+        await self._connection.execute(statements.text("hold_order"), self._task["id"])
+        await self._connection.execute(statements.text("add_order_change"), *self._endpoint)
+        await self._connection.execute(statements.text("apply_order_change"), self._task["endpoint_id"], PAGE_SIZE)
+
+    async def _enable(self) -> bool:
+        """Enable the endpoint unless someone has changed its state meanwhile. Return whether it was enabled."""
+        connection = self._connection
+        await connection.execute(statements.text("lock_endpoint_state"), *self._endpoint)
+        locked = await connection.fetchrow(statements.text("lock_endpoint"), *self._endpoint)
+        (task,) = await connection.fetch(statements.text("read_recovery_task"), self._task["id"])
+        if locked is None or not may_enable(task["cause"], is_named=task["is_named"]):
+            return False
+        entry_id = ids.uuid7(int(task["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
+        author = AuditActor(task["actor"], task["actor_tenant"], entry_id)
+        await connection.execute(statements.text("unblock_endpoint"), *self._endpoint)
+        await change_state(connection, locked, EndpointState.ACTIVE, None, author)
+        return True
+
+    async def _list(self) -> None:
+        task, limits = self._task, self._limits
+        (skipped,) = await self._connection.fetch(
+            statements.text("read_skipped_span"), task["endpoint_id"], task["since"], limits.settle_seconds
+        )
+        if skipped["is_settling"]:
+            await self._continue(Phase.LIST, limits.poll_seconds)
+            return
+        began, ended = skipped["began"], skipped["ended"]
+        (page,) = await self._connection.fetch(
+            *statements.bind(
+                "list_recovery_events",
+                task=task["id"],
+                tenant=task["tenant"],
+                endpoint=task["endpoint_id"],
+                since=task["since"],
+                after=ids.delivery_range(task["listed"])[1],
+                before=ids.first_at(task["started_at"] + CLOCK_MARGIN),
+                skipped_from=began and ids.first_at(max(task["since"], began - CLOCK_MARGIN)),
+                skipped_before=ended and ids.first_at(ended + CLOCK_MARGIN),
+                limit=limits.listed,
+            )
+        )
+        self._counts.listed = page["added"]
+        await self._continue(Phase.SEND if page["is_last"] else Phase.LIST)
+
+    async def _send(self) -> None:
+        connection, task, counts = self._connection, self._task, self._counts
+        sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
+        page = await connection.fetch(statements.text("next_replay_events"), *self._list_key, self._limits.page, None)
+        subscribed, counts.examined = await sender.match(page, lambda kind: kind != TEST_EVENT_TYPE)
+        locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
+        selected = await connection.fetch(
+            statements.text("select_recoverable"),
+            [row["id"] for row in locked if row["id"]],
+            list({row["receipt_id"] for row in locked if not row["id"]}.intersection(subscribed)),
+            task["since"],
+            task["created_at"],
+        )
+        counts.redriven, counts.replayed = await sender.queue(selected)
+        if not task["dry_run"]:
+            await request_probes(connection, task["tenant"], {task["endpoint_id"]: None})
+        if await self._drop_listed(counts.examined):
+            counts.recovered = 1
+            await self._end()
+        else:
+            await self._continue(Phase.SEND)
+
+    async def _end(self) -> None:
+        """Let ordered deliveries go, and delete the task as soon as its list is gone."""
+        is_empty = await self._drop_listed(self._limits.listed)
+        await self._connection.execute(statements.text("end_order_hold"), self._task["id"])
+        if is_empty:
+            await self._connection.execute(statements.text("delete_recovery_task"), self._task["id"])
+        else:
+            await self._continue(Phase.CLEAN_UP)
+
+    async def _drop_listed(self, count: int) -> bool:
+        return bool(await self._connection.fetchval(statements.text("drop_replay_events"), *self._list_key, count))
+
+    async def _continue(self, phase: Phase, wait_seconds: float = 0.0) -> None:
+        await self._connection.execute(statements.text("advance_recovery_task"), self._task["id"], phase, wait_seconds)

@@ -1,0 +1,112 @@
+-- One step of an endpoint's recovery. It locks the task first and the recovery last.
+
+-- name: read_recovery_task
+-- parameters: id
+-- index: recovery_tasks_pkey, recoveries_pkey, endpoints_pkey
+-- `cause` is null unless the endpoint is disabled.
+select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
+       c.endpoint_id is not null as is_named, now(),
+       e.name, e.event_types, e.filter::text, e.channels, e.status = 'active' as is_active,
+       e.ordering <> 'none' as is_ordered,
+       e.removed_at is null and is_in_scope(t.tenant, c.tenant, c.scope) as is_in_scope,
+       (select s.breaker <> 'closed' from state_of(e.id) s) as is_blocked,
+       (select case when p.is_confirmed then 'manual' else p.cause end from disabled_periods p
+        where p.endpoint_id = e.id and p.enabled_at is null) as cause
+from recovery_tasks t
+cross join lateral (select * from recoveries c0 where c0.id = t.recovery_id offset 0) c
+left join lateral (select * from endpoints e0 where e0.id = t.endpoint_id offset 0) e on true
+where t.id = $1;
+
+-- name: hold_order
+-- parameters: task
+-- index: recovery_tasks_pkey
+update recovery_tasks t set holds_order = true where t.id = $1;
+
+-- name: end_order_hold
+-- parameters: task
+-- index: recovery_tasks_pkey or recovery_tasks_holding
+update recovery_tasks t set holds_order = false where t.id = $1 and t.holds_order
+returning mark_order_keys(t.endpoint_id);
+
+-- name: read_skipped_span
+-- parameters: endpoint, since, settle seconds
+-- index: disabled_periods_pkey
+-- Return the span of the periods to recover. An append that began before the endpoint was enabled can still commit an
+-- event that skips it, so the span is settling while such a transaction is open, for up to 30 seconds.
+select s.began, s.ended,
+       now() < s.settled_at or exists (
+           select from pg_stat_activity a
+           where a.datname = current_database() and a.backend_type = 'client backend'
+             and a.xact_start between now() - interval '30 seconds' and s.settled_at) as is_settling
+from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as ended,
+             max(p.enabled_at) + $3 * interval '1 second' as settled_at
+      from periods_to_recover($1, $2) p) s;
+
+-- name: list_recovery_events
+-- parameters: task, tenant, endpoint, since, after, before, skipped_from, skipped_before, limit
+-- index: deliveries_to_dead, deliveries_to_pending, receipts_page, journal_pkey
+-- Add the next candidates to the task's list: dead letters, failed pending deliveries and skipped events. A delivery's
+-- id starts like its receipt's, so one cursor serves all three scans. select_recoverable decides later, under locks.
+with page as materialized (
+    select c.receipt_id, c.journal_day, bool_or(c.is_wanted) as is_wanted from (
+        (select d.receipt_id, d.journal_day,
+                (select d0.dead_at >= $since from deliveries d0 where d0.id = d.id) as is_wanted
+         from deliveries_to($endpoint, 'dead') d where d.id > $after and d.id < $before
+         order by d.endpoint_id, d.id limit $limit)
+        union all
+        (select d.receipt_id, d.journal_day, d.attempts > 0
+         from deliveries_to($endpoint, 'pending') d where d.id > $after and d.id < $before
+         order by d.endpoint_id, d.id limit $limit)
+        union all
+        (select r.id, r.journal_day,
+                r.rules_version <@ any (array(select p.rules_versions from periods_to_recover($endpoint, $since) p))
+         from receipts r
+         where $skipped_from::uuid is not null and (r.tenant, r.id) >= ($tenant, greatest($after, $skipped_from))
+           and (r.tenant, r.id) < ($tenant, least($before, $skipped_before::uuid)) and r.id <> $after
+         order by r.tenant, r.id limit $limit)
+    ) c
+    group by c.receipt_id, c.journal_day order by c.receipt_id limit $limit
+), added as (
+    insert into replay_events (tenant, replay_id, receipt_id, number)
+    select $tenant, $task, p.receipt_id,
+           coalesce((select j.number from journal j where j.day = p.journal_day and j.receipt_id = p.receipt_id), 0)
+    from page p where p.is_wanted
+    returning 1
+)
+update recovery_tasks t
+set listed = coalesce((select p.receipt_id from page p order by p.receipt_id desc limit 1), t.listed)
+where t.id = $task
+returning (select count(*) from added) as added, (select count(*) from page) < $limit as is_last;
+
+-- name: select_recoverable
+-- parameters: deliveries uuid[], receipts without a delivery uuid[], since, the recovery's start
+-- index: deliveries_pkey, receipts_pkey
+select d.receipt_id, d.id from unnest($1::uuid[]) as w (id)
+cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+where (d.status = 'dead' and d.dead_at >= $3 and d.discarded_at is null
+       or d.status = 'pending' and d.generation_attempts > 0)
+  -- It has not had a new chance since the recovery began, for example from another recovery.
+  and coalesce(d.redriven_at < $4, true)
+  -- It has never succeeded.
+  and not exists (select from past_generations g where g.delivery_id = d.id and g.acked_at is not null offset 0)
+  -- A person did not give it up by disabling the endpoint.
+  and (d.dead_reason is distinct from 'endpoint_disabled' or not exists (
+      select from disabled_periods p
+      where p.endpoint_id = d.endpoint_id and p.cause = 'manual'
+        and d.dead_at between p.disabled_at and coalesce(p.enabled_at, 'infinity') offset 0))
+union all
+select r.id, null from unnest($2::uuid[]) as w (id)
+cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
+where not (r.expected = 0 and r.discarded > 0);
+
+-- name: advance_recovery_task
+-- parameters: id, phase, seconds until the next step
+-- index: recovery_tasks_pkey
+update recovery_tasks t
+set phase = $2, started_at = coalesce(t.started_at, now()), next_step_at = clock_timestamp() + $3 * interval '1 second'
+where t.id = $1;
+
+-- name: delete_recovery_task
+-- parameters: id
+-- index: recovery_tasks_pkey
+delete from recovery_tasks t where t.id = $1;

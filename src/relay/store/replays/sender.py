@@ -1,0 +1,106 @@
+"""Queue past events for one endpoint, on behalf of a replay or a recovery.
+
+The caller decides under the receipts' locks, so an event never gets a second delivery to the same endpoint. The
+deliveries yield to live events, like those of a bulk re-drive.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.events.operational import RESERVED_PREFIX
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.dead_letters.redrive import Entropy
+from relay.store.journal.matching import read_events
+from relay.store.journal.routing_rules import read_rule
+
+
+def endpoint_rule(row: asyncpg.Record) -> Rule:
+    patterns = tuple(row["event_types"])
+    return read_rule(row["endpoint_id"], row["name"], row["tenant"], patterns, row["filter"], row["channels"])
+
+
+class EventSender:
+    """One transaction's work on a page of events: match, lock, then queue. A dry run locks and changes nothing."""
+
+    def __init__(self, connection: Connection, rule: Rule, entropy: Entropy, *, dry_run: bool) -> None:
+        self._connection = connection
+        self._rule = rule
+        self._tenant = rule.tenant
+        self._endpoint = rule.endpoint_id
+        self._entropy = entropy
+        self._dry_run = dry_run
+
+    async def match(self, page: Sequence[asyncpg.Record], includes: Callable[[str], bool]) -> tuple[list[UUID], int]:
+        """Return the receipts of included types that the endpoint subscribes to, and the number examined.
+
+        If payloads are large, only the first part of the page is examined.
+        """
+        rules = RuleSet(0, [self._rule])
+        known = [(receipt, kind) for receipt, kind in page if kind is not None]
+        wanted = [receipt for receipt, kind in known if includes(kind) and rules.route(self._tenant, kind)]
+        unread: Sequence[UUID] = ()
+        if self._rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
+            events, unread = await read_events(self._connection, self._tenant, wanted)
+            wanted = [receipt for receipt, event in events.items() if self._rule.accepts(event)]
+        return wanted, [receipt for receipt, _ in page].index(unread[0]) if unread else len(page)
+
+    async def lock(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:
+        """Lock events, and return the `receipt_id`, delivery `id` and `history` of those that can be sent."""
+        if not receipts:
+            return []
+        connection, tenant, endpoint = self._connection, self._tenant, self._endpoint
+        if not self._dry_run:
+            await connection.execute(statements.text("lock_replayed_deliveries"), tenant, endpoint, receipts)
+            await connection.execute(statements.text("lock_receipts"), tenant, receipts)
+        days = [ids.day_of(receipt) for receipt in receipts]
+        rows: Sequence[asyncpg.Record] = await connection.fetch(
+            statements.text("delivery_histories"), tenant, endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX
+        )
+        return rows
+
+    async def queue(self, selected: Sequence[asyncpg.Record]) -> tuple[int, int]:
+        """Queue events that `lock` returned. Return the numbers of re-driven and of new deliveries."""
+        existing = [row["id"] for row in selected if row["id"]]
+        missing = [row["receipt_id"] for row in selected if not row["id"]]
+        if self._dry_run or not selected:
+            return len(existing), len(missing)
+        connection, tenant, endpoint = self._connection, self._tenant, self._endpoint
+        redriven, created = await self._redrive(existing), await self._create(missing)
+        await connection.execute(statements.text("mark_replayed"), tenant, redriven + created)
+        await connection.execute(statements.text("lock_endpoint_states"), tenant, [endpoint])
+        await connection.execute(statements.text("queue_behind_live"), tenant, [endpoint], redriven + created)
+        return len(redriven), len(created)
+
+    async def _redrive(self, deliveries: list[UUID]) -> list[UUID]:
+        rows = await self._connection.fetch(
+            statements.text("redrive_deliveries"), self._tenant, deliveries, "any", None
+        )
+        await self._connection.execute(
+            statements.text("reopen_receipts"),
+            self._tenant,
+            [row["receipt_id"] for row in rows],
+            [int(row["acked"]) for row in rows],
+            [int(row["discarded"]) for row in rows],
+        )
+        return [row["id"] for row in rows]
+
+    async def _create(self, receipts: list[UUID]) -> list[UUID]:
+        deliveries = [ids.delivery_id(receipt, self._entropy(ids.SIBLING_BYTES)) for receipt in receipts]
+        await self._connection.execute(
+            statements.text("insert_routed_deliveries"),
+            self._tenant,
+            deliveries,
+            receipts,
+            [self._endpoint] * len(receipts),
+            [ids.day_of(receipt) for receipt in receipts],
+        )
+        await self._connection.execute(statements.text("order_routed_deliveries"), self._tenant, deliveries)
+        await self._connection.execute(statements.text("expect_replayed"), self._tenant, receipts)
+        return deliveries

@@ -1,0 +1,260 @@
+"""Test recoveries through the API. The tests take the dispatcher's steps themselves."""
+
+import os
+from contextlib import suppress
+
+import asyncpg
+import pytest
+
+from relay.store.erasure.customers import CustomerDeletions
+from relay.store.maintenance.jobs import StepFailed
+from relay.store.recoveries.jobs import MAX_RUNNING
+from relay.store.recoveries.steps import RecoverySteps
+from relay.store.recoveries.task import RecoveryLimits
+from tests.api.harness import ENDPOINTS
+from tests.api.v1.test_disabled_periods import act, disable
+from tests.api.v1.test_ordering import claim as claim_ordered
+from tests.api.v1.test_ordering import drain
+from tests.api.v1.test_replays import pending
+from tests.support.consistency import assert_consistent
+from tests.support.failing import exhaust, fail, fail_for, gone, succeed
+
+PATH = "/v1/recoveries"
+SINCE = {"since": "2020-01-01"}
+SKIPPING = {"when_disabled": "skip", "disable_after_seconds": 60}
+TINY = RecoveryLimits(tenants=1, listed=3, page=2, poll_seconds=0, settle_seconds=0, max_failures=1)
+
+
+async def step(harness):
+    """Take one step of each kind, and return whether there was any."""
+    steps = RecoverySteps(harness.database, entropy=os.urandom, limits=TINY)
+    return [await steps.advance_recovery(), await steps.advance_task()] != [None, None]
+
+
+async def start(harness, query="", **fields):
+    reply = await harness.send("POST", PATH + query, SINCE | fields)
+    assert reply.status == 202, reply
+    return f"{PATH}/{reply.json()['id']}"
+
+
+async def finish(harness, path):
+    while await step(harness):
+        pass
+    assert (await harness.count("recovery_tasks"), await harness.count("replay_events")) == (0, 0)
+    return (await harness.get(path)).json()
+
+
+async def recover(harness, query="", **fields):
+    shown = await finish(harness, await start(harness, query, **fields))
+    assert (shown["status"], shown["progress"]) == ("done", 1)
+    return shown
+
+
+async def state(harness, endpoint):
+    return (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"]
+
+
+async def outage(harness, skipped=1, cause="failing", **options):
+    """Return a disabled endpoint, and its events: one dead letter, then those that it skipped."""
+    endpoint = await harness.create(**SKIPPING, **options)
+    return endpoint, [await disable(harness, endpoint, cause), *await harness.post_batch(skipped)]
+
+
+async def ordered_outage(harness):
+    endpoint = await harness.create(**SKIPPING, ordering="endpoint")
+    events = await harness.post_batch(4)
+    await fail(harness, *(await claim_ordered(harness)).values())
+    await fail_for(harness, 61)
+    return endpoint, events + await harness.post_batch(7)
+
+
+async def test_recovery_sends_exactly_what_the_outage_cost(harness):
+    await harness.post_event()
+    endpoint, missed = await outage(harness, 4, filter={"$not": {"data": {"type": "invoice.voided"}}})
+    await harness.send("DELETE", f"/v1/receipts/{missed.pop()['receipt_id']}/payload")
+    await harness.send("POST", "/v1/dead-letters/discard", {"receipt_id": missed.pop()["receipt_id"]})
+    await harness.post_event("invoice.voided")
+    await harness.send("POST", f"{ENDPOINTS}/{(await harness.create(name='other'))['id']}/test")
+    audited = await harness.count("audit")
+
+    counted = await recover(harness, dry_run=True)
+    assert (await state(harness, endpoint), await pending(harness, endpoint)) == ("disabled", {})
+    assert await harness.count("audit") == audited
+    done = await recover(harness)
+
+    for shown in (counted, done):
+        assert (shown["count"], shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (3, 1, 2, 1)
+    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+    assert await harness.count("audit where action = 'endpoint.resume'") == 1
+    assert (await recover(harness))["count"] == 0
+    await assert_consistent(harness.dsn)
+
+
+async def test_since_excludes_earlier_dead_letters_and_skipped_events(harness):
+    await outage(harness)
+    await harness.sql("select pg_sleep(0.002)")
+    assert (await recover(harness, since="2999-01-01"))["count"] == 0
+    assert (await recover(harness))["count"] == 2
+
+
+async def test_success_that_failed_when_resent_and_discarded_letter_are_not_sent(harness):
+    await harness.create()
+    await harness.post_event()
+    await exhaust(harness)
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    (delivery,) = (await harness.post_event())["deliveries"]
+    await succeed(harness)
+    await harness.send("POST", f"/v1/deliveries/{delivery['id']}/redrive")
+    await exhaust(harness)
+
+    shown = await recover(harness)
+    assert (shown["examined"], shown["count"]) == (2, 0)
+
+
+async def test_long_retry_delay_and_open_breaker_are_cut_short(harness):
+    await harness.create()
+    posted = await harness.post_event()
+    await fail(harness)
+    await harness.sql("update deliveries set due_at = now() + interval '5 hours'")
+    await harness.sql("update endpoint_state set breaker = 'open', opened_at = now(), cooldown_until = now() + '1h'")
+
+    assert (await recover(harness))["endpoints"]["probed"] == 1
+    assert (await harness.claim()).event_id == posted["event_id"]
+
+
+@pytest.mark.parametrize(("cause", "then"), [("manual", "disable"), ("failing", "disable"), ("failing", "pause")])
+async def test_endpoint_that_a_person_stopped_is_left_alone(harness, cause, then):
+    endpoint, _ = await outage(harness, cause=cause)
+    await act(harness, endpoint, then)
+    shown = await recover(harness, endpoint=endpoint["id"])
+    assert (shown["count"], shown["endpoints"]["left_alone"], await state(harness, endpoint)) == (0, 1, "disabled")
+
+
+@pytest.mark.parametrize(("cause", "count"), [("manual", 0), ("failing", 2), ("gone", 2)])
+async def test_past_period_is_recovered_unless_a_person_began_it(harness, cause, count):
+    endpoint, _ = await outage(harness, cause=cause)
+    await act(harness, endpoint, "resume")
+    assert (await recover(harness))["count"] == count
+
+
+async def test_endpoint_that_returned_410_must_be_named(harness):
+    endpoint, _ = await outage(harness, cause="gone")
+    assert (await recover(harness))["endpoints"]["left_alone"] == 1
+    assert (await recover(harness, endpoint=endpoint["name"]))["count"] == 2
+
+
+@pytest.mark.parametrize("recoveries", [1, 2])
+async def test_dead_skipped_and_live_events_arrive_once_in_journal_order(harness, recoveries):
+    _, events = await ordered_outage(harness)
+    for _ in range(recoveries):
+        await start(harness)
+    arrived = []
+
+    while await step(harness):
+        if len(events) < 14:
+            events.append(await harness.post_event())
+        arrived += await drain(harness)
+
+    assert arrived == [each["event_id"] for each in events]
+
+
+async def test_dead_letter_goes_ahead_of_the_delivery_that_has_the_turn(harness):
+    await harness.create(ordering="endpoint", on_dead_letter="skip")
+    events = await harness.post_batch(3)
+    for outcome in (exhaust, fail):
+        await outcome(harness, *(await claim_ordered(harness)).values())
+    await recover(harness)
+    assert await drain(harness) == [each["event_id"] for each in events]
+
+
+@pytest.mark.parametrize("action", ["cancel", "pause"])
+async def test_stopping_halfway_queues_no_more_and_releases_the_order(harness, action):
+    endpoint, events = await ordered_outage(harness)
+    path = await start(harness)
+    while not await pending(harness, endpoint):
+        assert await step(harness)
+    await (harness.send("DELETE", path) if action == "cancel" else act(harness, endpoint, action))
+
+    assert (await finish(harness, path))["status"] == {"cancel": "canceled", "pause": "done"}[action]
+    await act(harness, endpoint, "resume")
+    assert await drain(harness) == [each["event_id"] for each in events[:2]]
+
+
+async def test_endpoint_that_is_disabled_again_ends_its_part(harness):
+    endpoint, _ = await outage(harness)
+    path = await start(harness)
+    await step(harness)
+    await harness.post_event()
+    await gone(harness)
+    assert (await finish(harness, path))["endpoints"]["incomplete"] == 1
+    assert await state(harness, endpoint) == "disabled"
+
+
+async def test_list_waits_for_transactions_from_before_the_enabling(harness):
+    await outage(harness)
+    path = await start(harness)
+    async with harness.database.transaction() as earlier:
+        await earlier.execute("select rules from versions")
+        for _ in range(5):
+            await step(harness)
+        assert (await harness.get(path)).json()["examined"] == 0
+    assert (await finish(harness, path))["count"] == 2
+
+
+async def outages(harness, organization):
+    """Give two customers an outage each, and act as their organization."""
+    for uid in ("ada", "bob"):
+        organization.act_in(uid)
+        await outage(harness)
+    organization.act_in(None)
+
+
+async def test_tenant_parameter_selects_customers(harness, organization):
+    await outages(harness, organization)
+    for query, count in (("", 0), ("?tenant=ada", 2), ("?tenant=*", 4)):
+        assert (await recover(harness, query, dry_run=True))["count"] == count
+    path = await start(harness, include_customers=True)
+    assert (await finish(harness, path))["count"] == 4
+    organization.act_in("ada")
+    assert [(await harness.send(method, path)).status for method in ("GET", "DELETE")] == [404, 404]
+    assert (await harness.send("POST", f"{PATH}?tenant=*", SINCE)).status == 403
+
+
+async def test_stuck_customer_is_given_up_while_the_other_recovers(harness, organization):
+    await outages(harness, organization)
+    path = await start(harness, "?tenant=*")
+    while await harness.count("endpoints where status = 'disabled'"):
+        await step(harness)
+        await harness.sql("update recovery_tasks set next_step_at = 'infinity' where phase = 'list'")
+    errors = set()
+    holder = await asyncpg.connect(harness.dsn)
+    try:
+        await holder.execute("begin")
+        await holder.execute("select from deliveries where tenant = $1 for update", organization.customers["ada"])
+        while (shown := (await harness.get(path)).json())["status"] == "running":
+            errors.add(shown["last_error"])
+            await harness.sql("update recovery_tasks set next_step_at = now()")
+            with suppress(StepFailed):
+                await step(harness)
+    finally:
+        await holder.close()
+    assert any(errors)
+    assert (shown["count"], shown["endpoints"]["recovered"], shown["endpoints"]["incomplete"]) == (2, 1, 1)
+
+
+async def test_customer_that_is_deleted_meanwhile_gets_nothing(harness, organization):
+    await outages(harness, organization)
+    path = await start(harness, "?tenant=*")
+    while not (started := await harness.sql("select tenant from recovery_tasks")):
+        await step(harness)
+    await CustomerDeletions(harness.database).start(started[0]["tenant"])
+    assert (await finish(harness, path))["count"] == 2
+
+
+async def test_bad_input_and_too_many_recoveries_are_rejected(harness):
+    for body, status in (({}, 422), (SINCE | {"endpoint": ""}, 422), (SINCE | {"endpoint": "unknown"}, 404)):
+        assert (await harness.send("POST", PATH, body)).status == status
+    assert (await harness.send("POST", f"{PATH}?dry_run=true", SINCE)).code == "bad_filter"
+    for _ in range(MAX_RUNNING):
+        await start(harness)
+    assert (await harness.send("POST", PATH, SINCE)).code == "limit_reached"

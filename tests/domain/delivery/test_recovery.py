@@ -1,0 +1,12 @@
+from relay.domain.delivery.recovery import RecoveryCounts, may_enable
+
+
+def test_only_naming_an_endpoint_overrides_its_410():
+    causes = ("failing", "gone", "manual", None)
+    assert [each for each in causes if may_enable(each, is_named=False)] == ["failing"]
+    assert [each for each in causes if may_enable(each, is_named=True)] == ["failing", "gone"]
+
+
+def test_progress_counts_endpoints_and_events():
+    counts = RecoveryCounts(found=2, recovered=1, listed=8, examined=4, redriven=1, replayed=2)
+    assert (RecoveryCounts().progress, counts.progress, counts.queued) == (0, 0.5, 3)
