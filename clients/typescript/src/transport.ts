@@ -32,6 +32,11 @@ export class Transport {
 
   async call(call: Call): Promise<unknown> {
     const headers = this.#headers(call);
+    if (call.method === "GET" && headers.get("Relay-Tenant") === "*") {
+      // Reads take this value as a parameter, not as a header.
+      headers.delete("Relay-Tenant");
+      call = { ...call, target: `${call.target}${call.target.includes("?") ? "&" : "?"}tenant=*` };
+    }
     for (let failures = 0; ; failures++) {
       try {
         return await this.#attempt(call, headers);

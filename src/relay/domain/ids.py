@@ -76,6 +76,11 @@ def delivery_range(receipt: UUID) -> tuple[UUID, UUID]:
     return UUID(int=first), UUID(int=first | 0xFFFF_FFFF)
 
 
+def last_delivery_before(receipt: UUID) -> UUID:
+    """Return the highest delivery ID that an earlier receipt can have."""
+    return delivery_range(UUID(int=receipt.int - 1))[1]
+
+
 def first_at(timestamp: datetime) -> UUID:
     """Return the lowest ID that can be generated at or after `timestamp`, for searching by time.
 

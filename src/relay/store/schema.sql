@@ -1316,6 +1316,8 @@ CREATE INDEX endpoints_page ON public.endpoints USING btree (tenant, id) WHERE (
 
 CREATE INDEX endpoints_previous_secret ON public.endpoints USING btree (previous_secret_id) WHERE (previous_secret_id IS NOT NULL);
 
+CREATE INDEX endpoints_reference ON public.endpoints USING gin ((ARRAY[lower(name), uid, svix_id])) WITH (fastupdate=off);
+
 CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (removed_at IS NOT NULL);
 
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);

@@ -48,6 +48,15 @@ def events_arrive_or_have_a_true_reason(world):
                 yield f"the receipt of {event.id} is {state}, despite {shown}"
 
 
+def organization_lists_every_receipt_once(world):
+    rows = world.rows(None, "receipts", tenant="*", deliveries=0)
+    listed = sorted(row["receipt_id"] for row in rows)
+    own = {row["receipt_id"] for row in world.rows(None, "receipts", deliveries=0)}
+    expected = sorted(event.receipt for customer in world.customers for event in customer.events)
+    if [each for each in listed if each not in own] != expected:
+        yield f"tenant=* repeats a receipt, or differs in {(set(listed) - own) ^ set(expected)}"
+
+
 def nothing_else_arrives(world):
     for endpoint in world.all_endpoints.values():
         for event_id in endpoint.arrivals.keys() - {event.id for event in endpoint.deliveries}:
@@ -95,6 +104,7 @@ def verify_passes(world):
 AFTER_EACH_OPERATION = (only_operations_disable_endpoints,)
 AT_THE_END = (
     events_arrive_or_have_a_true_reason,
+    organization_lists_every_receipt_once,
     nothing_else_arrives,
     order_holds,
     only_erased_data_is_gone,

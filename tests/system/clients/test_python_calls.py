@@ -66,6 +66,8 @@ async def test_a_customer_from_sign_up_to_deletion(client, receiver):
     assert (await done(endpoints.secret(endpoint, tenant=uid)))["secret"] == rotated["secret"] != created["secret"]
 
     receipt = (await done(endpoints.test(endpoint, tenant=uid)))["receipt_id"]
+    assert (await done(client.receipts.get(receipt, tenant="*")))["tenant"] == customer["id"]
+    assert receipt in [each["receipt_id"] for each in await done(client.receipts.list(tenant="*"))]
     listed = await done(client.receipts.list(since=datetime(2020, 1, 1, tzinfo=UTC), tenant=uid))
     listed += [await done(client.receipts.get(receipt, tenant=uid))]
     assert [each["receipt_id"] for each in listed] == [receipt] * 2

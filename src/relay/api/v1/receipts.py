@@ -44,6 +44,7 @@ from relay.services.receipts.models import (
     ReceiptToRedrive,
 )
 from relay.services.receipts.service import ReceiptQuery
+from relay.services.search import client_for
 from relay.store.dead_letters.idempotency import RequestKey
 from relay.web.auth.caller import Permission
 from relay.web.problems import ErrorCode
@@ -61,6 +62,11 @@ Timeout = Annotated[
         description="Maximum time to wait, in seconds.",
         json_schema_extra={"example": 5},
     ),
+]
+
+Owner = Annotated[
+    str | None,
+    Query(description="Also look in this customer, by id or uid, or use `*` for all the tenants that you can act in."),
 ]
 
 # The sender chose the payload's content type, so browsers must not execute it.
@@ -82,8 +88,9 @@ async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query
 
 
 @router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.permission, ErrorCode.NOT_FOUND)
-async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
+async def get_receipt(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = None) -> ReceiptShown:
     """Retrieve an event's receipt."""
+    client = await client_for(client, receipt_id, tenant)
     return await service.get_receipt(client, receipt_id)
 
 
@@ -96,11 +103,16 @@ async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
     ErrorCode.OVERLOADED,
 )
 async def wait_for_receipt(
-    client: ApiClient, until_disconnected: UntilDisconnected, receipt_id: ReceiptId, timeout: Timeout = 30.0
+    client: ApiClient,
+    until_disconnected: UntilDisconnected,
+    receipt_id: ReceiptId,
+    timeout: Timeout = 30.0,
+    tenant: Owner = None,
 ) -> ReceiptShown:
     """Wait until a receipt closes. It closes when every delivery is acknowledged or discarded. After `timeout` seconds,
     the receipt is returned even if it is still open.
     """
+    client = await client_for(client, receipt_id, tenant)
     return await service.wait_for_receipt(client, receipt_id, timeout, until_disconnected)
 
 
@@ -115,8 +127,9 @@ async def wait_for_receipt(
         200: {"description": "The original payload.", "content": {"*/*": {"example": '{"type":"invoice.paid"}'}}}
     },
 )
-async def get_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
+async def get_payload(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = None) -> Response:
     """Download an event's payload. The bytes and the content type are exactly as they were sent."""
+    client = await client_for(client, receipt_id, tenant)
     payload = await service.get_payload(client, receipt_id)
     file = f'attachment; filename="{ids.write(ids.RECEIPT, receipt_id)}"'
     return Response(
@@ -125,8 +138,9 @@ async def get_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
 
 
 @router.operation("get_delivery", "GET /deliveries/{id}", service.get_delivery.permission, ErrorCode.NOT_FOUND)
-async def get_delivery(client: ApiClient, delivery_id: DeliveryId) -> DeliveryDetail:
+async def get_delivery(client: ApiClient, delivery_id: DeliveryId, tenant: Owner = None) -> DeliveryDetail:
     """Retrieve a delivery and its attempts."""
+    client = await client_for(client, delivery_id, tenant)
     return await service.get_delivery(client, delivery_id)
 
 

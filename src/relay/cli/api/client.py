@@ -149,7 +149,10 @@ def connect(
         headers["authorization"] = f"Bearer {key}"
     if tenant_header and settings.tenant is not None:
         if settings.tenant == ALL_TENANTS:
-            lists = "`relay endpoints list`, `relay dlq list`, `relay recover` and `relay audit`"
+            lists = (
+                "`relay receipt`, `relay deliveries ID`, "
+                "`relay endpoints list`, `relay dlq list`, `relay recover` and `relay audit`"
+            )
             raise CommandFailed(f"The tenant '*' works only with {lists}. Name one tenant.", WRONG_USAGE)
         headers["relay-tenant"] = settings.tenant
     with httpx.Client(

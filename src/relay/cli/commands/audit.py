@@ -56,7 +56,7 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
             rows,
             wrappable=("details",),
             optional=(*optional, "subject", "name", "details"),
-            shorten=("tenant", "actor", "name", "details"),
+            shorten=("actor", "name", "details"),
             omit=("subject", "details", "name"),
         ),
     )

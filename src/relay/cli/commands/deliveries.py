@@ -20,6 +20,7 @@ from relay.cli.output.endpoints import endpoint_path
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.web.story.limits import deferral_reason, wait_reason
 
 DELIVERY_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
@@ -40,14 +41,18 @@ _OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow"
 def command(streams: Streams, of: str, wanted: str | None, limit: int | None) -> None:
     """List an endpoint's deliveries, newest first, or show one delivery with its attempts.
 
-    ENDPOINT is an endpoint's ID or name. DELIVERY_ID is the UUID sent in the Relay-Delivery-Id header.
+    ENDPOINT is an endpoint's ID or name. DELIVERY_ID is the UUID sent in the Relay-Delivery-Id header. Use
+    --tenant '*' to look for it in all customers.
     """
-    with connect(read_settings()) as relay:
-        if DELIVERY_ID.fullmatch(of):
-            if wanted is not None:
-                raise click.UsageError("--status applies only when listing an endpoint's deliveries.")
-            _show(relay.call("GET", f"/v1/deliveries/{of}"), streams)
-            return
+    settings = read_settings()
+    if DELIVERY_ID.fullmatch(of):
+        if wanted is not None:
+            raise click.UsageError("--status applies only when listing an endpoint's deliveries.")
+        everywhere = settings.tenant == ALL_TENANTS
+        with connect(settings, tenant_header=not everywhere) as relay:
+            _show(relay.call("GET", f"/v1/deliveries/{of}{'?tenant=*' if everywhere else ''}"), streams)
+        return
+    with connect(settings) as relay:
         deliveries = fetch_list(relay, f"{endpoint_path(relay, of)}/deliveries", {"status": wanted}, limit, streams)
     if streams.json:
         streams.document(deliveries)

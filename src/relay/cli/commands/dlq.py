@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, TypeVar
 import click
 
 from relay.cli.api.client import ApiClient, connect
+from relay.cli.api.customers import TENANT_COLUMNS, with_customers
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
@@ -116,6 +117,8 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
     everywhere = settings.tenant == ALL_TENANTS
     with connect(settings, tenant_header=not everywhere) as relay:
         letters = fetch_list(relay, PATH, {**filters, "tenant": ALL_TENANTS if everywhere else None}, limit, streams)
+        if everywhere and not streams.json:
+            letters = with_customers(relay, letters)
     if streams.json:
         streams.document(letters)
         return
@@ -124,7 +127,7 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
         return
     columns = ("dead at", "receipt", "delivery", "consumer", "type", "reason", "attempts", "last error")
     names = ("dead_at", "receipt_id", "delivery_id", "consumer", "type", "reason", "attempts", "last_error")
-    first = ("tenant",) if everywhere else ()
+    first = TENANT_COLUMNS if everywhere else ()
     rows = [[letter[name] for name in (*first, *names)] for letter in letters]
     show(
         streams,
@@ -133,7 +136,7 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
             rows,
             wrappable=("last error",),
             optional=columns[2:],
-            shorten=("tenant", "consumer", "type", "last error"),
+            shorten=("customer", "consumer", "type", "last error"),
             omit=("delivery", "attempts", "dead at", "last error", "type"),
         ),
     )

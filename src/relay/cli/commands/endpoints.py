@@ -11,6 +11,7 @@ from typing import Any
 import click
 
 from relay.cli.api.client import connect
+from relay.cli.api.customers import TENANT_COLUMNS, with_customers
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.rotation import check_overlap
 from relay.cli.errors import CommandFailed
@@ -51,6 +52,8 @@ def list_all(streams: Streams) -> None:
     everywhere = settings.tenant == ALL_TENANTS
     with connect(settings, tenant_header=not everywhere) as relay:
         endpoints = list(relay.pages(PATH, {"tenant": ALL_TENANTS if everywhere else None}))
+        if everywhere and not streams.json:
+            endpoints = with_customers(relay, endpoints)
     if streams.json:
         streams.document(endpoints)
     elif not endpoints:
@@ -58,10 +61,11 @@ def list_all(streams: Streams) -> None:
             "No endpoints yet. Add one with: relay endpoints add https://example.com/hooks --event-type 'invoice.*'"
         )
     else:
-        first = ("tenant",) if everywhere else ()
+        first = TENANT_COLUMNS if everywhere else ()
         rows = [
             (
-                *(each[name] or "(pull)" for name in (*first, "id", "name", "url")),
+                *(each[name] for name in (*first, "id", "name")),
+                each["url"] or "(pull)",
                 ", ".join(each["event_types"]),
                 state_text(each),
             )
@@ -72,7 +76,7 @@ def list_all(streams: Streams) -> None:
             table(
                 (*first, "id", "name", "url", "events", "state"),
                 rows,
-                shorten=("tenant", "name", "url", "events", "state"),
+                shorten=("customer", "name", "url", "events", "state"),
                 omit=("events",),
             ),
         )

@@ -15,16 +15,19 @@ from urllib.parse import quote, urlencode
 import click
 
 from relay.cli.api.client import ApiClient, ApiError, connect
+from relay.cli.api.customers import TENANT_COLUMNS, with_customers
 from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import FiniteFloat, example, json_option, text_option
 from relay.cli.input.settings import read_settings
+from relay.cli.input.tenant import select_tenant
 from relay.cli.output.blocked import MAX_ENDPOINTS, CommandHints, blocked_notes, find_endpoint
 from relay.cli.output.receipts import is_settled, receipts_table, timeline_line
 from relay.cli.output.story import ReceiptView
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.web.story.explanation import explain, no_route_reason
 from relay.web.story.limits import PAUSED
 from relay.web.story.stages import timeline_deliveries
@@ -71,7 +74,8 @@ def command(
 ) -> None:
     """Show an event's receipt. Without ID, list receipts, newest first.
 
-    ID is a receipt ID or an event ID. If several events have that ID, the newest is shown.
+    ID is a receipt ID or an event ID. If several events have that ID, the newest is shown. Use --tenant '*' to include
+    all customers.
 
     A receipt shows the event's progress, a timeline of attempts for each endpoint, and the reason for any delay.
 
@@ -84,38 +88,46 @@ def command(
         raise click.UsageError("Filters apply only when listing receipts. Omit the ID or the filters.")
     if receipt_id is not None and receipt_id.startswith("rcp_") and "/" in receipt_id:
         raise click.UsageError("A receipt ID cannot contain a slash. Pass only the ID, or use --event-id.")
-    with connect(read_settings()) as relay:
+    settings = read_settings()
+    scope = {"tenant": ALL_TENANTS} if settings.tenant == ALL_TENANTS else {}
+    with connect(settings, tenant_header=not scope) as relay:
         if receipt_id is None:
-            _list(relay, streams, limit, filters)
+            _list(relay, streams, limit, filters, scope)
             return
-        receipt = _find(relay, receipt_id, streams)
+        receipt = _find(relay, receipt_id, streams, scope)
+    if scope:
+        select_tenant(receipt["tenant"])
+    with connect(read_settings()) as relay:
         if watch:
             _watch(relay, receipt, streams, timeout)
         else:
             _show(relay, receipt, streams)
 
 
-def _find(relay: ApiClient, reference: str, streams: Streams) -> dict[str, Any]:
+def _find(relay: ApiClient, reference: str, streams: Streams, scope: dict[str, str]) -> dict[str, Any]:
     """Return the receipt with this ID, or else that of the newest event with this ID."""
+    suffix = f"?{urlencode(scope)}" if scope else ""
     try:
         if _RECEIPT_ID.fullmatch(reference):
-            return dict(relay.call("GET", f"{PATH}/{reference}"))
+            return dict(relay.call("GET", f"{PATH}/{reference}{suffix}"))
     except ApiError as error:
         if error.status != NOT_FOUND:
             raise
     is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
-    query = {"event_id": reference, "limit": 2, "deliveries": 0}
+    query = {"event_id": reference, "limit": 2, "deliveries": 0, **scope}
     found = relay.call("GET", f"{PATH}?{urlencode(query)}")["data"] if is_event_id else []
     if len(found) > 1:
         streams.note("Several events have this ID. This is the newest. List them with `relay receipt --event-id`.")
     if not found and "/" in reference:  # Even when encoded, a slash would select a different route.
         raise click.UsageError("No event has this ID, and a receipt ID cannot contain a slash. Pass only the ID.")
     # Without a match, the API reports that the receipt was not found.
-    return dict(relay.call("GET", f"{PATH}/{quote(found[0]['receipt_id'] if found else reference, safe='')}"))
+    return dict(relay.call("GET", f"{PATH}/{quote(found[0]['receipt_id'] if found else reference, safe='')}{suffix}"))
 
 
-def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
-    receipts = fetch_list(relay, PATH, filters, limit, streams)
+def _list(
+    relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None], scope: dict[str, str]
+) -> None:
+    receipts = fetch_list(relay, PATH, {**filters, **scope}, limit, streams)
     if streams.json:
         streams.document(receipts)
     elif not receipts:
@@ -124,6 +136,8 @@ def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[s
             if any(filters.values())
             else f"No receipts yet. Send an event with `{suggest('send', 'invoice.paid')}`."
         )
+    elif scope:
+        show(streams, receipts_table(with_customers(relay, receipts), TENANT_COLUMNS))
     else:
         show(streams, receipts_table(receipts))
 

@@ -37,6 +37,11 @@ def add_tenant_option(command: click.Command) -> None:
         command.params.append(tenant_option())
 
 
+def select_tenant(tenant: str) -> None:
+    """Continue as if `--tenant` had this value."""
+    click.get_current_context().meta[_KEY] = tenant
+
+
 def selected_tenant() -> str | None:
     """Return the value of `--tenant`, if it was given."""
     ctx = click.get_current_context(silent=True)

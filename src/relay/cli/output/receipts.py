@@ -5,7 +5,7 @@ receipt in full.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from rich.console import RenderableType
@@ -37,10 +37,12 @@ def _outcome(receipt: Receipt) -> str:
     return str(receipt["outcome"] or "").removeprefix("closed_")
 
 
-def receipts_table(receipts: Iterable[Receipt]) -> RenderableType:
-    columns = ("received", "receipt", "type", "deliveries", "state", "not delivered")
+def receipts_table(receipts: Iterable[Receipt], first: Sequence[str] = ()) -> RenderableType:
+    """Build the table of receipts. `first` names the fields to show before the usual columns."""
+    columns = (*first, "received", "receipt", "type", "deliveries", "state", "not delivered")
     rows = [
         (
+            *(each[name] for name in first),
             each["received_at"],
             each["receipt_id"],
             each["type"],

@@ -270,6 +270,7 @@ class DeliveryDetail(BaseModel):
     """A delivery and all of its attempts, oldest first."""
 
     id: DeliveryText
+    tenant: str = Field(examples=["acct_default"])
     receipt_id: ReceiptText
     event_id: str | None = Field(None, examples=["invoice-4711-paid"])
     type: str | None = Field(None, description="The event's type.", examples=["invoice.paid"])

@@ -16,6 +16,7 @@ from relay.domain.auth.portal import TEST_SOURCE
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
     CONSUMER_HELP,
+    TENANT_HELP,
     TYPE_HELP,
     Consumer,
     EventId,
@@ -70,6 +71,7 @@ class ReceiptQuery(PageQuery):
     until: TimestampInput | None = Field(
         None, description="Only events received before this RFC 3339 time or UTC date."
     )
+    tenant: FilterText | None = Field(None, description=TENANT_HELP)
     deliveries: int = Field(
         MAX_DELIVERIES, ge=0, le=MAX_DELIVERIES, description="Maximum number of deliveries to include per receipt."
     )
@@ -95,9 +97,10 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
     listing = paging.Paginator("receipts", paging.BY_ID, (*bound_to, *filter(None, [params.search])))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    async with known_consumer(ctx, params.consumer):
+    tenant = await ctx.resolve_tenants(params.tenant)
+    async with known_consumer(ctx, params.consumer, tenant if isinstance(tenant, str) else None):
         page = await ctx.deps.history.receipts(
-            ctx.tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
+            tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
         )
     return ReceiptPage(
         data=[_show(ctx, receipt) for receipt in page.items],
@@ -156,7 +159,9 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
         raise not_found("delivery")
     attempts = await ctx.deps.receipts.attempts(delivery)
     event = await ctx.deps.receipts.event_of(ctx.tenant, delivery)
-    return show_delivery(delivery, event, attempts, await reconstruct_requests(ctx.deps, delivery, event, attempts))
+    return show_delivery(
+        ctx.tenant, delivery, event, attempts, await reconstruct_requests(ctx.deps, delivery, event, attempts)
+    )
 
 
 @command(Scope.INGEST)

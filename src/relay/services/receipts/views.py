@@ -71,6 +71,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
 
 
 def show_delivery(
+    tenant: str,
     view: DeliveryView,
     event: DeliveryEvent | None,
     attempts: Sequence[AttemptView],
@@ -81,6 +82,7 @@ def show_delivery(
         fields["last_error"] = mask_error(fields["last_error"], url)
     return DeliveryDetail(
         **fields,
+        tenant=tenant,
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
         event_id=event and event.event_id,
         type=event and event.type,

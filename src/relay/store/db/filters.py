@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
+from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import ALL
 from relay.store.db import statements
@@ -39,6 +40,14 @@ class ReceiptFilter:
     until: datetime | None = None
     failed: bool = False
     search: str | None = None
+
+    def event_arguments(self) -> dict[str, object]:
+        """Return the named arguments of a filter by event id. An id that Relay generated contains its receipt's id."""
+        try:
+            receipt = ids.parse(ids.EVENT, self.event_id or "")
+        except ids.InvalidId:
+            receipt = None
+        return {"event_id": self.event_id, "event_receipt": receipt}
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,17 +6,21 @@ The filters determine which index is scanned. Each page comes from one snapshot.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.store.auth.small_organizations import customers_if_few
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
 from relay.store.history import search
+from relay.store.history.all_tenants import AllTenantsScan
+from relay.store.history.lookup import Lookup
 from relay.store.history.receipts import (
     DeliveryView,
     PastGeneration,
@@ -50,10 +54,11 @@ class History:
 
     def __init__(self, database: Database) -> None:
         self._database = database
+        self.lookup = Lookup(database)
 
     async def receipts(
         self,
-        tenant: str,
+        tenant: str | AllTenants,
         filters: ReceiptFilter,
         *,
         before: UUID = NEWEST,
@@ -63,21 +68,30 @@ class History:
     ) -> Page[ReceiptView, UUID]:
         """List the tenant's receipts older than `before`, with up to `deliveries` deliveries each.
 
-        Raise `UnknownConsumer` if the filter names an unknown endpoint.
+        Raise `UnknownConsumer` if the filter names an unknown endpoint. Across tenants, such a name matches nothing.
         """
         first = ids.first_at(filters.since) if filters.since else OLDEST
         before = min(before, ids.first_at(filters.until)) if filters.until else before
+        endpoints: Collection[UUID] | None
+        windows: Sequence[int] = WINDOWS
         async with self._database.snapshot() as connection:
-            endpoints = await endpoints_named(connection, tenant, filters.consumer)
-            plan = _choose_scan(filters, endpoints)
-            scan = _window_scan(connection, plan, tenant, first)
-            windows: Sequence[int] = (limit + 1,) if plan.arguments == _NO_FILTERS else WINDOWS
+            if isinstance(tenant, str):
+                endpoints = await endpoints_named(connection, tenant, filters.consumer)
+                plan = _choose_scan(filters, endpoints)
+                scan, tenants = _window_scan(connection, plan, tenant, first), {tenant}
+                if plan.arguments == _NO_FILTERS:
+                    windows = (limit + 1,)
+            else:
+                customers = await customers_if_few(connection, tenant.organization)
+                scan = across = AllTenantsScan(connection, tenant.organization, customers, filters, first)
+                # Both sets grow as the scan runs.
+                tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
             if filters.failed:
                 scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
             if filters.search is not None:
                 scan, windows = search.only_containing(scan, connection, filters.search, search_bytes), search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
-            return Page(await _load(connection, tenant, page.items, deliveries), page.next)
+            return Page(await _load(connection, tenants, page.items, deliveries), page.next)
 
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
@@ -99,7 +113,7 @@ def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanP
     match = type_match(filters.type)
     common = {"open": filters.open, **match.arguments()}
     if filters.event_id is not None:
-        event = {"event_id": filters.event_id, "event_receipt": _receipt_of(filters.event_id)}
+        event = filters.event_arguments()
         arguments = {**common, **event, "endpoints": endpoints or [], "any_endpoint": endpoints is None}
         return _ScanPlan("walk_receipts_of_event", arguments)
     if endpoints is not None:
@@ -111,22 +125,13 @@ def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanP
     return _ScanPlan("walk_receipts", common)
 
 
-def _receipt_of(event_id: str) -> UUID | None:
-    """Return the receipt id that a Relay-generated event id was derived from, or None for other event ids."""
-    try:
-        return ids.parse(ids.EVENT, event_id)
-    except ids.InvalidId:
-        return None
-
-
 def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UUID) -> WindowScan[UUID]:
     async def read(before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
         if before <= first:
             return None, ()
         arguments = plan.arguments
         if plan.over_deliveries:
-            # Add the highest delivery id that a receipt before the cursor can have.
-            arguments = {**arguments, "last_delivery": ids.delivery_range(UUID(int=before.int - 1))[1]}
+            arguments = {**arguments, "last_delivery": ids.last_delivery_before(before)}
         row = await connection.fetchrow(
             *statements.bind(
                 plan.statement, tenant=tenant, before_id=before, from_id=first, window=window, limit=limit, **arguments
@@ -139,15 +144,17 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
 
 
 async def _load(
-    connection: Connection, tenant: str, receipts: Sequence[UUID], max_deliveries: int
+    connection: Connection, tenants: Collection[str], receipts: Sequence[UUID], max_deliveries: int
 ) -> tuple[ReceiptView, ...]:
     if not receipts:
         return ()
-    rows = await connection.fetch(statements.text("show_receipts"), tenant, receipts)
+    rows = await connection.fetch(statements.text("show_receipts"), tenants, receipts)
     if not max_deliveries:
         return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for row in await connection.fetch(statements.text("show_deliveries_of_receipts"), tenant, receipts, max_deliveries):
+    for row in await connection.fetch(
+        statements.text("show_deliveries_of_receipts"), tenants, receipts, max_deliveries
+    ):
         deliveries[row["receipt_id"]].append(delivery_view(row))
     receipt_by_delivery = {delivery.id: receipt for receipt, views in deliveries.items() for delivery in views}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)

@@ -153,7 +153,7 @@ select f.id as floor,
 from floor f;
 
 -- name: show_receipts
--- parameters: tenant, receipts uuid[]
+-- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, journal_pkey
 select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.reason::text as reason,
        r.outcome::text as outcome, r.closed_at, r.unrouted_at, r.routed_at, j.event_id, j.type, j.schema, j.tenant,
@@ -163,16 +163,16 @@ select r.id, r.rules_version, r.expected, r.acked, r.discarded, r.redriven, r.re
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 cross join lateral (select * from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0) j
-where r.tenant = $1 and r.void_at is null
+where r.tenant = any ($1::text[]) and r.void_at is null
 order by r.id desc;
 
 -- name: show_deliveries_of_receipts
--- parameters: tenant, receipts uuid[], max per receipt
+-- parameters: tenants text[], receipts uuid[], max per receipt
 -- index: deliveries_pkey
 select d.* from unnest($2::uuid[]) as r (id)
 cross join lateral (
     select s.* from shown_deliveries s
-    where s.tenant = $1 and s.receipt_id = r.id
+    where s.tenant = any ($1::text[]) and s.receipt_id = r.id
       and s.id between overlay(r.id::text placing '00000000' from 29)::uuid
                    and overlay(r.id::text placing 'ffffffff' from 29)::uuid
     order by s.id limit $3

@@ -7,7 +7,7 @@ events and payload bytes, and its cursor continues from there.
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from uuid import UUID
 
 from relay.store.db import statements
@@ -21,7 +21,7 @@ MAX_BYTES = 4 * 1024 * 1024
 """A page's search stops after the payload that reaches this total."""
 
 
-def only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: list[UUID] | None) -> WindowScan[UUID]:
+def only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None) -> WindowScan[UUID]:
     """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:

@@ -37,6 +37,8 @@ assert.equal((await relay.endpoints.resume(id, options)).state, "active");
 const { receipt_id } = await relay.endpoints.test(id, { type: "orders/create" }, options);
 assert.equal((await relay.receipts.get(receipt_id, options)).type, "orders/create");
 assert.equal((await all(relay.receipts.list({ type: "orders/create" }, options))).length, 1);
+assert.equal((await relay.receipts.get(receipt_id, { tenant: "*" })).tenant, customer.id);
+assert.equal((await all(relay.receipts.list({ type: "orders/create" }, { tenant: "*" }))).length, 1);
 
 await relay.endpoints.delete(id, options);
 assert.deepEqual(await all(relay.endpoints.list({}, options)), []);

@@ -1,0 +1,32 @@
+"""Name the customers in a list that spans tenants."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from http import HTTPStatus
+from typing import Any
+
+from relay.cli.api.client import ApiClient, ApiError
+
+TENANT_COLUMNS = ("customer", "tenant")
+"""The first columns of such a list. Never shorten `tenant`, which users paste into `--tenant`."""
+
+MAX_NAMED = 200
+"""Maximum number of customers to name. Each takes one request."""
+
+
+def with_customers(relay: ApiClient, rows: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """Add `customer` to each row: its tenant's uid, or its name if it has none."""
+    tenants = list(dict.fromkeys(row["tenant"] for row in rows))
+    names = {tenant: _name(relay, tenant) for tenant in tenants[:MAX_NAMED]}
+    return [{**row, "customer": names.get(row["tenant"], "")} for row in rows]
+
+
+def _name(relay: ApiClient, tenant: str) -> str:
+    try:
+        found = relay.call("GET", f"/v1/tenants/{tenant}")
+    except ApiError as error:
+        if error.status != HTTPStatus.NOT_FOUND:
+            raise
+        return "(deleted)"
+    return str(found["uid"] or found["name"])

@@ -1,0 +1,97 @@
+"""Find receipts, endpoints and customers in all the tenants that the caller can act in."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.tenants import ALL_TENANTS, AllTenants
+from relay.domain.svix import ids as svix_ids
+from relay.services.context import Client, Context, query
+from relay.services.credentials.tenants import visible_tenant
+from relay.store.db.filters import ReceiptFilter
+from relay.store.history.lookup import Located, TenantLabel
+from relay.web.problems import Problem, ProblemError
+
+MAX_MATCHES = 20
+"""Maximum number of matches of each kind."""
+
+
+@dataclass(frozen=True, slots=True)
+class Matches:
+    """The results of a search."""
+
+    tenants: Sequence[str] = ()
+    resources: Sequence[Located] = ()
+
+
+@query()
+async def search(ctx: Context, text: str) -> Matches:
+    """Find an id that Relay generated, or else everything that users gave this id, uid or name."""
+    if (located := await _locate(ctx, text)) is not None:
+        return Matches(resources=[located])
+    within = visible_tenant(ctx)
+    tenants, endpoints, events = await asyncio.gather(
+        _find_tenants(ctx, text),
+        ctx.deps.history.lookup.endpoints(within, text, limit=MAX_MATCHES),
+        ctx.deps.history.receipts(AllTenants(within), ReceiptFilter(event_id=text), limit=MAX_MATCHES, deliveries=0),
+    )
+    receipts = [Located("receipt", each.id, each.tenant, each.type) for each in events.items]
+    return Matches(tenants, [*endpoints, *receipts])
+
+
+@query()
+async def locate(ctx: Context, text: str) -> Located | None:
+    """Find the receipt or endpoint for an id that Relay generated."""
+    return await _locate(ctx, text)
+
+
+@query()
+async def label_tenants(ctx: Context, tenants: Collection[str]) -> dict[str, TenantLabel]:
+    return await ctx.deps.history.lookup.labels(visible_tenant(ctx), tenants)
+
+
+@query(portal=True)
+async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client:
+    """Return a client in the tenant that has a receipt or delivery, if `tenant` is `*` or names that tenant.
+
+    Otherwise the caller stays in its current tenant, so other tenants' resources return 404.
+    """
+    unchanged = Client(ctx.deps, ctx.caller, ctx.selected_tenant)
+    located = None if tenant is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), resource)
+    if located is None or located.tenant == ctx.tenant:
+        return unchanged
+    owner = await ctx.deps.tenants.get(located.tenant)
+    if owner is None or tenant not in (ALL_TENANTS, owner.id, owner.config.uid):
+        return unchanged
+    caller = (await ctx.deps.authenticator.switch(ctx.caller, [owner.id]))[owner.id]
+    if isinstance(caller, Problem):
+        raise ProblemError(caller)
+    return Client(ctx.deps, caller, owner.id)
+
+
+async def _locate(ctx: Context, text: str) -> Located | None:
+    wanted = _uuid_in(text)
+    return None if wanted is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), wanted)
+
+
+def _uuid_in(text: str) -> UUID | None:
+    """Parse the id of a receipt, event, endpoint or delivery, in Relay's format or Svix's."""
+    for prefix in (ids.RECEIPT, ids.EVENT, ids.ENDPOINT):
+        with suppress(ValueError):
+            return UUID(text.removeprefix(prefix))
+    return svix_ids.decode(svix_ids.MESSAGE, text) or svix_ids.decode(svix_ids.ENDPOINT, text)
+
+
+async def _find_tenants(ctx: Context, text: str) -> list[str]:
+    """Return the tenant with this id or uid, or else those whose name, uid or id contains the text."""
+    within = visible_tenant(ctx)
+    for reference in svix_ids.customer_references(text):
+        found = await ctx.deps.tenants.get(reference, ctx.tenant)
+        if found is not None and (within is None or within in (found.id, found.config.parent)):
+            return [found.id]
+    return [each.id for each in await ctx.deps.tenants.page(within, search=text, after="", limit=MAX_MATCHES)]

@@ -1,0 +1,70 @@
+"""Scan the receipts of an organization and its customers.
+
+No index orders receipts by organization, because it would slow down every append. A scan therefore collects candidates
+from the narrowest index available, and then checks their tenants and the filters.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from uuid import UUID
+
+from relay.domain import ids
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.db.filters import ReceiptFilter, type_match
+
+MAX_MERGED = 25_000
+"""Maximum number of entries that one batch reads from an index, shared equally by a small organization's tenants."""
+
+
+@dataclass(slots=True)
+class AllTenantsScan:
+    """A `WindowScan` down to the receipt `first`. `customers` is None unless the organization is small.
+
+    The scan collects the `tenants` of its matches, and their `endpoints` that have the name in the filter.
+    """
+
+    connection: Connection
+    organization: str | None
+    customers: Sequence[str] | None
+    filters: ReceiptFilter
+    first: UUID
+    max_merged: int = MAX_MERGED
+    tenants: set[str] = field(default_factory=set)
+    endpoints: set[UUID] = field(default_factory=set)
+
+    async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+        if before <= self.first:
+            return None, ()
+        statement, arguments = self._choose_index(before, window)
+        (candidates,) = await self.connection.fetch(
+            *statements.bind(statement, before_id=before, from_id=self.first, window=window, **arguments)
+        )
+        rows = await self.connection.fetch(
+            *statements.bind(
+                "matching_candidates",
+                receipts=candidates["found"],
+                organization=self.organization,
+                limit=limit,
+                open=self.filters.open,
+                consumer=self.filters.consumer,
+                **type_match(self.filters.type).arguments(),
+            )
+        )
+        for row in rows:
+            self.tenants.add(row["tenant"])
+            self.endpoints.update(row["endpoints"] or ())
+        return candidates["floor"], [row["id"] for row in rows]
+
+    def _choose_index(self, before: UUID, window: int) -> tuple[str, dict[str, object]]:
+        if self.filters.event_id is not None:
+            return "candidate_receipts_of_event", {"organization": self.organization, **self.filters.event_arguments()}
+        if self.customers is None:
+            return "candidate_receipts", {}
+        tenants = [self.organization, *self.customers]
+        merge = {"tenants": tenants, "share": min(window, self.max_merged // len(tenants))}
+        if self.filters.open:
+            return "candidate_open_receipts_of_tenants", {**merge, "last_delivery": ids.last_delivery_before(before)}
+        return "candidate_receipts_of_tenants", merge

@@ -1,0 +1,120 @@
+-- Receipts of an organization and its customers, or of every tenant if the organization is null.
+--
+-- Each candidate_* statement scans from `before_id` (exclusive) down to `from_id` (inclusive) and returns one row.
+-- `found` holds about `window` receipts, newest first. `floor` is the cursor for the next scan, or null at the end.
+
+-- name: candidate_receipts
+-- parameters: before_id, from_id, window
+-- index: receipts_pkey
+select s.found[$window::integer] as floor, s.found from (
+    select array(select r.id from receipts r where r.id < $before_id::uuid and r.id >= $from_id::uuid
+                 order by r.id desc limit $window::integer) as found
+    offset 0
+) s;
+
+-- name: candidate_receipts_of_event
+-- parameters: before_id, from_id, window, organization, event_id, event_receipt
+-- index: receipts_event, tenants_of_parent
+-- Probe the index once for each tenant. It omits Relay-generated event ids, which contain their `event_receipt`.
+select s.found[$window::integer] as floor, s.found from (
+    select array(
+        select n.id from (
+            select r.id from receipts r
+            where r.tenant = any (array(
+                      select t.id from tenants t where t.parent <> '' and t.parent = $organization::text
+                      union all
+                      select t.id from tenants t where $organization is null))
+              and r.event_id = $event_id::text and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
+            union all
+            select r.id from receipts r
+            where r.tenant = $organization and r.event_id = $event_id
+              and r.event_id <> 'evt_' || replace(r.id::text, '-', '')
+            union all
+            select r.id from receipts r where r.id = $event_receipt::uuid and event_id_of(r.id, r.event_id) = $event_id
+            offset 0
+        ) n
+        where n.id < $before_id::uuid and n.id >= $from_id::uuid order by n.id desc limit $window::integer) as found
+    offset 0
+) s;
+
+-- name: candidate_receipts_of_tenants
+-- parameters: before_id, from_id, window, tenants, share
+-- index: receipts_page
+-- Merge up to `share` receipts of each tenant. The scan ends where the first tenant uses up its share.
+with seen as materialized (
+    select r.id, r.n from unnest($tenants::text[]) as t (id)
+    cross join unnest(array(
+        select r0.id from receipts r0
+        where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
+        order by r0.tenant desc, r0.id desc limit $share::bigint
+    )) with ordinality as r (id, n)
+    order by r.id desc limit $window::bigint
+), floor as materialized (
+    select greatest((select s.id from seen s where s.n = $share order by s.id desc limit 1),
+                    (select s.id from seen s order by s.id desc offset $window - 1)) as id
+)
+select f.id as floor, array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found
+from floor f;
+
+-- name: candidate_open_receipts_of_tenants
+-- parameters: before_id, from_id, window, tenants, share, last_delivery
+-- index: deliveries_owed, deliveries_leased, receipts_unrouted_page or receipts_unrouted, receipts_pkey
+-- Merge the tenants' unfinished deliveries and unrouted events in the same way. A delivery id differs from its receipt
+-- id only in the last eight hex digits.
+with seen as materialized (
+    select overlay(u.id::text placing '00000000' from 29)::uuid as id, u.n from (
+        select d.id, d.n from unnest($tenants::text[]) as t (id)
+        cross join unnest(array(
+            select d0.id from deliveries d0
+            where (d0.tenant, d0.id) <= (t.id, $last_delivery::uuid) and (d0.tenant, d0.id) >= (t.id, $from_id::uuid)
+              and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null and d0.lease_token is null
+            order by d0.tenant desc, d0.id desc limit $share::bigint
+        )) with ordinality as d (id, n)
+        union all
+        select r.id, r.n from unnest($tenants::text[]) as t (id)
+        cross join unnest(array(
+            select r0.id from receipts r0
+            where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
+              and r0.unrouted_at is not null
+            order by r0.tenant desc, r0.id desc limit $share
+        )) with ordinality as r (id, n)
+        union all
+        select d.id, 0 from leased_between($from_id, $last_delivery) d where d.tenant = any ($tenants)
+        order by id desc limit $window::bigint
+    ) u
+), floor as materialized (
+    select greatest((select s.id from seen s where s.n = $share order by s.id desc limit 1),
+                    (select s.id from seen s order by s.id desc offset $window - 1)) as id
+)
+select f.id as floor,
+       array(select distinct r.id from seen s
+             cross join lateral (
+                 select r0.id from receipts r0
+                 where r0.id between s.id and overlay(s.id::text placing 'ffffffff' from 29)::uuid offset 0
+             ) r
+             where r.id < $before_id and s.id >= coalesce(f.id, $from_id) order by r.id desc) as found
+from floor f;
+
+-- name: matching_candidates
+-- parameters: receipts, organization, limit, open, exact_type, type_like, consumer
+-- index: receipts_pkey, tenants_pkey, deliveries_pkey, endpoints_pkey
+-- Return the candidates that belong to the organization and match the filters, with their endpoints of that name.
+select r.id, r.tenant, named.endpoints
+from unnest($receipts::uuid[]) with ordinality as w (id, n)
+cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
+cross join lateral (
+    select array_agg(d.endpoint_id) as endpoints from (
+        select d0.endpoint_id, d0.receipt_id from deliveries d0
+        where $consumer::text is not null
+          and d0.id between overlay(r.id::text placing '00000000' from 29)::uuid
+                        and overlay(r.id::text placing 'ffffffff' from 29)::uuid
+        order by d0.id offset 0
+    ) d
+    where d.receipt_id = r.id and (select e.name from endpoints e where e.id = d.endpoint_id) = $consumer
+) named
+where r.void_at is null and ($open::boolean is null or (r.outcome is null) = $open)
+  and ($exact_type::text is null or r.type = $exact_type) and ($type_like::text is null or r.type like $type_like)
+  and (select t.removed_at is null and ($organization::text is null or $organization in (t.id, t.parent))
+       from tenants t where t.id = r.tenant)
+  and ($consumer is null or named.endpoints is not null)
+order by w.n limit $limit;

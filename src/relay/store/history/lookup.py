@@ -1,0 +1,53 @@
+"""Find the tenant that an id or a name belongs to."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Literal, NamedTuple
+from uuid import UUID
+
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+
+class Located(NamedTuple):
+    """A receipt or an endpoint, and its tenant. A receipt's name is its event's type."""
+
+    kind: Literal["receipt", "endpoint"]
+    id: UUID
+    tenant: str
+    name: str
+
+
+class TenantLabel(NamedTuple):
+    """The names by which people know a tenant."""
+
+    id: str
+    name: str
+    uid: str | None
+
+
+class Lookup:
+    """Lookups in the tenant `within` and its customers, or in every tenant if it is None."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def by_id(self, within: str | None, wanted: UUID) -> Located | None:
+        """Find a receipt or an endpoint. A delivery's id finds its receipt."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(*statements.bind("locate_id", within=within, id=wanted))
+        return None if row is None else Located(*row)
+
+    async def endpoints(self, within: str | None, reference: str, *, limit: int) -> list[Located]:
+        """Find endpoints by their whole name, uid or imported Svix id."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(
+                *statements.bind("locate_endpoints", within=within, reference=reference, limit=limit)
+            )
+        return list(map(Located._make, rows))
+
+    async def labels(self, within: str | None, tenants: Collection[str]) -> dict[str, TenantLabel]:
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(*statements.bind("tenant_labels", within=within, tenants=list(tenants)))
+        return {row["id"]: TenantLabel(*row) for row in rows}

@@ -1,0 +1,34 @@
+-- Lookups in a tenant and its customers, or in every tenant if `within` is null.
+
+-- name: locate_id
+-- parameters: within, id
+-- index: receipts_pkey, deliveries_pkey, endpoints_pkey, tenants_pkey
+select f.kind, f.id, f.tenant, f.name from (
+    (select 'receipt' as kind, r.id, r.tenant, r.type as name, r.void_at is null as is_visible
+     from receipts r where r.id = coalesce((select d.receipt_id from deliveries d where d.id = $id), $id))
+    union all
+    (select 'endpoint', e.id, e.tenant, e.name, e.removed_at is null from endpoints e where e.id = $id)
+    offset 0
+) f
+where f.is_visible
+  and (select t.removed_at is null and ($within::text is null or $within in (t.id, t.parent))
+       from tenants t where t.id = f.tenant);
+
+-- name: locate_endpoints
+-- parameters: within, reference, limit
+-- index: endpoints_reference, tenants_pkey
+select 'endpoint' as kind, e.id, e.tenant, e.name from (
+    select e0.id, e0.tenant, e0.name, e0.removed_at from endpoints e0
+    where array[lower(e0.name), e0.uid, e0.svix_id] && array[$reference::text, lower($reference)] offset 0
+) e
+where e.removed_at is null
+  and (select t.removed_at is null and ($within::text is null or $within in (t.id, t.parent))
+       from tenants t where t.id = e.tenant)
+limit $limit;
+
+-- name: tenant_labels
+-- parameters: within, tenants
+-- index: tenants_pkey
+select t.id, t.name, t.uid from unnest($tenants::text[]) as w (id)
+cross join lateral (select * from tenants t0 where t0.id = w.id offset 0) t
+where $within::text is null or $within in (t.id, t.parent);
