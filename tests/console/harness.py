@@ -21,7 +21,7 @@ from relay.console import ConsoleDeps, create_console
 from relay.console.deps import BulkLimits
 from relay.console.sessions import COOKIE
 from relay.domain.runtime import Runtime
-from relay.services.receipts.models import ReceiptShown
+from relay.services.receipts.models import ReceiptDetail
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.journal.tail import JournalTail
@@ -53,7 +53,7 @@ def fast_runtime() -> Runtime:
 
 def parse_receipt(document):
     """Convert the API's JSON for a receipt into the service's model."""
-    return ReceiptShown.model_validate({**document, "schema_": document["schema"]})
+    return ReceiptDetail.model_validate({**document, "schema_": document["schema"]})
 
 
 def text_of(markup: str) -> str:

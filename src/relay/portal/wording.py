@@ -110,14 +110,14 @@ _FAILURES: Mapping[object, str] = {
 }
 
 _FINAL_FAILURES: Mapping[object, str] = {
-    DeadReason.EXHAUSTED: "Every attempt failed, so we stopped retrying.",
+    DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
     DeadReason.PERMANENT_FAILURE: "Your endpoint rejected this event, so we will not retry it.",
     DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
     DeadReason.TOO_LARGE: "This event is too large for the endpoint.",
-    DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted before this event was delivered.",
-    DeadReason.ENDPOINT_DISABLED: "The endpoint was disabled before this event was delivered.",
-    DeadReason.TOO_OLD: "This event could not be delivered in time, so we stopped retrying.",
-    DeadReason.ERASED: "The event's content was deleted before it was delivered.",
+    DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted, so we stopped sending this event.",
+    DeadReason.ENDPOINT_DISABLED: "The endpoint was disabled, so we stopped sending this event.",
+    DeadReason.TOO_OLD: "This delivery did not finish in time, so we stopped trying.",
+    DeadReason.ERASED: "The event's content was deleted, so we stopped sending it. It may have arrived before that.",
 }
 
 _WAITS: Mapping[object, str] = {
@@ -151,7 +151,7 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
         return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
     if delivery.status == "in_flight":
         return Status("Sending", "wait", "This event is being sent.")
-    waiting = _WAITS.get(delivery.waiting_for)
+    waiting = _WAITS.get("paused" if delivery.endpoint_state in ("paused", "disabled") else delivery.waiting_for)
     if has_failed(delivery):
         return Status("Failed, will retry", "warn", waiting or "We will try again automatically.")
     return Status("Pending", "wait", waiting or "This event is queued to be sent.")

@@ -978,6 +978,17 @@ CREATE TABLE public.signed_requests (
     expires_at timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.skipped_subscriptions (
+    endpoint_id uuid NOT NULL,
+    tenant text NOT NULL,
+    from_version bigint NOT NULL,
+    until_version bigint,
+    event_types text[] NOT NULL,
+    filter jsonb,
+    channels text[] NOT NULL,
+    reason text
+);
+
 CREATE TABLE public.sources (
     id uuid NOT NULL,
     name text NOT NULL,
@@ -1226,6 +1237,9 @@ ALTER TABLE ONLY public.service_settings
 ALTER TABLE ONLY public.signed_requests
     ADD CONSTRAINT signed_requests_pkey PRIMARY KEY (tenant, source, digest);
 
+ALTER TABLE ONLY public.skipped_subscriptions
+    ADD CONSTRAINT skipped_subscriptions_pkey PRIMARY KEY (endpoint_id, from_version);
+
 ALTER TABLE ONLY public.sources
     ADD CONSTRAINT sources_pkey PRIMARY KEY (id);
 
@@ -1390,6 +1404,8 @@ CREATE INDEX request_keys_expiry ON public.request_keys USING btree (expires_at)
 
 CREATE INDEX signed_requests_expiry ON public.signed_requests USING btree (expires_at);
 
+CREATE INDEX skipped_subscriptions_tenant ON public.skipped_subscriptions USING btree (tenant, until_version);
+
 CREATE UNIQUE INDEX sources_name ON public.sources USING btree (name) WHERE (removed_at IS NULL);
 
 CREATE INDEX sources_page ON public.sources USING btree (tenant, id) WHERE (removed_at IS NULL);
@@ -1436,9 +1452,13 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 
 CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 
+CREATE CONSTRAINT TRIGGER endpoints_copied_subscriptions AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_skipped_subscription();
+
 CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, when_disabled ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((old.status = 'disabled'::public.endpoint_status) OR (new.status = 'disabled'::public.endpoint_status))) EXECUTE FUNCTION public.record_disabled_period();
 
 CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.clear_key_ownership();
+
+CREATE CONSTRAINT TRIGGER endpoints_skipped_subscriptions AFTER UPDATE ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((('disabled'::public.endpoint_status = old.status) OR ('disabled'::public.endpoint_status = new.status))) EXECUTE FUNCTION public.record_skipped_subscription();
 
 CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
 
@@ -1496,6 +1516,9 @@ ALTER TABLE ONLY public.replays
 
 ALTER TABLE ONLY public.schemas
     ADD CONSTRAINT schemas_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.skipped_subscriptions
+    ADD CONSTRAINT skipped_subscriptions_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.sources
     ADD CONSTRAINT sources_previous_secret_id_fkey FOREIGN KEY (previous_secret_id) REFERENCES public.secrets(id);

@@ -170,7 +170,9 @@ async def test_list_item_equals_receipt(harness: Harness) -> None:
     await harness.create()
     accepted = await harness.post_event()
     (item,) = await harness.pages(RECEIPTS)
-    assert item == (await harness.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
+    receipt = (await harness.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
+    del receipt["diagnosis"]
+    assert item == receipt
 
 
 async def test_list_truncates_deliveries_but_counts_all(harness: Harness) -> None:

@@ -71,6 +71,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     offsets = [entry["at_ms"] for entry in view.pop("timeline")]
     assert offsets == sorted(offsets)
     assert view.pop("rules_version") > 1
+    assert view.pop("diagnosis").keys() == {"code", "text"}
     body = b'{"type": "invoice.paid"}'
     assert view == {
         "receipt_id": accepted["receipt_id"],

@@ -31,6 +31,7 @@ async def dead_letter(harness: Harness) -> Any:
         DeliveryTransition.DEAD_LETTER,
         OutcomeClass.PERMANENT,
         status_code=404,
+        reason="404 (rejected)",
         dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     return accepted

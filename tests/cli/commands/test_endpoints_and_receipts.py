@@ -151,9 +151,9 @@ async def test_watch_prints_each_delivery_error_once(relay: Service, shell: Shel
 
     error = await eventually(attempted, START_SECONDS, "the first attempt is recorded")
     shown = shell.run("receipt", receipt, "--watch", "--timeout", "2", "--text").stdout.decode()
-    # The final timeline starts with the receipt ID. Before it, the error appears once, however often it is polled.
+    # Before the receipt ID, the error appears once while watching, despite the polls, and once in the final diagnosis.
     meanwhile, _, story = " ".join(shown.split()).partition(receipt)
-    assert meanwhile.count(error) == 1
+    assert meanwhile.count(error) == 2
     assert error in story
 
 

@@ -9,11 +9,9 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from relay.cli.output.blocked import CommandHints
 from relay.cli.output.story import MAX_STEPS, ReceiptView, render_receipt
 from relay.cli.output.tables import escaped_text
 from relay.web.story.durations import format_timestamp
-from relay.web.story.explanation import explain
 from relay.web.story.stages import MAX_TIMELINES
 from tests.support.messages import numbers
 from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
@@ -34,11 +32,8 @@ def unwrapped(*shown: Any, **options: Any) -> str:
     return " ".join(text(*shown, **options).split())
 
 
-def explanation(shown: dict[str, Any]) -> str:
-    """Return the sentence that says why the event has or has not arrived, and check that it is drawn."""
-    sentence = explain(shown, {}, RECEIVED + timedelta(seconds=60), CommandHints())
-    assert sentence in unwrapped(shown)
-    return sentence
+def diagnosed(shown: dict[str, Any], code: str, sentence: str = "Why.") -> dict[str, Any]:
+    return {**shown, "diagnosis": {"code": code, "text": sentence}}
 
 
 DELIVERED = receipt(
@@ -51,7 +46,7 @@ WAITING = receipt(
     delivery(attempts=2, waiting_for="retry", next_attempt_at=at(64), last_error="HTTP status 503"),
 )
 ATTEMPTS = (attempt(1, 0.01), attempt(2, 2.1, reason="HTTP status 503"))
-PAUSED = receipt(delivery(waiting_for="paused"))
+PAUSED = receipt(delivery(waiting_for="paused", endpoint_state="paused"))
 DEAD = receipt(
     delivery(status="dead", attempts=1, reason="permanent_failure", last_error="HTTP status 400"),
     entries=(timeline_entry("B3", "dead_lettered", 30.0, "ledger"),),
@@ -71,9 +66,8 @@ REDRIVEN = receipt(
 
 def test_delivered_event_shows_stages_and_one_timeline() -> None:
     shown = lines(DELIVERED, attempt(1, 0.01, "success", status_code=200))
-    heading, stages, scale, timeline = (block.splitlines() for block in "\n".join(shown).split("\n\n"))
-    assert heading[0] == f"{RECEIPT}  invoice.paid  closed: delivered"
-    assert 21.6 in numbers(explanation(DELIVERED))
+    (heading, *stages), scale, timeline = (block.splitlines() for block in "\n".join(shown).split("\n\n"))
+    assert heading == f"{RECEIPT}  invoice.paid  closed: delivered"
     assert stages == [
         "B1 Accept --------- B2 Durable -------- B3 Route ---------- B4 Prove",
         "* 0.2 ms            * 7.0 ms            * 7.0 ms            * 21.6 ms",
@@ -87,10 +81,9 @@ def test_delivered_event_shows_stages_and_one_timeline() -> None:
     assert (acknowledged.split()[0], numbers(acknowledged)) == ("*", [21.6])
 
 
-def test_pending_retry_shows_error_and_next_attempt() -> None:
-    sentence = explanation(WAITING)
-    assert all(part in sentence for part in ("ledger", "HTTP status 503", format_timestamp(at(64))))
-    assert {2, 4.0} <= set(numbers(sentence))
+def test_diagnosis_comes_first_with_a_countdown() -> None:
+    due = format_timestamp(at(64))
+    assert lines(diagnosed(WAITING, "retry", f"Due at {due}. Wait."))[0] == f"Due at {due}, in 4.0 s. Wait."
 
 
 def test_gap_between_attempts_shows_duration_and_cause() -> None:
@@ -103,15 +96,8 @@ def test_deferral_shows_its_reason(gate: str) -> None:
     assert any(line.startswith("  ~") and 1.5 in numbers(line) and gate in line for line in shown)
 
 
-@pytest.mark.parametrize("gate", ["breaker", "rate_limit", "retry_after"])
-def test_blocked_delivery_shows_when_it_resumes(gate: str) -> None:
-    sentence = explanation(receipt(delivery(waiting_for=gate, next_attempt_at=at(90))))
-    assert all(part in sentence for part in ("ledger", gate, format_timestamp(at(90)), "30.0 s"))
-
-
 def test_paused_delivery_suggests_resume() -> None:
-    assert "paused" in explanation(PAUSED)
-    assert "`relay endpoints resume ledger`" in explanation(PAUSED)
+    assert "`relay endpoints resume ledger`" in unwrapped(diagnosed(PAUSED, "paused"))
 
 
 def test_delivery_to_disabled_endpoint_is_never_called_paused() -> None:
@@ -120,17 +106,8 @@ def test_delivery_to_disabled_endpoint_is_never_called_paused() -> None:
     assert "paused" not in shown
 
 
-def test_disabled_endpoint_is_distinguished_from_paused() -> None:
-    endpoint = {"state": "disabled", "state_reason": "it returned 410"}
-    story = ReceiptView(PAUSED, RECEIVED, {}, {"ep_1": endpoint})
-    shown = " ".join(" ".join(line.plain for line in render_receipt(story, 80)).split())
-    assert "disabled" in shown
-    assert "it returned 410" in shown
-
-
 def test_dead_letter_shows_stage_reason_and_redrive_command() -> None:
-    shown = unwrapped(DEAD, attempt(1, 0.01, "permanent", status_code=400))
-    assert all(part in explanation(DEAD) for part in ("B3", "permanent_failure", "HTTP status 400"))
+    shown = unwrapped(diagnosed(DEAD, "permanent_failure"), attempt(1, 0.01, "permanent", status_code=400))
     assert f"`relay redrive {RECEIPT} --consumer ledger`" in shown
     assert "! 1 " in shown
 
@@ -141,12 +118,11 @@ def test_redrive_adds_generation_to_same_timeline() -> None:
     assert marks == ["x", "!", "R", "o", "*"]
     (redriven,) = [line for line in shown.splitlines() if line.startswith("  R +")]
     assert numbers(redriven)[-1] == 1
-    assert explanation(REDRIVEN) != explanation({**REDRIVEN, "outcome": "delivered"})
 
 
 def test_awaiting_ack_differs_from_sending() -> None:
     awaited, sending = (receipt(delivery(status="in_flight", attempts=1, waiting_for=each)) for each in ("ack", None))
-    assert explanation(awaited) != explanation(sending)
+    assert "o::" not in text(sending)
     assert "o::" in text(awaited, attempt(1, 0.01, "success"))
 
 
@@ -154,32 +130,9 @@ def test_unrouted_event_stops_at_route_stage() -> None:
     unrouted = receipt(
         reason="no_route", timeline=[timeline_entry("B1", "checked", 0.1), timeline_entry("B2", "committed", 7.0)]
     )
-    shown = unwrapped(unrouted)
-    assert "invoice.paid" in explanation(unrouted)
-    assert f"`relay redrive {RECEIPT}`" in explanation(unrouted)
+    shown = unwrapped(diagnosed(unrouted, "no_route"))
+    assert f"`relay redrive {RECEIPT}`" in shown
     assert "! no_route" in shown
-
-
-def test_discarded_delivery_is_not_shown_as_delivered() -> None:
-    discarded = receipt(
-        delivery(status="dead", attempts=1, reason="exhausted", discarded_at=at(50)),
-        state="closed",
-        outcome="closed_incomplete",
-        discarded=1,
-    )
-    assert numbers(explanation(discarded)) == [1, 1]
-
-
-def test_explanation_covers_dead_letter_and_next_retry() -> None:
-    two = receipt(
-        delivery(id="1", consumer="later", attempts=1, waiting_for="retry", next_attempt_at=at(70)),
-        delivery(id="2", consumer="dead", status="dead", reason="exhausted"),
-    )
-    sentence = explanation(two)
-    assert numbers(sentence)[:4] == [2, 2, 1, 1]
-    assert all(
-        part in sentence for part in ("exhausted", "--consumer dead", "later", format_timestamp(at(70)), "10.0 s")
-    )
 
 
 def test_many_consumers_are_truncated_with_a_count() -> None:

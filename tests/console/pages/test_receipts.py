@@ -145,7 +145,7 @@ async def test_blocked_delivery_names_the_limit(
     accepted = await pending_event(harness.relay)
     await harness.relay.sql(f"update endpoint_state set {blocking_sql}")  # noqa: S608 - the SQL is a test constant
     page = await browser.get(path(accepted))
-    assert limit in why(page)
+    assert page.values("data-diagnosis") == [limit]
     assert 'class="stretch blocked"' in diagram(page)
 
 
@@ -159,10 +159,11 @@ async def test_paused_delivery_links_to_endpoint(harness: ConsoleHarness, browse
     assert 'class="why stopped"' in page.markup
 
 
-async def test_dead_letter_explanation_names_redrive_button(harness: ConsoleHarness, browser: Browser) -> None:
+async def test_dead_letter_opens_with_its_diagnosis_and_response(harness: ConsoleHarness, browser: Browser) -> None:
     page = await browser.get(path(await dead_event(harness.relay)))
-    assert all(each in why(page) for each in ("B3", "permanent_failure", "HTTP status 400"))
-    assert redrive_button("ledger") in why(page)
+    assert "HTTP status 400" in why(page)
+    parts = ['data-diagnosis="permanent_failure"', "HTTP 400\nthanks", 'id="payload"', 'id="attempts"', 'id="line"']
+    assert sorted(parts, key=page.markup.index) == parts
     assert page.texts("/redrive?consumer=ledger") == [redrive_button("ledger")]
     assert 'class="station stopped"' in diagram(page)
     assert 'class="sign dead"' in diagram(page)

@@ -57,6 +57,14 @@ def organization_lists_every_receipt_once(world):
         yield f"tenant=* repeats a receipt, or differs in {(set(listed) - own) ^ set(expected)}"
 
 
+def diagnoses_are_true(world):
+    for customer in world.customers:
+        for event in customer.events:
+            receipt = world.call(customer, "GET", f"receipts/{event.receipt}")
+            if receipt["diagnosis"]["code"] not in (codes := _true_codes(customer, event, receipt["deliveries"])):
+                yield f"{event.id} has the diagnosis {receipt['diagnosis']} instead of one of {codes}"
+
+
 def nothing_else_arrives(world):
     for endpoint in world.all_endpoints.values():
         for event_id in endpoint.arrivals.keys() - {event.id for event in endpoint.deliveries}:
@@ -105,6 +113,7 @@ AFTER_EACH_OPERATION = (only_operations_disable_endpoints,)
 AT_THE_END = (
     events_arrive_or_have_a_true_reason,
     organization_lists_every_receipt_once,
+    diagnoses_are_true,
     nothing_else_arrives,
     order_holds,
     only_erased_data_is_gone,
@@ -145,6 +154,21 @@ def _is_true(shown, endpoint, event):
     if shown["reason"] == "permanent_failure":
         return bool(responses & {REJECTED, GONE})
     return shown["reason"] in delivery.reasons
+
+
+def _true_codes(customer, event, deliveries):
+    """Return the codes that fit an event. Another check has compared its final `deliveries` with the model."""
+    dead = {row["consumer"]: row for row in deliveries if row["status"] == "dead"}
+    if event.is_erased and (dead or not deliveries):
+        arrivals = [
+            each for endpoint in customer.endpoints if endpoint.name in dead for each in endpoint.arrivals_of(event)
+        ]
+        return {"erased", "erased_after_sending"} if any(each.status == OK for each in arrivals) else {"erased"}
+    if dead:
+        return {row["reason"] for row in dead.values() if not row["discarded_at"]} or {"discarded"}
+    if not event.is_erased and any(event not in each.deliveries for each in event.skipped):
+        return {"skipped_while_disabled"}
+    return {"delivered" if deliveries else "no_subscribers"}
 
 
 def _fetch(world, sql):

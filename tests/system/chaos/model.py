@@ -28,6 +28,8 @@ class Event:
     """Each consumer's responses to this event. The last one repeats."""
     receipt: str | None = None
     is_erased: bool = False
+    skipped: list[Endpoint] = field(default_factory=list, repr=False)
+    """The subscribers that were disabled when the event was routed."""
 
     @property
     def payload(self):
@@ -80,9 +82,12 @@ class Endpoint:
     def is_skipping(self):
         return self.state == "disabled" and self.when_disabled == "skip"
 
-    def wants(self, event):
+    def subscribes_to(self, event):
         has_type = any(fnmatchcase(event.type, pattern) for pattern in self.types)
-        return has_type and event.amount >= self.min_amount and self.state != "removed" and not self.is_skipping
+        return has_type and event.amount >= self.min_amount and self.state != "removed"
+
+    def wants(self, event):
+        return self.subscribes_to(event) and not self.is_skipping
 
     def arrivals_of(self, event):
         return self.arrivals.get(event.id, [])
@@ -145,6 +150,8 @@ class Customer:
         for endpoint in self.endpoints:
             if endpoint.wants(event):
                 endpoint.queue(event, now())
+            elif endpoint.subscribes_to(event):
+                event.skipped.append(endpoint)
 
     def erase(self, event):
         event.is_erased = True

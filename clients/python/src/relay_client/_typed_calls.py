@@ -149,10 +149,10 @@ class PortalSessions(Resource):
 
 
 class Receipts(Resource):
-    def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptShown:
+    def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptDetail:
         """Retrieve an event's receipt."""
         return cast(
-            "types.ReceiptShown", self._client.request("GET", f"/v1/receipts/{segment(receipt_id)}", tenant=tenant)
+            "types.ReceiptDetail", self._client.request("GET", f"/v1/receipts/{segment(receipt_id)}", tenant=tenant)
         )
 
     def list(
@@ -322,10 +322,10 @@ class AsyncPortalSessions(AsyncResource):
 
 
 class AsyncReceipts(AsyncResource):
-    async def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptShown:
+    async def get(self, receipt_id: str, /, *, tenant: str | None = None) -> types.ReceiptDetail:
         """Retrieve an event's receipt."""
         return cast(
-            "types.ReceiptShown",
+            "types.ReceiptDetail",
             await self._client.request("GET", f"/v1/receipts/{segment(receipt_id)}", tenant=tenant),
         )
 

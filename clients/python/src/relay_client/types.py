@@ -423,6 +423,86 @@ class Moment(TypedDict):
     delivery_id: str | None
 
 
+DiagnosisCode: TypeAlias = Literal[
+    "permanent_failure",
+    "exhausted",
+    "refused",
+    "too_old",
+    "too_large",
+    "internal_error",
+    "event_missing",
+    "endpoint_disabled",
+    "endpoint_removed",
+    "held_while_disabled",
+    "paused",
+    "behind_dead_letter",
+    "no_dispatcher",
+    "breaker",
+    "retry_after",
+    "retry",
+    "lease_expired",
+    "order",
+    "dispatcher_capacity",
+    "endpoint_concurrency",
+    "rate_limit",
+    "awaiting_consumer",
+    "awaiting_ack",
+    "queued",
+    "sending",
+    "erased",
+    "expired",
+    "discarded",
+    "erased_after_sending",
+    "skipped_while_disabled",
+    "no_route",
+    "no_subscribers",
+    "delivered",
+]
+
+
+class Diagnosis(TypedDict):
+    code: DiagnosisCode
+    text: str
+
+
+class ReceiptDetail(TypedDict):
+    receipt_id: str
+    event_id: str
+    type: str
+    schema: str | None
+    tenant: str
+    source: str
+    received_at: str
+    journal_pos: str
+    content_type: str
+    payload_sha256: str
+    payload_bytes: int
+    erased_at: NotRequired[str | None]
+    rules_version: int
+    state: Literal["open", "closed"]
+    outcome: ReceiptOutcome | None
+    reason: DeadReason | None
+    closed_at: str | None
+    delivery_count: int
+    discarded: int
+    deliveries: list[DeliveryShown]
+    timeline: list[Moment]
+    diagnosis: Diagnosis
+
+
+class ListReceiptsQuery(TypedDict):
+    limit: NotRequired[int]
+    cursor: NotRequired[str]
+    state: NotRequired[Literal["open", "closed", "failed"]]
+    search: NotRequired[str]
+    type: NotRequired[str]
+    event_id: NotRequired[str]
+    consumer: NotRequired[str]
+    since: NotRequired[datetime | str]
+    until: NotRequired[datetime | str]
+    deliveries: NotRequired[int]
+
+
 class ReceiptShown(TypedDict):
     receipt_id: str
     event_id: str
@@ -445,16 +525,3 @@ class ReceiptShown(TypedDict):
     discarded: int
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
-
-
-class ListReceiptsQuery(TypedDict):
-    limit: NotRequired[int]
-    cursor: NotRequired[str]
-    state: NotRequired[Literal["open", "closed", "failed"]]
-    search: NotRequired[str]
-    type: NotRequired[str]
-    event_id: NotRequired[str]
-    consumer: NotRequired[str]
-    since: NotRequired[datetime | str]
-    until: NotRequired[datetime | str]
-    deliveries: NotRequired[int]

@@ -38,9 +38,9 @@ from relay.services.receipts.models import (
     AckShown,
     DeliveryDetail,
     DeliveryListed,
+    ReceiptDetail,
     ReceiptPage,
     ReceiptRedriven,
-    ReceiptShown,
     ReceiptToRedrive,
 )
 from relay.services.receipts.service import ReceiptQuery
@@ -88,7 +88,7 @@ async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query
 
 
 @router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.permission, ErrorCode.NOT_FOUND)
-async def get_receipt(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = None) -> ReceiptShown:
+async def get_receipt(client: ApiClient, receipt_id: ReceiptId, tenant: Owner = None) -> ReceiptDetail:
     """Retrieve an event's receipt."""
     client = await client_for(client, receipt_id, tenant)
     return await service.get_receipt(client, receipt_id)
@@ -108,7 +108,7 @@ async def wait_for_receipt(
     receipt_id: ReceiptId,
     timeout: Timeout = 30.0,
     tenant: Owner = None,
-) -> ReceiptShown:
+) -> ReceiptDetail:
     """Wait until a receipt closes. It closes when every delivery is acknowledged or discarded. After `timeout` seconds,
     the receipt is returned even if it is still open.
     """

@@ -21,15 +21,13 @@ from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_o
 from relay.cli.input.options import FiniteFloat, example, json_option, text_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.tenant import select_tenant
-from relay.cli.output.blocked import MAX_ENDPOINTS, CommandHints, blocked_notes, find_endpoint
+from relay.cli.output.blocked import blocked_notes
 from relay.cli.output.receipts import is_settled, receipts_table, timeline_line
-from relay.cli.output.story import ReceiptView
+from relay.cli.output.story import ReceiptView, diagnosis_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show
 from relay.domain.auth.tenants import ALL_TENANTS
-from relay.web.story.explanation import explain, no_route_reason
-from relay.web.story.limits import PAUSED
 from relay.web.story.stages import timeline_deliveries
 
 PATH = "/v1/receipts"
@@ -77,7 +75,7 @@ def command(
     ID is a receipt ID or an event ID. If several events have that ID, the newest is shown. Use --tenant '*' to include
     all customers.
 
-    A receipt shows the event's progress, a timeline of attempts for each endpoint, and the reason for any delay.
+    The output first says whether the event was delivered and, if not, why. Each endpoint's attempts follow.
 
     With --watch, exits with 1 if the receipt does not close in time or needs your action, for example because of a dead
     letter or a paused or disabled endpoint. The output says what to do.
@@ -150,13 +148,10 @@ def _show(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
 
 
 def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
-    """Fetch the attempts and endpoints that are needed to display a receipt."""
+    """Fetch the attempts that are needed to display a receipt."""
     deliveries = timeline_deliveries(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
-    paused = dict.fromkeys(each["endpoint_id"] for each in deliveries if each["waiting_for"] == PAUSED)
-    fetched = ((each, find_endpoint(relay, each)) for each in list(paused)[:MAX_ENDPOINTS])
-    endpoints = {name: endpoint for name, endpoint in fetched if endpoint is not None}
-    return ReceiptView(receipt, datetime.now(UTC), attempts, endpoints)
+    return ReceiptView(receipt, datetime.now(UTC), attempts)
 
 
 def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
@@ -186,7 +181,7 @@ def _watch(relay: ApiClient, receipt: dict[str, Any], streams: Streams, timeout:
             break
         before, blockers = blockers, _blockers(receipt)
         if blockers - before and not streams.json:
-            show(streams, escaped_text(explain(receipt, {}, datetime.now(UTC), CommandHints())))
+            show(streams, escaped_text(diagnosis_text(receipt, datetime.now(UTC))))
         wait = FIRST_WAIT_SECONDS if new_entries else min(2 * wait, MAX_WAIT_SECONDS)
         receipt = _wait_for_close(relay, path, min(wait, remaining))
     _show(relay, receipt, streams)
@@ -222,8 +217,8 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
     redrive_command = f"`{suggest('redrive', receipt['receipt_id'])}`"
     if not receipt["deliveries"]:
         yield (
-            f"Not routed: {no_route_reason(receipt)}. Add an endpoint with `relay endpoints add`, then run "
-            f"{redrive_command}."
+            f"Not routed: no enabled endpoint subscribed to {receipt['type']}. Resume one or add one with "
+            f"`relay endpoints add`, then run {redrive_command}."
         )
     elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
         yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {redrive_command}."

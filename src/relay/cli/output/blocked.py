@@ -14,29 +14,34 @@ from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.web.story.limits import blocked_note
+from relay.domain.events.diagnosis import DiagnosisCode
+from relay.web.story.limits import DISABLED, PAUSED, blocked_note
+from relay.web.story.stages import has_no_endpoint, is_outstanding
 
 MAX_ENDPOINTS = 5
 """The maximum number of endpoints to fetch when explaining why deliveries are waiting."""
 
 _UNBLOCKED_REASONS = (None, "retry", "ack")
+_HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
 _NOT_FOUND = 404
 
 
-class CommandHints:
-    """The CLI commands to suggest when explaining why a receipt is still open."""
-
-    def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
-        """Return the command that re-drives an event. `consumer` limits it to the endpoint with that name."""
-        option = () if consumer is None else ("--consumer", consumer)
-        return f"`{suggest('redrive', receipt['receipt_id'], *option)}`"
-
-    def discard(self, delivery: Mapping[str, Any]) -> str:
-        """Return the command that discards dead letters with this delivery's endpoint and reason."""
-        return f"`{suggest('dlq', 'discard', '--consumer', delivery['consumer'], '--reason', delivery['reason'])}`"
-
-    def resume(self, delivery: Mapping[str, Any]) -> str:
-        return resume_command(delivery["consumer"])
+def next_commands(receipt: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the commands that carry out the advice in a receipt's diagnosis."""
+    code = receipt["diagnosis"]["code"]
+    outstanding = list(filter(is_outstanding, receipt["deliveries"]))
+    if code == DiagnosisCode.NO_ROUTE:
+        yield f"`{suggest('redrive', receipt['receipt_id'])}`"
+    elif dead := next((each for each in outstanding if each["reason"] == code), None):
+        name = dead["consumer"]
+        if dead["endpoint_state"] in _HELD_STATES.values():
+            yield resume_command(name)
+        if has_no_endpoint(dead):
+            yield f"`{suggest('dlq', 'discard', '--consumer', name, '--reason', code)}`"
+        else:
+            yield f"`{suggest('redrive', receipt['receipt_id'], '--consumer', name)}`"
+    elif held := next((each for each in outstanding if each["endpoint_state"] == _HELD_STATES.get(code)), None):
+        yield resume_command(held["consumer"])
 
 
 def resume_command(name: str) -> str:

@@ -16,12 +16,11 @@ from typing import Any
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from relay.cli.output.blocked import CommandHints
+from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
-from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp
-from relay.web.story.explanation import explain
+from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
 from relay.web.story.limits import wait_reason
 from relay.web.story.stages import StageStatus, stages, timeline_deliveries
 from relay.web.story.timeline import Interval, Milestone, Step, steps, waits
@@ -74,12 +73,11 @@ _Cell = Interval | Milestone
 
 @dataclass(frozen=True)
 class ReceiptView:
-    """A printable view of a receipt. `attempts` is keyed by delivery ID, and `endpoints` by endpoint ID."""
+    """A printable view of a receipt. `attempts` is keyed by delivery ID."""
 
     receipt: Json
     now: datetime
     attempts: Mapping[str, Sequence[Json]] = field(default_factory=dict)
-    endpoints: Mapping[str, Json] = field(default_factory=dict)
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Yield lines that fit the terminal, and prevent the console from wrapping them."""
@@ -88,13 +86,22 @@ class ReceiptView:
             yield line
 
 
+def diagnosis_text(receipt: Json, now: datetime) -> str:
+    """Return a receipt's diagnosis and the commands to run, or "" if the server is too old to diagnose."""
+    if "diagnosis" not in receipt:
+        return ""
+    times = (each["next_attempt_at"] for each in receipt["deliveries"])
+    text = "".join(part for part, _ in with_countdowns(receipt["diagnosis"]["text"], times, now))
+    commands = ", then ".join(next_commands(receipt))
+    return f"{text} Run {commands}." if commands else text
+
+
 def render_receipt(story: ReceiptView, width: int) -> Iterator[Text]:
     width = max(width, _MIN_WIDTH)
+    if diagnosis := diagnosis_text(story.receipt, story.now):
+        yield from _wrap(escaped_text(diagnosis).split(" "), width, gap=" ")
+        yield Text("")
     yield from _wrap(headline(story.receipt).split("  "), width, gap="  ")
-    yield from _wrap(
-        escaped_text(explain(story.receipt, story.endpoints, story.now, CommandHints())).split(" "), width, gap=" "
-    )
-    yield Text("")
     yield from _render_stages(story.receipt, width)
     deliveries = timeline_deliveries(story.receipt)
     if deliveries:

@@ -8,6 +8,7 @@ from pydantic import BaseModel, Field, field_validator, model_validator
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.events.diagnosis import DiagnosisCode
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
 from relay.services.fields import (
     CONSUMER_HELP,
@@ -139,6 +140,19 @@ class ReceiptShown(BaseModel):
     discarded: int = Field(description="How many of the event's dead letters were discarded.")
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
+
+
+class Diagnosis(BaseModel):
+    """Whether an event was delivered and, if not, why. Later versions may add codes and reword the text."""
+
+    code: DiagnosisCode = Field(examples=["delivered"])
+    text: str = Field(examples=["Delivered to ledger. The last acknowledgment came 44.0 ms after the request."])
+
+
+class ReceiptDetail(ReceiptShown):
+    """An event's status, deliveries, timeline and diagnosis."""
+
+    diagnosis: Diagnosis
 
 
 class ReceiptPage(BaseModel):

@@ -27,7 +27,8 @@ from relay.services.fields import (
     isoformat,
 )
 from relay.services.parsing import not_found, parse_delivery_id
-from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptPage, ReceiptShown
+from relay.services.receipts.diagnosis import diagnose
+from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptDetail, ReceiptPage, ReceiptShown
 from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
@@ -114,17 +115,17 @@ def _reached(cursor: UUID | None) -> datetime | None:
 
 
 @query(portal=True)
-async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptShown:
-    return _show(ctx, await ctx.deps.receipts.get(ctx.tenant, receipt_id))
+async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptDetail:
+    return await _diagnosed(ctx, receipt_id)
 
 
 @query(portal=True)
 async def wait_for_receipt(
     ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[bool]]
-) -> ReceiptShown:
+) -> ReceiptDetail:
     """Return the receipt when it closes or after `seconds`. Raise `Disconnected` if the client disconnects first."""
-    receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
-    if receipt is not None and receipt.outcome is None:
+    receipt = await _diagnosed(ctx, receipt_id)
+    if receipt.outcome is None:
         disconnected = asyncio.ensure_future(until_disconnected())
         try:
             await ctx.deps.receipt_watcher.until_ready(receipt_id, seconds=seconds, gone=disconnected)
@@ -132,8 +133,8 @@ async def wait_for_receipt(
                 raise Disconnected
         finally:
             disconnected.cancel()
-        receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
-    return _show(ctx, receipt)
+        receipt = await _diagnosed(ctx, receipt_id)
+    return receipt
 
 
 @query(portal=True)
@@ -184,9 +185,15 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
     )
 
 
-def _show(ctx: Context, receipt: ReceiptView | None) -> ReceiptShown:
+async def _diagnosed(ctx: Context, receipt_id: UUID) -> ReceiptDetail:
+    receipt = await ctx.deps.receipts.get(ctx.tenant, receipt_id)
     if receipt is None:
         raise not_found("receipt")
+    assert receipt.evidence is not None, "a single receipt is read with its evidence"
+    return ReceiptDetail(**dict(_show(ctx, receipt)), diagnosis=diagnose(receipt, receipt.evidence))
+
+
+def _show(ctx: Context, receipt: ReceiptView) -> ReceiptShown:
     shown = show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)
     if ctx.is_restricted and ctx.caller.organization and shown.source != TEST_SOURCE:
         # The names of the organization's keys and sources are not the customer's business.

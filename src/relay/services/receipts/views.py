@@ -114,7 +114,9 @@ def waiting_for(view: DeliveryView) -> str | None:
         return DeferralReason.PAUSED
     if view.held_reason is not None and (view.held_until is None or view.held_until > view.due_at):
         return view.held_reason
-    return WAITS_FOR_RETRY if view.attempts else None
+    # Resending a successful delivery clears its last error.
+    is_resent = view.redriven_at is not None and view.last_error is None
+    return WAITS_FOR_RETRY if view.attempts and not is_resent else None
 
 
 def next_attempt_at(view: DeliveryView) -> datetime | None:

@@ -61,7 +61,8 @@ with held as materialized (
     set status = 'pending', generation = d.generation + 1, generation_attempts = 0,
         due_at = case when d.status = 'pending' and d.due_at = parked_at() then d.due_at else now() end,
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
-        dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null
+        dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null,
+        last_error = case when d.status <> 'delivered' then d.last_error end
     from held h where d.id = h.id
     returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.discarded
 ), ended as (

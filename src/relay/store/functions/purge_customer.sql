@@ -25,6 +25,8 @@ begin
         delete from endpoint_state s where s.endpoint_id = any (endpoint_ids);
         delete from order_changes c where c.endpoint_id = any (endpoint_ids);
         delete from order_marks m where m.endpoint_id = any (endpoint_ids);
+        delete from disabled_periods p where p.endpoint_id = any (endpoint_ids);
+        delete from skipped_subscriptions k where k.endpoint_id = any (endpoint_ids);
         with deleted as (delete from endpoints e where e.id = any (endpoint_ids) returning e.*)
         select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
         into unused;

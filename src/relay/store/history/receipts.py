@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from uuid import UUID
@@ -21,6 +21,7 @@ from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
+from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +92,7 @@ class ReceiptView:
         unrouted_at: When the event was dead-lettered for matching no routing rule.
         routed_at: When a re-drive later routed the event.
         past: The state of each delivery before each of its re-drives.
+        evidence: The further facts for a diagnosis. A list of receipts omits them.
     """
 
     id: UUID
@@ -120,6 +122,7 @@ class ReceiptView:
     deliveries: tuple[DeliveryView, ...]
     past: tuple[PastGeneration, ...] = ()
     erased_at: datetime | None = None
+    evidence: Evidence | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,8 +185,8 @@ class ReceiptReader:
             if row is None:
                 return None
             deliveries = await connection.fetch(statements.text("receipt_deliveries"), tenant, receipt, first, last)
-            past = await past_generations(connection, [row])
-        return receipt_view(row, tuple(delivery_view(each) for each in deliveries), past)
+            view = receipt_view(row, tuple(map(delivery_view, deliveries)), await past_generations(connection, [row]))
+            return replace(view, evidence=await _read_evidence(connection, view))
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
         """Return the receipts that are closed. The caller must already have checked their tenant."""
@@ -208,9 +211,7 @@ class ReceiptReader:
 
     async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
         """Return up to 1,000 attempts of a delivery, oldest first."""
-        created_at = datetime.fromtimestamp(ids.unix_ms(delivery.id) / 1000, UTC)
-        # The id uses the gateway's clock and attempts use the database's, so allow for clock skew.
-        not_before = created_at - timedelta(days=1)
+        not_before = _earliest_attempt(delivery.id)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
         return [AttemptView(**row) for row in rows]
@@ -227,6 +228,25 @@ class ReceiptReader:
         values: dict[str, Any] = {**dict(row), "forwarded": tuple(map(tuple, json.loads(row["forwarded"] or "[]")))}
         position = JournalPosition(values.pop("partition"), values.pop("number"))
         return DeliveryEvent(**values, position=position)
+
+
+async def _read_evidence(connection: Connection, view: ReceiptView) -> Evidence:
+    awaited = {
+        each.id: each.awaited.delivery_id if each.awaited else None
+        for each in view.deliveries
+        if each.status is not DeliveryStatus.DELIVERED
+    }
+    deliveries = await read_delivery_evidence(connection, view.tenant, awaited, _earliest_attempt(view.id))
+    routed_to = [each.endpoint_id for each in view.deliveries]
+    skipped = await read_skipped(
+        connection, view.tenant, view.id, event_type=view.type, rules_version=view.rules_version, routed_to=routed_to
+    )
+    return Evidence(deliveries, skipped)
+
+
+def _earliest_attempt(receipt_or_delivery: UUID) -> datetime:
+    # The id uses the gateway's clock and attempts use the database's, so allow for clock skew.
+    return datetime.fromtimestamp(ids.unix_ms(receipt_or_delivery) / 1000, UTC) - timedelta(days=1)
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 
 _SECOND, _MINUTE, _HOUR, _DAY = 1000.0, 60_000.0, 3_600_000.0, 86_400_000.0
+
+_AFTER_TIMESTAMP = re.compile(r"(?<=:\d\d UTC)")
 
 TICKS = (
     *((1.0, "1 ms"), (10.0, "10 ms"), (100.0, "100 ms"), (_SECOND, "1 s"), (10 * _SECOND, "10 s")),
@@ -35,3 +39,16 @@ def parse_timestamp(text: str) -> datetime:
 def format_timestamp(text: str) -> str:
     """Format an RFC 3339 timestamp in UTC, to the second."""
     return f"{parse_timestamp(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
+
+
+def with_countdowns(text: str, times: Iterable[str | None], now: datetime) -> Iterator[tuple[str, str | None]]:
+    """Add the remaining time, such as ", in 5.0 min", wherever the text mentions one of the future `times`.
+
+    Yield the text in parts. A countdown comes with its time, and any other part with None.
+    """
+    future = {format_timestamp(each): each for each in times if each and parse_timestamp(each) > now}
+    for part in _AFTER_TIMESTAMP.split(text):
+        due_at = next((at for formatted, at in future.items() if part.endswith(formatted)), None)
+        yield f"{part}, " if due_at else part, None
+        if due_at:
+            yield f"in {format_duration(milliseconds_between(now, parse_timestamp(due_at)))}", due_at

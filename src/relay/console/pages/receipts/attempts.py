@@ -72,6 +72,26 @@ class AttemptList:
     curl: str | None
 
 
+@dataclass(frozen=True, slots=True)
+class FailedResponse:
+    """The latest attempt of a failed delivery. `text` has the status and body, or else the error."""
+
+    consumer: str
+    attempt: AttemptShown
+    text: str
+
+
+def failed_response(drawn: Sequence[DeliveryShown], snapshot: ReceiptSnapshot) -> FailedResponse | None:
+    """Return the latest attempt of the first unacknowledged delivery whose latest attempt failed."""
+    for delivery in drawn:
+        sent = [each for each in snapshot.attempts[delivery.id] if each.outcome_class != "deferred"]
+        if delivery.status != "delivered" and sent and sent[-1].outcome_class != "success":
+            last = sent[-1]
+            result = f"HTTP {last.status_code}" if last.status_code else attempt_result(as_json(last))
+            return FailedResponse(delivery.consumer, last, escape_controls(f"{result}\n{last.snippet or ''}".strip()))
+    return None
+
+
 def delivery_state(delivery: DeliveryShown) -> StatusBadge:
     if delivery.status == "delivered":
         return StatusBadge("acked", "good")

@@ -17,11 +17,10 @@ from relay.domain.delivery.curl import MAX_INLINE_BYTES
 from relay.services.context import Client
 from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoint
-from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
+from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.services.receipts.service import get_delivery, get_payload, get_receipt
 from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
-from relay.web.story.limits import PAUSED
 from relay.web.story.stages import MAX_TIMELINES, is_outstanding, status_rank
 
 MAX_ENDPOINTS = 5
@@ -77,13 +76,12 @@ class Selection:
 class ReceiptSnapshot:
     """The data for a receipt's page.
 
-    `attempts` has the attempts of each delivery in the diagram, by delivery id. `endpoints` has the paused or disabled
-    endpoints, by endpoint id. `body` is the payload if it is small enough for a `curl` command.
+    `attempts` has the attempts of each delivery in the diagram, by delivery id. `body` is the payload if it is
+    small enough for a `curl` command.
     """
 
-    receipt: ReceiptShown
+    receipt: ReceiptDetail
     attempts: Mapping[str, list[AttemptShown]]
-    endpoints: Mapping[str, EndpointShown]
     body: bytes | None = None
 
 
@@ -113,16 +111,15 @@ async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) 
     return await _load_details(client, receipt, selection)
 
 
-async def _load_details(client: Client, receipt: ReceiptShown, selection: Selection) -> ReceiptSnapshot:
+async def _load_details(client: Client, receipt: ReceiptDetail, selection: Selection) -> ReceiptSnapshot:
     drawn = selection.page(receipt)[:MAX_TIMELINES]
-    paused = [each.endpoint_id for each in selection.matching(receipt) if each.waiting_for == PAUSED]
     # A delivery may have been pruned since the receipt was read.
     details = await asyncio.gather(*(if_found(get_delivery(client, UUID(each.id))) for each in drawn))
     attempts = {each.id: each.attempts for each in details if each is not None}
     payload = None
     if receipt.payload_bytes <= MAX_INLINE_BYTES and not receipt.erased_at and any(attempts.values()):
         payload = await if_found(get_payload(client, ids.parse(ids.RECEIPT, receipt.receipt_id)))
-    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused), payload.body if payload else None)
+    return ReceiptSnapshot(receipt, attempts, payload.body if payload else None)
 
 
 async def load_endpoints(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:
@@ -140,7 +137,7 @@ class ReceiptPoller:
         self._monotonic = monotonic
         self._receipt_id = receipt_id
         self._selection = selection
-        self._receipt: ReceiptShown | None = None
+        self._receipt: ReceiptDetail | None = None
         self._unchanged_polls = 0
 
     async def __call__(self) -> TimedSnapshot | None:

@@ -6,7 +6,6 @@ are.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
@@ -14,22 +13,43 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_status, receipt_url
-from relay.console.pages.receipts.attempts import AttemptList, attempt_lists, delivery_state
+from relay.console.pages.receipts.attempts import (
+    AttemptList,
+    FailedResponse,
+    attempt_lists,
+    delivery_state,
+    failed_response,
+)
 from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
-from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptShown
+from relay.domain.events.diagnosis import DiagnosisCode
+from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
 from relay.ui.timeline.diagram import DeliveryTimeline, Diagram, draw
 from relay.web import timestamps
-from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
-from relay.web.story.explanation import due_time, explain
+from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp, with_countdowns
 from relay.web.story.limits import DISABLED, PAUSED, describe_limit, wait_reason
-from relay.web.story.stages import has_no_endpoint, is_complete, is_dead
+from relay.web.story.stages import has_no_endpoint, is_dead
 from relay.web.story.timeline import steps
 
 Json = Mapping[str, Any]
 
 MAX_TIMELINE_ROWS = 200
+
+_SKIPPED = StatusBadge("skipped an endpoint", "warn")
+
+_TONES = {
+    DiagnosisCode.DELIVERED: "succeeded",
+    DiagnosisCode.NO_SUBSCRIBERS: "",
+    DiagnosisCode.QUEUED: "",
+    DiagnosisCode.SENDING: "",
+    DiagnosisCode.AWAITING_CONSUMER: "",
+    DiagnosisCode.ERASED_AFTER_SENDING: "",
+    DiagnosisCode.PAUSED: "stopped",
+    DiagnosisCode.HELD_WHILE_DISABLED: "stopped",
+    DiagnosisCode.BEHIND_DEAD_LETTER: "stopped",
+    DiagnosisCode.NO_DISPATCHER: "stopped",
+}
 
 _FILTER_LABELS = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
 
@@ -91,8 +111,10 @@ class StoryView:
 
     url: str
     state: StatusBadge
+    code: DiagnosisCode
     why: tuple[tuple[str, str | None], ...]
-    is_stopped: bool
+    tone: str
+    failure: FailedResponse | None
     is_open: bool
     as_of: str
     drawing: Diagram
@@ -111,20 +133,6 @@ class StoryView:
     can_resend: bool
 
 
-class Buttons:
-    """Supplies the console's button labels for advice such as "To retry it, use Re-drive". See `explain`."""
-
-    def redrive(self, _: Json, consumer: str | None) -> str:
-        return f"\N{LEFT DOUBLE QUOTATION MARK}{redrive_button(consumer)}\N{RIGHT DOUBLE QUOTATION MARK}"
-
-    def discard(self, _: Json) -> str:
-        return "\N{LEFT DOUBLE QUOTATION MARK}Discard\N{RIGHT DOUBLE QUOTATION MARK}"
-
-    def resume(self, delivery: Json) -> str:
-        of = delivery["consumer"]
-        return f"\N{LEFT DOUBLE QUOTATION MARK}Resume\N{RIGHT DOUBLE QUOTATION MARK} on the endpoint page for {of}"
-
-
 def redrive_button(consumer: str | None) -> str:
     return "Re-drive" if consumer is None else f"Re-drive to {consumer}"
 
@@ -132,7 +140,6 @@ def redrive_button(consumer: str | None) -> str:
 def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> StoryView:
     receipt = snapshot.receipt
     document = as_json(receipt)
-    endpoints = {key: as_json(each) for key, each in snapshot.endpoints.items()}
     received_at = parse_timestamp(receipt.received_at)
     chosen = selection.page(receipt)
     drawn = [each for each in chosen if each.id in snapshot.attempts]
@@ -149,11 +156,14 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
     total = len(selection.matching(receipt))
     moments = list(_timeline_rows(receipt, {each.consumer for each in chosen}))
     url = receipt_url(receipt.receipt_id)
+    due_times = (each.next_attempt_at for each in receipt.deliveries)
     return StoryView(
         url=url,
-        state=receipt_status(receipt),
-        why=tuple(_with_countdowns(explain(document, endpoints, now, Buttons()), receipt, now)),
-        is_stopped=_is_stopped(receipt),
+        state=_SKIPPED if receipt.diagnosis.code is DiagnosisCode.SKIPPED_WHILE_DISABLED else receipt_status(receipt),
+        code=receipt.diagnosis.code,
+        why=tuple(with_countdowns(escape_controls(receipt.diagnosis.text), due_times, now)),
+        tone=_tone(receipt),
+        failure=failed_response(drawn, snapshot),
         is_open=receipt.state == "open",
         as_of=timestamps.write(now),
         drawing=drawing,
@@ -171,19 +181,6 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
         can_discard=_has_dead_letters(receipt),
         can_resend=any(can_resend(receipt, each) for each in receipt.deliveries),
     )
-
-
-def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> Iterator[tuple[str, str | None]]:
-    """Split the explanation into `(text, due time or None)` parts. The browser shows a countdown for each due time."""
-    times = {each.next_attempt_at for each in receipt.deliveries if each.next_attempt_at}
-    phrases = {phrase: at for at in times if (phrase := ", ".join(due_time(at, now))) in explanation}
-    for part in re.split(f"({'|'.join(map(re.escape, phrases))})", explanation) if phrases else [explanation]:
-        if part in phrases:
-            absolute, relative = due_time(phrases[part], now)
-            yield f"{absolute}, ", None
-            yield relative, phrases[part]
-        else:
-            yield part, None
 
 
 def _has_dead_letters(receipt: ReceiptShown) -> bool:
@@ -227,11 +224,11 @@ def status_text(delivery: DeliveryShown, acked: str | None) -> str:
             return f"waiting: {limit}" + (f", next attempt at {due[11:19]}" if due else "")
 
 
-def _is_stopped(receipt: ReceiptShown) -> bool:
-    if receipt.state == "closed":
-        return not is_complete(as_json(receipt))
-    stopped = (is_dead(as_json(each)) or each.waiting_for == PAUSED for each in receipt.deliveries)
-    return not receipt.deliveries or any(stopped)
+def _tone(receipt: ReceiptDetail) -> str:
+    """Return the CSS class of the diagnosis."""
+    if receipt.diagnosis.code in _TONES:
+        return _TONES[receipt.diagnosis.code]
+    return "stopped" if receipt.state == "closed" or _has_dead_letters(receipt) else "warned"
 
 
 def _consumer(receipt: ReceiptShown, delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
@@ -292,7 +289,7 @@ def _text_alternative(drawing: Diagram) -> str:
     """Describe the diagram for screen readers."""
     passed = (f"{each.name}: {each.passage}, {each.summary}" for each in drawing.stations)
     swimlanes = (f"{each.full_name}: {each.status_text}" for each in drawing.swimlanes)
-    return ". ".join([*passed, *swimlanes]) + ". The tables below contain the same information."
+    return ". ".join([*passed, *swimlanes]) + ". The tables on this page contain the same information."
 
 
 def envelope(receipt: ReceiptShown) -> list[EnvelopeField]:

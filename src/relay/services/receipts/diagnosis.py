@@ -1,0 +1,283 @@
+"""Say whether an event was delivered and, if not, why. The API, the CLI and the console all show this diagnosis.
+
+It is a pure function of recorded facts. It describes the delivery that most needs attention: its state, its last
+attempt, and what happens next. An attempt's result always comes from the attempt's own record, because a delivery's
+`last_error` also holds other causes. The text has no relative times, so it changes only when the facts do.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.egress.masking import mask_error
+from relay.domain.endpoints.config import EndpointState
+from relay.domain.events.diagnosis import DiagnosisCode as Code
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.services.receipts.models import Diagnosis
+from relay.services.receipts.views import next_attempt_at
+from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
+from relay.store.history.receipts import DeliveryView, ReceiptView
+from relay.web.story.durations import format_duration, format_timestamp, milliseconds_between
+from relay.web.story.limits import describe_limit
+
+MAX_QUOTED = 200
+
+_RANK = {code: rank for rank, code in enumerate(Code)}
+
+_DEAD_LETTER_CAUSES = {
+    DeadReason.PERMANENT_FAILURE: "the endpoint rejected it",
+    DeadReason.EXHAUSTED: "it ran out of retries",
+    DeadReason.REFUSED: "Relay is not allowed to send to the endpoint's address",
+    DeadReason.TOO_OLD: "it reached the endpoint's maximum age",
+    DeadReason.TOO_LARGE: "the payload is too large to send",
+    DeadReason.INTERNAL_ERROR: "Relay could not complete an attempt",
+    DeadReason.EVENT_MISSING: "the event was missing from the journal",
+    DeadReason.ENDPOINT_DISABLED: "the endpoint was disabled",
+    DeadReason.ENDPOINT_REMOVED: "the endpoint was removed",
+}
+
+_REPLACE_LAST_ERROR = (DeadReason.TOO_OLD, DeadReason.ENDPOINT_DISABLED, DeadReason.ENDPOINT_REMOVED)
+
+_AFTER_A_SKIP = {
+    "active": "It is active again. Replay missed events to send it.",
+    "paused": "Resume the endpoint, then replay missed events.",
+    "disabled": "Resume the endpoint, then replay missed events.",
+    "removed": "It has since been removed.",
+}
+
+
+class _Finding(NamedTuple):
+    """A delivery's code, its cause as a clause, and what happens next as a sentence."""
+
+    code: Code
+    cause: str
+    next_step: str = ""
+
+
+def diagnose(receipt: ReceiptView, evidence: Evidence) -> Diagnosis:
+    skipped = _describe_skipped(evidence.skipped)
+    if evidence.deliveries:
+        code, text = _unacknowledged(receipt, evidence)
+        return _diagnosis(code, text, skipped)
+    if receipt.deliveries:
+        return _diagnosis(Code.SKIPPED_WHILE_DISABLED if skipped else Code.DELIVERED, skipped, _delivered(receipt))
+    return _unrouted(receipt, skipped)
+
+
+def _diagnosis(code: Code, *sentences: str) -> Diagnosis:
+    return Diagnosis(code=code, text=_join(*sentences))
+
+
+def _join(*sentences: str) -> str:
+    return " ".join(filter(None, sentences))
+
+
+def _delivered(receipt: ReceiptView) -> str:
+    count = len(receipt.deliveries)
+    last_ack = max(each.acked_at or receipt.received_at for each in receipt.deliveries)
+    elapsed = format_duration(max(milliseconds_between(receipt.received_at, last_ack), 0.0))
+    return _join(
+        f"Delivered to {receipt.deliveries[0].consumer if count == 1 else f'{count} endpoints'}"
+        f"{' after a re-drive' if receipt.redriven else ''}.",
+        f"The last acknowledgment came {elapsed} after the request.",
+        "The payload was erased." if receipt.erased_at else "",
+    )
+
+
+def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
+    unsubscribed = f"Not sent: no enabled endpoint subscribed to {receipt.type} when the event arrived."
+    if receipt.erased_at:
+        return _diagnosis(Code.ERASED, "The event was not sent to any endpoint, and its payload was erased.")
+    if receipt.outcome in (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE):
+        return _diagnosis(*_given_up(receipt, skipped or unsubscribed))
+    if skipped:
+        return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped)
+    if receipt.outcome is None:
+        return _diagnosis(Code.NO_ROUTE, unsubscribed, "Once an endpoint subscribes, re-drive the event.")
+    return _diagnosis(Code.NO_SUBSCRIBERS, "Not sent: no enabled endpoint's event types, filter and channels matched.")
+
+
+def _given_up(receipt: ReceiptView, cause: str) -> _Finding:
+    if receipt.outcome is ReceiptOutcome.EXPIRED:
+        return _Finding(Code.EXPIRED, cause, "The event expired from the dead-letter queue.")
+    return _Finding(Code.DISCARDED, cause, "The dead letter was discarded.")
+
+
+def _describe_skipped(skipped: Sequence[SkippedEndpoint]) -> str:
+    if not skipped:
+        return ""
+    first, *others = skipped
+    return _join(
+        f"Not sent to {first.name}: the endpoint was disabled at the time{_aside(first.reason)}.",
+        _AFTER_A_SKIP[first.state],
+        f"The event skipped {len(skipped)} disabled endpoints in all." if others else "",
+    )
+
+
+def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
+    facts = evidence.deliveries
+    findings = [(_examine(receipt, each, facts[each.id]), each) for each in receipt.deliveries if each.id in facts]
+    finding, delivery = min(findings, key=lambda pair: _RANK[pair[0].code])
+    was_delivered = any(each.acked_at for each in receipt.past if each.delivery_id == delivery.id)
+    last, total = facts[delivery.id].last_attempt, len(receipt.deliveries)
+    if finding.code is Code.ERASED_AFTER_SENDING:
+        verdict = f"Received by {delivery.consumer}"
+    elif was_delivered:
+        verdict = f"Delivered to {delivery.consumer} earlier, but the resend is not complete"
+    elif delivery.status is DeliveryStatus.IN_FLIGHT or _may_have_arrived(delivery, last):
+        verdict = f"Not confirmed by {delivery.consumer}"
+    else:
+        verdict = f"Not delivered to {delivery.consumer}"
+    return finding.code, _join(
+        f"{verdict}: {finding.cause}.",
+        _describe_last_try(delivery, facts[delivery.id]),
+        finding.next_step,
+        f"Acknowledged deliveries: {total - len(findings)} of {total}." if total > 1 else "",
+    )
+
+
+def _may_have_arrived(delivery: DeliveryView, last: LastAttempt | None) -> bool:
+    """Return whether the latest attempt succeeded, or Relay lost its result."""
+    if last is None or last.number < delivery.attempts:
+        return delivery.attempts > 0
+    return last.succeeded or last.error_class in (ErrorClass.LEASE_EXPIRED, ErrorClass.CUT_SHORT)
+
+
+def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
+    if delivery.dead_reason is DeadReason.ERASED:
+        return _erased(delivery, facts.last_attempt)
+    if delivery.dead_reason is not None:
+        return _dead_letter(receipt, delivery, delivery.dead_reason)
+    if delivery.status is DeliveryStatus.IN_FLIGHT:
+        return _in_flight(delivery, facts)
+    return _stopped_endpoint(delivery, facts) or _out_of_turn(delivery, facts) or _waiting(delivery, facts)
+
+
+def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
+    if last and last.succeeded and last.generation == delivery.generation:
+        return _Finding(Code.ERASED_AFTER_SENDING, "the payload was erased after the request went out")
+    return _Finding(Code.ERASED, "the payload was erased", "Relay will make no more attempts.")
+
+
+def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReason) -> _Finding:
+    cause = _DEAD_LETTER_CAUSES[reason]
+    if delivery.discarded_at:
+        return _given_up(receipt, cause)
+    if delivery.endpoint_removed:
+        remedy = "You cannot re-drive it to a removed endpoint, so discard it."
+    elif delivery.endpoint_state is EndpointState.ACTIVE:
+        remedy = "Re-drive it to try again."
+    else:
+        remedy = f"Resume the {delivery.endpoint_state} endpoint, then re-drive it."
+    return _Finding(Code(reason), cause, f"The delivery is in the dead-letter queue. {remedy}")
+
+
+def _in_flight(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
+    attempt = f"attempt {delivery.attempts}"
+    if delivery.awaits_ack:
+        return _Finding(Code.AWAITING_ACK, "Relay is waiting for the endpoint's explicit acknowledgment")
+    if facts.is_lease_expired:
+        holder = "consumer" if facts.is_pull else "dispatcher"
+        return _Finding(
+            Code.LEASE_EXPIRED,
+            f"the lease on {attempt} expired without a result, so the {holder} may have crashed",
+            "" if facts.has_dispatcher else "No dispatcher is running. Start one.",
+        )
+    if facts.is_pull:
+        return _Finding(Code.AWAITING_ACK, f"a consumer holds the lease on {attempt}")
+    return _Finding(Code.SENDING, f"{attempt} is in progress")
+
+
+def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
+    dying = "The delivery is about to move to the dead-letter queue."
+    resume = "Resume the endpoint to continue."
+    if facts.awaits_dead_letter:
+        resume = "Resume the endpoint, and re-drive or discard the dead letter that is ahead of this event."
+    if delivery.endpoint_removed:
+        return _Finding(Code.ENDPOINT_REMOVED, "the endpoint was removed", dying)
+    if delivery.endpoint_state is EndpointState.PAUSED:
+        return _Finding(Code.PAUSED, "the endpoint is paused", resume)
+    if delivery.endpoint_state is EndpointState.DISABLED:
+        code, next_step = (Code.ENDPOINT_DISABLED, dying) if facts.skips else (Code.HELD_WHILE_DISABLED, resume)
+        return _Finding(code, f"the endpoint is disabled{_aside(facts.state_reason)}", next_step)
+    return None
+
+
+def _out_of_turn(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
+    if delivery.awaited is None:
+        return None
+    event = f"event {_shorten(delivery.awaited.event_id)} ({ids.write(ids.RECEIPT, delivery.awaited.receipt_id)})"
+    cause = f"the endpoint receives events in order, and {event} is ahead"
+    if facts.awaits_dead_letter:
+        return _Finding(Code.BEHIND_DEAD_LETTER, cause, "That event is a dead letter. Re-drive or discard it.")
+    return _Finding(Code.ORDER, cause)
+
+
+def _waiting(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
+    """Examine a pending delivery to an active endpoint. Of its own delay and a limit, the longer one is the cause."""
+    at = format_timestamp((next_attempt_at(delivery) or delivery.due_at).isoformat())
+    limit, until = delivery.held_reason, delivery.held_until
+    if not facts.is_due and (until is None or until <= delivery.due_at):
+        code, cause = (
+            (Code.RETRY, "a retry is scheduled") if _was_tried(delivery, facts) else (Code.QUEUED, "it is queued")
+        )
+        return _Finding(code, cause, f"The next attempt is due at {at}.")
+    if limit == Code.BREAKER:
+        probe = "A probe is in progress." if facts.breaker == "half_open" else f"The next probe is due at {at}."
+        return _Finding(Code.BREAKER, describe_limit(Code.BREAKER), probe)
+    if limit and until:
+        return _Finding(Code(limit), describe_limit(limit), f"Sending continues at {at}.")
+    return _due(limit, facts)
+
+
+def _was_tried(delivery: DeliveryView, facts: DeliveryEvidence) -> bool:
+    last = facts.last_attempt
+    return facts.failed_internally or (last is not None and last.generation == delivery.generation)
+
+
+def _due(limit: str | None, facts: DeliveryEvidence) -> _Finding:
+    if not (facts.is_pull or facts.has_dispatcher):
+        return _Finding(Code.NO_DISPATCHER, "it is queued, but no dispatcher is running", "Start a dispatcher.")
+    if limit:
+        return _Finding(Code(limit), describe_limit(limit), "Sending continues as other requests finish.")
+    if facts.is_pull:
+        return _Finding(Code.AWAITING_CONSUMER, "it is waiting for a pull consumer to receive it")
+    if facts.breaker != "closed":
+        return _Finding(Code.BREAKER, describe_limit(Code.BREAKER), "Relay is about to probe the endpoint.")
+    return _Finding(Code.QUEUED, "it is queued")
+
+
+def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> str:
+    last = facts.last_attempt
+    if facts.failed_internally and delivery.dead_reason not in _REPLACE_LAST_ERROR:
+        return f"The last try failed inside Relay{_aside(mask_error(delivery.last_error, last.url if last else None))}."
+    ended = delivery.attempts - (delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack)
+    if ended > (last.number if last else 0):
+        return f"Attempt {ended} has no recorded result."
+    if last is None:
+        return ""
+    attempt = "Attempt" if last.generation == delivery.generation else "Earlier, attempt"
+    return f"{attempt} {last.number} {_result(delivery, last)}."
+
+
+def _result(delivery: DeliveryView, last: LastAttempt) -> str:
+    if not last.succeeded:
+        error = mask_error(last.reason, last.url) or last.status_code or last.error_class
+        return f'failed with "{_shorten(str(error))}"' if error else "failed"
+    result = f"returned {last.status_code}" if last.status_code else "was acknowledged"
+    if delivery.awaits_ack or delivery.dead_reason is DeadReason.ERASED or last.was_acked:
+        return result
+    return f"{result}, but {'only after its lease had expired' if last.is_late else 'no acknowledgment followed'}"
+
+
+def _aside(text: str | None) -> str:
+    return f" ({_shorten(text)})" if text else ""
+
+
+def _shorten(text: str) -> str:
+    text = " ".join(text.split())
+    return text if len(text) <= MAX_QUOTED else f"{text[: MAX_QUOTED - 3]}..."

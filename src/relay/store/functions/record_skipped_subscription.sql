@@ -1,0 +1,26 @@
+-- Trigger: keep an endpoint's open row in skipped_subscriptions up to date, and delete its rows that no receipt needs.
+--
+-- This runs at commit, after bump_rules, so it reads the first version of the rules that includes the change.
+create or replace function record_skipped_subscription() returns trigger language plpgsql as $$
+declare
+    version bigint := (select v.rules from versions v);
+    skips boolean := new.status = 'disabled' and new.when_disabled = 'skip' and new.removed_at is null;
+begin
+    update skipped_subscriptions k set until_version = version
+    where k.endpoint_id = new.id and k.until_version is null
+      and (not skips or (k.event_types, k.filter, k.channels) is distinct from (new.event_types, new.filter, new.channels));
+    if found then
+        -- Receipts are only roughly in the order of their versions, and a re-drive can raise one.
+        delete from skipped_subscriptions k
+        where k.endpoint_id = new.id and k.until_version <= greatest(k.from_version, (
+            select min(oldest.rules_version)
+            from (select r.rules_version from receipts r
+                  where r.tenant <= new.tenant and r.tenant >= new.tenant and r.routed_at is null and r.void_at is null
+                  order by r.tenant, r.id limit 100) oldest));
+    end if;
+    if skips and not exists (select from skipped_subscriptions k where k.endpoint_id = new.id and k.until_version is null) then
+        insert into skipped_subscriptions (endpoint_id, tenant, from_version, event_types, filter, channels, reason)
+        values (new.id, new.tenant, version, new.event_types, new.filter, new.channels, new.status_reason);
+    end if;
+    return null;
+end $$;

@@ -1,0 +1,124 @@
+"""Read the facts that a diagnosis needs beyond a receipt and its deliveries."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, NamedTuple
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_patterns
+from relay.domain.filters.pattern import Filter
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.journal.matching import read_events
+from relay.store.maintenance.health import PRESENT_SECONDS
+
+MAX_SKIPPED = 1000
+"""Maximum number of disabled endpoints whose subscriptions are compared with an event."""
+
+
+class LastAttempt(NamedTuple):
+    """A delivery's latest recorded attempt. A late one ended after its lease, and had no effect on the delivery."""
+
+    number: int
+    generation: int
+    succeeded: bool
+    is_late: bool
+    status_code: int | None
+    error_class: str | None
+    reason: str | None
+    url: str | None
+    was_acked: bool
+
+
+@dataclass(frozen=True, slots=True)
+class DeliveryEvidence:
+    """Facts about an unacknowledged delivery and its endpoint.
+
+    Attributes:
+        skips: Whether the endpoint's `when_disabled` is `skip`.
+        failed_internally: Whether the latest try failed inside Relay, which may leave no attempt on record.
+        awaits_dead_letter: Whether a dead letter has the turn on the delivery's ordering key.
+    """
+
+    is_pull: bool
+    state_reason: str | None
+    skips: bool
+    breaker: str
+    is_due: bool
+    is_lease_expired: bool
+    failed_internally: bool
+    awaits_dead_letter: bool
+    has_dispatcher: bool
+    last_attempt: LastAttempt | None
+
+
+class SkippedEndpoint(NamedTuple):
+    """An endpoint that an event matched, but skipped because it was disabled. `state` is its current state."""
+
+    name: str
+    reason: str | None
+    state: str
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """The facts about an event's unacknowledged deliveries, by ID, and the endpoints that it skipped."""
+
+    deliveries: Mapping[UUID, DeliveryEvidence]
+    skipped: tuple[SkippedEndpoint, ...]
+
+
+async def read_delivery_evidence(
+    connection: Connection, tenant: str, awaited: Mapping[UUID, UUID | None], not_before: datetime
+) -> dict[UUID, DeliveryEvidence]:
+    """Return the facts about deliveries. `awaited` maps each one to the delivery that it waits for, if any."""
+    if not awaited:
+        return {}
+    rows = await connection.fetch(
+        statements.text("delivery_evidence"), tenant, list(awaited), list(awaited.values()), not_before, PRESENT_SECONDS
+    )
+    return {row["id"]: _delivery_evidence(row) for row in rows}
+
+
+def _delivery_evidence(row: asyncpg.Record) -> DeliveryEvidence:
+    values: dict[str, Any] = {**dict(row), "last_attempt": row["last_attempt"] and LastAttempt(*row["last_attempt"])}
+    del values["id"]
+    return DeliveryEvidence(**values)
+
+
+async def read_skipped(
+    connection: Connection,
+    tenant: str,
+    receipt: UUID,
+    *,
+    event_type: str,
+    rules_version: int,
+    routed_to: Collection[UUID],
+) -> tuple[SkippedEndpoint, ...]:
+    """Return the endpoints that a receipt's event skipped, and to which no replay has sent it since.
+
+    An erased event has none, because it can no longer be matched or replayed. Neither has a test event.
+    """
+    patterns = list(matching_patterns(event_type))
+    rows = await connection.fetch(
+        statements.text("skipped_subscriptions"), tenant, rules_version, patterns, routed_to, MAX_SKIPPED
+    )
+    if not rows:
+        return ()
+    events, _ = await read_events(connection, tenant, [receipt])
+    event = events.get(receipt)
+    if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX):
+        return ()
+    return tuple(
+        SkippedEndpoint(row["name"], row["reason"], row["state"]) for row in rows if _rule(tenant, row).accepts(event)
+    )
+
+
+def _rule(tenant: str, row: asyncpg.Record) -> Rule:
+    pattern, channels = row["filter"] and Filter(row["filter"]), frozenset(row["channels"]) or None
+    return Rule(row["endpoint_id"], row["name"], tenant, tuple(row["event_types"]), pattern, channels)

@@ -1,0 +1,34 @@
+-- The facts that a diagnosis needs beyond a receipt and its deliveries.
+
+-- name: delivery_evidence
+-- parameters: tenant, deliveries uuid[], awaited deliveries uuid[], attempts not before, heartbeat seconds
+-- index: deliveries_pkey, endpoints_pkey, endpoint_state_pkey, delivery_attempts_pkey, past_generations_pkey
+select d.id, e.transport::text = 'pull' as is_pull, e.status_reason as state_reason, e.when_disabled = 'skip' as skips,
+       s.breaker::text as breaker, d.due_at <= now() or d.due_at = parked_at() as is_due,
+       (d.lease_until < now()) is true as is_lease_expired, d.internal_failures is not null as failed_internally,
+       (select f.status = 'dead' from deliveries f where f.id = w.awaited) is true as awaits_dead_letter,
+       exists (select from heartbeats h
+               where h.kind = 'dispatcher' and h.reported_at > now() - $5 * interval '1 second') as has_dispatcher,
+       (select (a.attempt, a.generation, a.outcome_class = 'success', a.late, a.status_code, a.error_class, a.reason,
+                a.display_url,
+                exists (select from past_generations g
+                        where g.delivery_id = d.id and g.generation >= a.generation and g.acked_at is not null))
+        from all_attempts a
+        where d.attempts > 0 and a.delivery_id = d.id and a.at >= $4 and a.outcome_class <> 'deferred'
+        order by a.attempt desc, a.at desc limit 1) as last_attempt
+from unnest($2::uuid[], $3::uuid[]) as w (id, awaited)
+cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
+cross join lateral (select * from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = d.endpoint_id offset 0) s
+where d.tenant = $1;
+
+-- name: skipped_subscriptions
+-- parameters: tenant, rules version, patterns text[], endpoints to omit uuid[], limit
+-- index: skipped_subscriptions_tenant, endpoints_pkey
+select k.endpoint_id, k.event_types, k.filter::text, k.channels, k.reason, e.name,
+       case when e.removed_at is null then e.status::text else 'removed' end as state
+from skipped_subscriptions k
+cross join lateral (select * from endpoints e0 where e0.id = k.endpoint_id offset 0) e
+where k.tenant = $1 and k.from_version <= $2 and (k.until_version is null or k.until_version > $2)
+  and k.event_types && $3::text[] and k.endpoint_id <> all ($4::uuid[])
+order by e.removed_at is not null, e.name limit $5;

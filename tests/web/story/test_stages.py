@@ -1,0 +1,43 @@
+"""Tests for an event's stages, the order of its deliveries and the summary of an attempt."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.web.story.stages import StageStatus, outstanding_first, stages
+from relay.web.story.timeline import attempt_result
+from tests.support.receipts import delivery, receipt, timeline_entry
+
+
+def test_deliveries_sort_dead_then_active_then_delivered() -> None:
+    deliveries = [delivery(id=status, status=status) for status in ("delivered", "in_flight", "dead", "pending")]
+    assert [each["status"] for each in outstanding_first(deliveries)] == ["dead", "pending", "in_flight", "delivered"]
+
+
+def test_rerouted_event_has_passed_routing_stage() -> None:
+    rerouted = receipt(
+        delivery(),
+        timeline=[
+            timeline_entry("B1", "checked", 0.1),
+            timeline_entry("B2", "committed", 7.0),
+            timeline_entry("B3", "dead_lettered", 7.0),
+            timeline_entry("B4", "redriven", 9000.0, "ledger"),
+        ],
+    )
+    _, _, route, _ = stages(rerouted)
+    assert (route.passage, route.at_ms) == (StageStatus.PASSED, 9000.0)
+
+
+@pytest.mark.parametrize(
+    ("status", "error", "reason", "expected"),
+    [
+        (200, None, None, "200"),
+        (500, None, "500 (server_error)", "500 (server_error)"),
+        (None, "connect", "connect: refused", "connect: refused"),
+        (200, "reset", None, "200, reset"),
+    ],
+)
+def test_attempt_summary_has_no_repetition(
+    status: int | None, error: str | None, reason: str | None, expected: str
+) -> None:
+    assert attempt_result({"status_code": status, "error_class": error, "reason": reason}) == expected
