@@ -54,6 +54,7 @@ nav:
   - Administration:
       - guides/authentication.md
       - guides/console.md
+      - guides/export.md
       - guides/erasure.md
   - Operations:
       - operations/deployment.md

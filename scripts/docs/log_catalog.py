@@ -137,6 +137,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "request_met_bug": ("error", "A request other than an ingest request returned 500."),
     "console_feed_met_bug": ("error", "A live console feed crashed. Open pages will reconnect."),
     "call_failed": ("warning", "An API call returned 503 because the database did not respond."),
+    "download_failed": ("warning", "An export ended early because the database failed or the client stopped reading."),
     "schema_judge_lost": ("warning", "The schema validation process exited and is being restarted."),
     "schema_judge_lost_again": (
         "error",

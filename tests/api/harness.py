@@ -45,6 +45,7 @@ from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
+from relay.store.history.export import ExportReader
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
@@ -284,6 +285,7 @@ class Harness:
                 stored_events=StoredEvents(database),
                 messages=MessageStore(database),
                 attempts=AttemptStore(database),
+                exports=ExportReader(database, page_size=2),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
                 portal_sessions=PortalSessions(database),
                 deletions=CustomerDeletions(database),

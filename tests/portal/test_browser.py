@@ -3,6 +3,7 @@
 Relay is at 127.0.0.1 and the host page is at localhost, which browsers treat as different sites.
 """
 
+import csv
 import json
 import re
 import threading
@@ -262,3 +263,22 @@ async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiv
             await check()
             await open_page(page, f"{portal.base}/nowhere")
             await check()
+
+
+async def test_customer_downloads_an_export_inside_another_site(relay, browser, host, receiver):
+    portal = Portal.create(relay, frame_ancestors=[host])
+    portal.customer.call("POST", "/v1/endpoints", {"url": receiver.url("/ok")})
+    receipt = portal.customer.send("invoice.paid")
+    portal.customer.call("GET", f"/v1/receipts/{receipt}/wait")
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        with monitor.expecting(f"another origin: GET {host}"):
+            frame = await embed(page, host, portal.link(read_only=True))
+        await frame.get_by_role("link", name="Deliveries").click()
+        await frame.get_by_role("link", name="Export").click()
+        async with page.expect_download() as started:
+            await frame.get_by_role("button", name="Download").click()
+        download = await started.value
+        _, row = csv.reader((await download.path()).read_text().splitlines())
+        assert download.suggested_filename.endswith(".csv")
+        assert receipt in row

@@ -68,6 +68,8 @@ async def call(
 
     async def receive() -> Message:
         if not remaining:
+            if sent and b"content-disposition" in dict(sent[0]["headers"]):
+                await asyncio.Event().wait()  # Stay connected during a download.
             return {"type": "http.disconnect"}
         chunk = remaining.pop()
         return {"type": "http.request", "body": chunk, "more_body": bool(remaining)}

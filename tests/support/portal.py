@@ -88,6 +88,7 @@ class Portal:
             "replay-progress": f"/replays/{replay['id']}",
             "deliveries": "/deliveries",
             "deliveries-empty": "/deliveries?search=nothing",
+            "export": "/export",
             "delivery": f"/deliveries/{deliveries[0]['id']}",
             "event": f"/events/{unsent}",
             "catalog": "/event-types",

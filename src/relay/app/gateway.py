@@ -69,6 +69,7 @@ from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
+from relay.store.history.export import ExportReader
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
@@ -275,6 +276,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         stored_events=StoredEvents(pools.api),
         messages=MessageStore(pools.api),
         attempts=AttemptStore(pools.api),
+        exports=ExportReader(pools.api),
         redrives=RedriveStore(
             pools.api,
             entropy=gateway.runtime.entropy,

@@ -52,6 +52,7 @@ COMMANDS = {
     "dlq": _CommandEntry("dlq", "List, re-drive and discard dead letters."),
     "event-types": _CommandEntry("event_types", "Manage the event catalog."),
     "erase": _CommandEntry("erase", "Erase an event's payload, or all payloads of a subject."),
+    "export": _CommandEntry("export", "Export delivery attempts as CSV or JSON Lines."),
     "schemas": _CommandEntry("schemas", "List, upload and show event schemas."),
     "import": _CommandEntry("imports", "Copy the configuration of another webhook service."),
     "audit": _CommandEntry("audit", "List audit log entries."),

@@ -21,6 +21,7 @@ from relay.console.pages.endpoints import actions, filters, forms
 from relay.console.pages.endpoints import routes as endpoints
 from relay.console.pages.erasures import routes as erasures
 from relay.console.pages.events import routes as events
+from relay.console.pages.export import routes as export
 from relay.console.pages.overview import routes as overview
 from relay.console.pages.receipts import actions as receipt_actions
 from relay.console.pages.receipts import routes as receipts
@@ -47,6 +48,7 @@ PAGE_MODULES = (
     receipts,
     receipt_actions,
     erasures,
+    export,
     forms,
     filters,
     replays,

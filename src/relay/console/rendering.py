@@ -34,7 +34,7 @@ ASSETS = Assets("/console/static", "relay.console")
 
 def current_section(path: str) -> str:
     """Return the navigation link that a page belongs to."""
-    if path.startswith(("/console/receipts", "/console/erasures")):
+    if path.startswith(("/console/receipts", "/console/erasures", "/console/export")):
         return "/console/events"
     return max((href for href, _ in NAVIGATION if path == href or path.startswith(f"{href}/")), key=len, default="")
 

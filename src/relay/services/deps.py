@@ -13,6 +13,7 @@ from relay.domain.events.envelope import JournalPosition
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
+from relay.services.export.slots import ExportSlots
 from relay.services.publisher import Publisher
 from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import AckBatcher
@@ -30,6 +31,7 @@ from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
+from relay.store.history.export import ExportReader
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
@@ -88,6 +90,7 @@ class ServiceDeps:
     stored_events: StoredEvents
     messages: MessageStore
     attempts: AttemptStore
+    exports: ExportReader
     acks: AckStore
     audit: AuditLog
     queue: Queue
@@ -143,6 +146,10 @@ class ServiceDeps:
     @cached_property
     def feed_watcher(self) -> Watcher[JournalPosition]:
         return Watcher(self.feed.passed_among, runtime=self.runtime, is_draining=self.is_draining, max_waiters=100)
+
+    @cached_property
+    def export_slots(self) -> ExportSlots:
+        return ExportSlots()
 
     @cached_property
     def signals_cache(self) -> SignalsCache:

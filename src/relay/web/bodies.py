@@ -27,6 +27,9 @@ MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 """The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
 
 ARRIVED_BODY = "relay.body"
+ABORT_RESPONSE = "relay.abort"
+"""An ASGI extension of Relay's server. It drops the connection, so that the client sees an incomplete response."""
+
 WHOLE_RESPONSE = "relay.response"
 """An ASGI extension of Relay's server, which saves the ingest routes most of the protocol's overhead.
 

@@ -262,7 +262,7 @@ IMPORT_COMMAND = "import svix"
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
-    *("endpoints secret", "endpoints blocked-keys", "endpoints test-filter", "tenants show"),
+    *("endpoints secret", "endpoints blocked-keys", "endpoints test-filter", "export", "tenants show"),
     *("event-types list", "event-types show", "replays list", "replays show"),
 }
 SERVICES = {"listen", "up", "gateway", "dispatcher", "testkit"}

@@ -83,6 +83,7 @@ SAMPLES = {
     "journal_day date": "(now() at time zone 'UTC')::date",
     "not before": "now() - interval '1 hour'",
     "attempt's time": "now()",
+    "until time": "now()",
     "within seconds": "86400",
     "from day": "(now() at time zone 'UTC')::date",
 }

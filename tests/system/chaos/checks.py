@@ -1,7 +1,9 @@
 """Compare Relay with the model. Each check yields a sentence for every violation."""
 
 import asyncio
+import json
 import re
+from collections import Counter
 from itertools import combinations, islice
 
 from tests.system.chaos.model import GONE, OK, REJECTED, TEST_TYPE
@@ -103,6 +105,18 @@ def only_erased_data_is_gone(world):
                 yield f"the payload of {event.id} is gone, but nobody erased it"
 
 
+def export_has_every_attempt(world):
+    stored = "select delivery_id::text, attempt from all_attempts where outcome_class <> 'deferred'"
+    stored += " and delivery_id in (select id from deliveries)"
+    before = Counter(map(tuple, _fetch(world, stored)))
+    response = world.request(None, "GET", "attempts/export", params={"tenant": "*", "format": "jsonl"})
+    exported = Counter((row["delivery_id"], row["attempt"]) for row in map(json.loads, response.iter_lines()))
+    if missing := before - exported:
+        yield f"the export lacks {missing}"
+    if extra := exported - Counter(map(tuple, _fetch(world, stored))):
+        yield f"the export repeats or invents {extra}"
+
+
 def verify_passes(world):
     result = world.installation.run("verify")
     if result.returncode != 0:
@@ -117,6 +131,7 @@ AT_THE_END = (
     nothing_else_arrives,
     order_holds,
     only_erased_data_is_gone,
+    export_has_every_attempt,
     only_operations_disable_endpoints,
     verify_passes,
 )

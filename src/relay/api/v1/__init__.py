@@ -1,6 +1,18 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, erasures, portal, pull, receipts, recoveries, replays, schemas, signals
+from relay.api.v1 import (
+    credentials,
+    endpoints,
+    erasures,
+    export,
+    portal,
+    pull,
+    receipts,
+    recoveries,
+    replays,
+    schemas,
+    signals,
+)
 
 ROUTERS = (
     endpoints.router,
@@ -8,6 +20,7 @@ ROUTERS = (
     replays.router,
     recoveries.router,
     receipts.router,
+    export.router,
     erasures.router,
     signals.router,
     schemas.router,

@@ -84,11 +84,26 @@ class ApiClient:
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
+        lines = [(name.encode(), each if isinstance(each, bytes) else each.encode()) for name, each in headers.items()]
+        with self._network_errors():
+            return self._require_success(self._http.request(method, path, content=content, headers=lines))
+
+    def download(self, path: str, query: Mapping[str, str | None]) -> Iterator[bytes]:
+        """Yield a response's body as it arrives. Raise `CommandFailed` if the request fails or the body ends early."""
+        params = {name: value for name, value in query.items() if value is not None}
+        with self._network_errors(), self._http.stream("GET", path, params=params) as response:
+            self._require_success(response)
+            try:
+                yield from response.iter_bytes()
+            except httpx.HTTPError as error:
+                raise CommandFailed(
+                    f"The download is incomplete ({_cause(error)}). Check Relay's logs, and try again."
+                ) from error
+
+    @contextmanager
+    def _network_errors(self) -> Iterator[None]:
         try:
-            lines = [
-                (name.encode(), each if isinstance(each, bytes) else each.encode()) for name, each in headers.items()
-            ]
-            response = self._http.request(method, path, content=content, headers=lines)
+            yield
         except (httpx.ConnectError, httpx.ConnectTimeout) as error:
             if isinstance(cause := _root_cause(error), ssl.SSLCertVerificationError):
                 raise Unreachable(_certificate_error_message(self._server, cause)) from error
@@ -98,8 +113,11 @@ class ApiClient:
         except httpx.HTTPError as error:
             hint = _TLS_HINT if str(self._http.base_url).startswith("http:") else self._hint
             raise NoResponse(f"{self._server} did not respond ({_cause(error)}). {hint}") from error
+
+    def _require_success(self, response: httpx.Response) -> httpx.Response:
         if response.is_success:
             return response
+        response.read()
         problem = _parse_problem(response)
         raise ApiError(_error_message(response, problem, self._server), response.status_code, problem)
 
@@ -151,7 +169,7 @@ def connect(
         if settings.tenant == ALL_TENANTS:
             lists = (
                 "`relay receipt`, `relay deliveries ID`, "
-                "`relay endpoints list`, `relay dlq list`, `relay recover` and `relay audit`"
+                "`relay endpoints list`, `relay dlq list`, `relay export`, `relay recover` and `relay audit`"
             )
             raise CommandFailed(f"The tenant '*' works only with {lists}. Name one tenant.", WRONG_USAGE)
         headers["relay-tenant"] = settings.tenant

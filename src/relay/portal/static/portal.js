@@ -150,6 +150,38 @@
     poll(current, POLL_STEP_MS);
   };
 
+  // ---- Downloads ----
+
+  const DOWNLOAD_TIMEOUT_MS = 3600000;
+
+  // A link cannot carry the token, so this fetches the file, and saves it only once it is complete.
+  const download = async (url, button, status) => {
+    button.disabled = failure.hidden = true;
+    status.textContent = "Preparing…";
+    try {
+      const response = await fetch(url, { headers: { authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS) });
+      if (response.status === 401) return end("session");
+      if (!response.ok) return fail(parse(await response.text()).querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
+      let size = 0;
+      const progress = new TransformStream({
+        transform(chunk, output) {
+          size += chunk.length;
+          status.textContent = `${(size / 1e6).toFixed(1)} MB so far…`;
+          output.enqueue(chunk);
+        },
+      });
+      const href = URL.createObjectURL(await new Response(response.body.pipeThrough(progress), response).blob());
+      const [, name] = response.headers.get("content-disposition").split('"');
+      Object.assign(document.createElement("a"), { href, download: name }).click();
+      setTimeout(() => URL.revokeObjectURL(href), TIMEOUT_MS);
+    } catch {
+      fail("The download was interrupted, so nothing was saved. Try again.");
+    } finally {
+      button.disabled = false;
+      status.textContent = "";
+    }
+  };
+
   // ---- Signing in ----
 
   const signIn = async (code) => {
@@ -195,6 +227,7 @@
     if (page.ariaBusy) return;
     const form = event.target, fields = new URLSearchParams(new FormData(form, event.submitter));
     if (form.method === "post") visit(form.action, { body: fields });
+    else if ("download" in form.dataset) download(`${form.action}?${fields}`, form.querySelector("button"), form.querySelector("[role=status]"));
     else visit(`${form.action}?${new URLSearchParams([...fields].filter(([, value]) => value))}`);
   });
   start();

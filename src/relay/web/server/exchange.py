@@ -13,7 +13,7 @@ from typing import NamedTuple, Protocol
 
 from starlette.types import ASGIApp, Message, Scope
 
-from relay.web.bodies import ARRIVED_BODY, HALF_CLOSED, WHOLE_RESPONSE
+from relay.web.bodies import ABORT_RESPONSE, ARRIVED_BODY, HALF_CLOSED, WHOLE_RESPONSE
 from relay.web.problems import INTERNAL_ERROR, Problem
 from relay.web.responses import Headers
 
@@ -127,7 +127,10 @@ class Exchange:
         return {"type": "http.disconnect"}
 
     async def send(self, message: Message) -> None:
-        if not self._channel.writable.is_set():
+        if message["type"] == ABORT_RESPONSE:
+            self._channel.transport.abort()
+            self.disconnect()
+        elif not self._channel.writable.is_set():
             await self._channel.writable.wait()
         if self._disconnected:
             return

@@ -75,7 +75,7 @@ async def show_list(visit: Visit) -> Response:
         previews=await payload_previews(visit, rows),
         hours=await read_attempt_counts(visit.client, Period.DAY, selected),
         is_outage=bool(failed) and await is_outage(visit.client),
-        urls=await _endpoint_urls(visit),
+        urls=await endpoint_urls(visit),
         types=[each.type for each in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
         searched_to=events.searched_to,
@@ -90,7 +90,7 @@ async def show_event(visit: Visit) -> Response:
         event=event,
         payload=await _payload(visit, event),
         rows=log_rows([event]),
-        urls=await _endpoint_urls(visit),
+        urls=await endpoint_urls(visit),
     )
 
 
@@ -135,7 +135,7 @@ async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | 
     return payloads.shown((await get_payload(visit.client, ids.parse(ids.RECEIPT, event.receipt_id))).body)
 
 
-async def _endpoint_urls(visit: Visit) -> dict[str, str]:
+async def endpoint_urls(visit: Visit) -> dict[str, str]:
     listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
     return {each.id: each.url or each.name for each in listed.data}
 

@@ -1,0 +1,21 @@
+"""Write CSV (RFC 4180) in which a spreadsheet finds no formula."""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Iterable
+
+# Where the list separator is a semicolon, a spreadsheet can also start a cell after a semicolon or a line break.
+# Some accept the full-width forms of the signs.
+_BEFORE_FORMULA = re.compile(r'^(?=[\t\r\n])|(?:^|(?<=[;\t\r\n]))(?=[ "]*[-=+@\uff0d\uff1d\uff0b\uff20])')
+
+
+def csv_lines(rows: Iterable[Iterable[object]]) -> str:
+    """Return a line for each row. None is an empty cell, and an apostrophe precedes anything like a formula."""
+    lines = io.StringIO()
+    csv.writer(lines).writerows(
+        [_BEFORE_FORMULA.sub("'", cell) if isinstance(cell, str) else cell for cell in row] for row in rows
+    )
+    return lines.getvalue()

@@ -1,0 +1,103 @@
+"""Export attempts as CSV or JSON Lines."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping
+from functools import lru_cache
+from typing import Literal
+from uuid import UUID
+
+import msgspec
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
+from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
+from relay.domain.files.spreadsheet import csv_lines
+from relay.services.context import Context, query
+from relay.services.fields import TENANT_HELP, Consumer, FilterText, TimestampInput
+from relay.services.parsing import bad_filter, not_found
+from relay.store.db.filters import UnknownConsumer
+from relay.store.history.export import ExportedAttempt
+from relay.web import timestamps
+from relay.web.downloads import Download
+from relay.web.problems import ErrorCode, reject
+
+MEDIA_TYPES = {"csv": "text/csv", "jsonl": "application/x-ndjson"}
+
+# An attempt that an earlier version stored may still contain a token. Consecutive attempts share their URL.
+_masked_url = lru_cache(maxsize=16)(mask_tokens)
+
+COLUMNS: Mapping[str, Callable[[ExportedAttempt], object]] = {
+    "at": lambda row: timestamps.write(row.at),
+    "tenant": lambda row: row.tenant,
+    "tenant_uid": lambda row: row.uid,
+    "endpoint_id": lambda row: ids.write(ids.ENDPOINT, row.endpoint_id),
+    "endpoint": lambda row: row.endpoint,
+    "url": lambda row: row.display_url and _masked_url(row.display_url),
+    "event_id": lambda row: row.event_id,
+    "type": lambda row: row.type,
+    "receipt_id": lambda row: ids.write(ids.RECEIPT, row.receipt_id),
+    "delivery_id": lambda row: str(row.delivery_id),
+    "attempt": lambda row: row.attempt,
+    "outcome": lambda row: "success" if row.is_success else "failure",
+    "status_code": lambda row: row.status_code,
+    "error_class": lambda row: row.error_class,
+    "reason": lambda row: mask_error(row.reason, row.display_url),
+    "total_ms": lambda row: row.total_ms and round(row.total_ms, 1),
+    "response": lambda row: row.snippet and row.status_code and mask_echoes(row.snippet, row.display_url or ""),
+}
+_PORTAL_COLUMNS = {name: read for name, read in COLUMNS.items() if name not in ("tenant", "tenant_uid", "reason")}
+
+
+class ExportQuery(BaseModel):
+    """The attempts to export, and the file's format."""
+
+    format: Literal["csv", "jsonl"] = Field("csv", description="CSV with a header row, or one JSON object per line.")
+    endpoint: Consumer | None = Field(None, description="Only attempts to the endpoint with this id or name.")
+    since: TimestampInput | None = Field(None, description="Only attempts at or after this RFC 3339 time or UTC date.")
+    until: TimestampInput | None = Field(None, description="Only attempts before this RFC 3339 time or UTC date.")
+    tenant: FilterText | None = Field(None, description=TENANT_HELP)
+
+
+@query(portal=True)
+async def export_attempts(ctx: Context, params: ExportQuery) -> Download:
+    """Start an export. It holds a slot until its chunks end or are closed."""
+    if params.since and params.until and params.since >= params.until:
+        raise bad_filter("until", "The end of the period must be after its start.")
+    scope, now = await ctx.resolve_tenants(params.tenant), ctx.deps.runtime.now()
+    endpoints = None if params.endpoint is None else await _find_endpoints(ctx, scope, params.endpoint)
+    pages = ctx.deps.exports.attempts(scope, endpoints, params.since or ids.EPOCH, min(params.until or now, now))
+    chunks = _encode(ctx, pages, is_csv=params.format == "csv")
+    name = f"attempts-{now:%Y%m%d-%H%M%S}.{params.format}"
+    return Download(name, MEDIA_TYPES[params.format], await anext(chunks), chunks)
+
+
+async def _find_endpoints(ctx: Context, scope: str | AllTenants, reference: str) -> list[UUID] | None:
+    try:
+        endpoint = ids.parse(ids.ENDPOINT, reference)
+    except ids.InvalidId:
+        return await _endpoints_named(ctx, scope, reference)
+    if not await ctx.deps.exports.has_endpoint(scope, endpoint):
+        raise not_found("endpoint")
+    return [endpoint]
+
+
+async def _endpoints_named(ctx: Context, scope: str | AllTenants, name: str) -> list[UUID] | None:
+    if isinstance(scope, AllTenants):
+        raise bad_filter("endpoint", "A name is unique only within one tenant. Use the endpoint's id.")
+    try:
+        return await ctx.deps.exports.endpoints_named(scope, name)
+    except UnknownConsumer:
+        raise reject(ErrorCode.NOT_FOUND, "No current or removed endpoint has that name.") from None
+
+
+async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, is_csv: bool) -> AsyncGenerator[bytes]:
+    """Take a slot, then yield the file's header and a chunk for each page."""
+    columns = _PORTAL_COLUMNS if ctx.is_restricted else COLUMNS
+    encoder = msgspec.json.Encoder()
+    with ctx.deps.export_slots.hold(ctx.caller.actors_tenant):
+        yield csv_lines([columns]).encode() if is_csv else b""
+        async for page in pages:
+            rows = [{name: read(attempt) for name, read in columns.items()} for attempt in page]
+            yield csv_lines(row.values() for row in rows).encode() if is_csv else encoder.encode_lines(rows)

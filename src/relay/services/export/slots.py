@@ -1,0 +1,35 @@
+"""Limit the exports that one process runs at a time."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from relay.web.problems import ErrorCode, Problem, ProblemError
+
+MAX_EXPORTS = 16
+MAX_PER_TENANT = 2
+
+_BUSY = Problem(
+    ErrorCode.RATE_LIMITED,
+    "Too many exports are running. Try again when one has finished.",
+    headers=((b"retry-after", b"10"),),
+)
+
+
+class ExportSlots:
+    """The running exports, by the tenant that asked for them."""
+
+    def __init__(self) -> None:
+        self._tenants: list[str] = []
+
+    @contextmanager
+    def hold(self, tenant: str) -> Iterator[None]:
+        """Hold a slot during the block. Raise `ProblemError` (`rate_limited`) if none is free."""
+        if len(self._tenants) >= MAX_EXPORTS or self._tenants.count(tenant) >= MAX_PER_TENANT:
+            raise ProblemError(_BUSY)
+        self._tenants.append(tenant)
+        try:
+            yield
+        finally:
+            self._tenants.remove(tenant)

@@ -1,0 +1,113 @@
+"""Read attempts for an export, one page at a time.
+
+Attempts have no index by tenant or time, because every delivery would pay for it. An export therefore walks from
+tenants to endpoints, deliveries and attempts. Each page is one statement, and nothing is held between pages.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Mapping, Sequence
+from datetime import datetime, timedelta
+from typing import NamedTuple
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.db.filters import endpoints_named
+
+_FIRST_ID = UUID(int=0)
+_CLOCK_MARGIN = timedelta(minutes=5)  # A delivery's id has the gateway's time, and an attempt has the database's.
+
+
+class ExportedAttempt(NamedTuple):
+    """An attempt with its tenant, endpoint and event."""
+
+    at: datetime
+    tenant: str
+    uid: str | None
+    endpoint_id: UUID
+    endpoint: str
+    display_url: str | None
+    event_id: str
+    type: str
+    receipt_id: UUID
+    delivery_id: UUID
+    attempt: int
+    is_success: bool
+    status_code: int | None
+    error_class: str | None
+    reason: str | None
+    total_ms: float | None
+    snippet: str | None
+
+
+class ExportReader:
+    """The reader for all of a process's exports. They take turns, so that together they use one connection."""
+
+    def __init__(self, database: Database, page_size: int = 500) -> None:
+        self._database = database
+        self._page_size = page_size
+        self._turn = asyncio.Lock()
+
+    async def has_endpoint(self, scope: str | AllTenants, endpoint: UUID) -> bool:
+        tenant = scope.organization if isinstance(scope, AllTenants) else scope
+        return bool(await self._fetch("export_endpoint", endpoint, tenant, isinstance(scope, AllTenants)))
+
+    async def endpoints_named(self, tenant: str, name: str) -> list[UUID] | None:
+        """Return the current and removed endpoints with that name. Raise `UnknownConsumer` if there are none."""
+        async with self._database.connection() as connection:
+            return await endpoints_named(connection, tenant, name)
+
+    async def attempts(
+        self, scope: str | AllTenants, only: list[UUID] | None, since: datetime, until: datetime
+    ) -> AsyncIterator[list[ExportedAttempt]]:
+        """Yield pages of attempts, some of them empty. The caller has checked that `only` has endpoints in `scope`."""
+        before = ids.first_at(until + _CLOCK_MARGIN)
+        async for endpoints in self._endpoints(scope, only):
+            async for deliveries in self._children("export_deliveries", endpoints, {"id": _FIRST_ID}, before):
+                async for rows in self._children("export_attempts", _ids(deliveries), {"at": ids.EPOCH}, since, until):
+                    yield [ExportedAttempt._make(row[name] for name in ExportedAttempt._fields) for row in rows]
+
+    async def _endpoints(self, scope: str | AllTenants, only: list[UUID] | None) -> AsyncIterator[list[UUID]]:
+        if only is not None:
+            yield only
+            return
+        async for tenants in self._tenants(scope):
+            async for endpoints in self._children("export_endpoints", tenants, {"name": "", "id": _FIRST_ID}):
+                yield _ids(endpoints)
+
+    async def _tenants(self, scope: str | AllTenants) -> AsyncIterator[list[str]]:
+        if isinstance(scope, str):
+            yield [scope]
+            return
+        if scope.organization is not None:
+            yield [scope.organization]
+        listing = ("export_tenants",) if scope.organization is None else ("export_customers", scope.organization)
+        after = ""
+        while rows := await self._fetch(*listing, after, self._page_size):
+            yield [row["id"] for row in rows]
+            after = rows[-1]["id"]
+
+    async def _children(
+        self, statement: str, parents: Sequence[object], after: Mapping[str, object], *filters: object
+    ) -> AsyncIterator[list[asyncpg.Record]]:
+        """Yield the pages of one level. `after` maps the columns that order a parent's rows to their lowest values."""
+        while True:
+            rows = await self._fetch(statement, parents, *after.values(), *filters, self._page_size)
+            yield rows
+            if len(rows) < self._page_size:
+                return
+            parents, after = parents[rows[-1]["n"] - 1 :], {column: rows[-1][column] for column in after}
+
+    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+        async with self._turn, self._database.connection() as connection:
+            return await connection.fetch(statements.text(statement), *arguments)
+
+
+def _ids(rows: list[asyncpg.Record]) -> list[UUID]:
+    return [row["id"] for row in rows]

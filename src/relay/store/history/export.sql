@@ -1,0 +1,70 @@
+-- The pages of an export. Each level reads the children of a page of the level above, in the order of that page. The
+-- `after` arguments apply to the first parent, which the previous page may have read in part.
+
+-- name: export_customers
+-- parameters: organization, after id, limit
+-- index: tenants_of_parent
+select t.id from tenants t
+where t.parent = any (array[$1::text]) and t.parent <> '' and t.id > $2 order by t.parent, t.id limit $3;
+
+-- name: export_tenants
+-- parameters: after id, limit
+-- index: tenants_pkey
+select t.id from tenants t where t.id > $1 order by t.id limit $2;
+
+-- name: export_endpoint
+-- parameters: endpoint, tenant, includes customers
+-- index: endpoints_pkey, tenants_pkey
+-- A null tenant matches all tenants.
+select e.id from endpoints e
+where e.id = $1 and (select $2::text is null or t.id = $2 or $3::boolean and t.parent = $2
+                     from tenants t where t.id = e.tenant);
+
+-- name: export_endpoints
+-- parameters: tenants text[], after name, after id, limit
+-- index: endpoints_every_name
+select w.n, e.name, e.id from unnest($1::text[]) with ordinality as w (id, n)
+cross join lateral (
+    select e0.name, e0.id from endpoints e0
+    where e0.tenant = w.id and e0.name >= case when w.n = 1 then $2::text else '' end
+      and (w.n > 1 or (e0.name, e0.id) > ($2, $3::uuid))
+    order by e0.name, e0.id limit $4
+) e
+order by w.n, e.name, e.id limit $4;
+
+-- name: export_deliveries
+-- parameters: endpoints uuid[], after id, before id, limit
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead
+-- One statement reads all statuses, so a delivery whose status changes is neither skipped nor repeated.
+select w.n, d.id from unnest($1::uuid[]) with ordinality as w (id, n)
+cross join lateral (
+    select d1.id from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+    cross join lateral (
+        select d0.id from deliveries_to(w.id, s.status) d0
+        where d0.id > case when w.n = 1 then $2::uuid else '00000000-0000-0000-0000-000000000000' end and d0.id < $3
+        order by d0.endpoint_id, d0.id limit $4
+    ) d1
+    order by d1.id limit $4
+) d
+order by w.n, d.id limit $4;
+
+-- name: export_attempts
+-- parameters: deliveries uuid[], after time, not before, until time, limit
+-- index: deliveries_pkey, delivery_attempts_pkey, receipts_pkey, endpoints_pkey, tenants_pkey
+-- A deleted customer's attempts are left out even before their purge.
+select w.n, a.at, d.tenant, t.uid, d.endpoint_id, e.name as endpoint, a.display_url,
+       event_id_of(r.id, r.event_id) as event_id, r.type, d.receipt_id, a.delivery_id, a.attempt,
+       a.outcome_class = 'success' as is_success, a.status_code, a.error_class, a.reason, a.total_ms, a.snippet
+from unnest($1::uuid[]) with ordinality as w (id, n)
+cross join lateral (
+    select a0.* from all_attempts a0
+    where a0.delivery_id = w.id and a0.at >= $3 and a0.at < $4 and (w.n > 1 or a0.at > $2)
+      and a0.outcome_class <> 'deferred'
+    offset 0
+) a
+cross join lateral (select d0.* from deliveries d0 where d0.id = a.delivery_id offset 0) d
+cross join lateral (select r0.* from receipts r0 where r0.id = d.receipt_id offset 0) r
+cross join lateral (select e0.name from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+cross join lateral (select t0.uid, t0.removed_at from tenants t0 where t0.id = d.tenant offset 0) t
+where t.removed_at is null
+order by w.n, a.at limit $5;
