@@ -295,7 +295,9 @@ async def test_new_secret_is_shown_at_once_but_not_to_a_read_only_session(organi
 async def test_log_previews_payloads_until_they_are_erased(harness, organization):
     ada = await customer(organization, "ada")
     log, payload = f"{BASE}/deliveries", f"/v1/receipts/{ada.ids['events']}/payload"
-    assert (await ada.open("GET", log)).texts("data-preview") == [(await harness.get(payload)).body.decode()]
+    (preview,) = (await ada.open("GET", log)).texts("data-preview")
+    assert preview
+    assert (await harness.get(payload)).body.decode().endswith(preview.removeprefix("…"))
     assert (await ada.open("GET", f"{log}?until=2020-01-01")).is_empty
     await harness.send("DELETE", payload)
     assert (await ada.open("GET", log)).texts("data-preview") == [""]
@@ -304,3 +306,14 @@ async def test_log_previews_payloads_until_they_are_erased(harness, organization
 async def test_unknown_embedding_option_is_rejected(harness, organization):
     app = create_portal(harness.api.state.deps)
     assert (await call(app, "GET", f"/portal/{organization.id}?without=header,footer")).status == 400
+
+
+async def test_chart_counts_only_the_customers_own_attempts(harness, organization):
+    ada, _ = await customer(organization, "ada"), await customer(organization, "bob")
+    await harness.sql(
+        "insert into attempt_stats (tenant, endpoint_id, at, seconds, attempts, failed, latencies)"
+        " select tenant, id, now() - interval '2 hours', 3600, 9, 2, 9::bigint || array_fill(0::bigint, array[47])"
+        " from endpoints"
+    )
+    page = await ada.open("GET", f"{BASE}/deliveries")
+    assert [page.texts(f"key {each}")[0].split()[0] for each in ("succeeded", "failed")] == ["7", "2"]

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from relay.console.requests import PageVisit
 from relay.services.event_types import list_event_types
 from relay.services.fields import PageQuery
+from relay.ui import markdown
 from relay.web.paging import MAX_LIMIT
 
 MAX_PAGES = 5
 """A picker offers the first 500 types. The user can type any other."""
 
 
-async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
+async def _current_types(visit: PageVisit) -> list[tuple[str, str]]:
     """Return the name and description of the catalog's event types, except archived ones."""
     choices: list[tuple[str, str]] = []
     cursor = None
@@ -23,5 +26,11 @@ async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
     return choices
 
 
+async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
+    """Return each type's name, and the start of its description as plain text."""
+    types = await _current_types(visit)
+    return await asyncio.to_thread(lambda: [(name, markdown.summary(description)) for name, description in types])
+
+
 async def event_type_names(visit: PageVisit) -> list[str]:
-    return [name for name, _ in await event_type_choices(visit)]
+    return [name for name, _ in await _current_types(visit)]

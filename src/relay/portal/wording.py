@@ -47,6 +47,8 @@ _ENDPOINT_STATES = {
     ),
 }
 
+OUR_ERROR = "An error on our side"
+
 _GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
 
 _INTERNAL_HEADERS = frozenset(
@@ -139,7 +141,7 @@ def endpoint_error(endpoint: EndpointShown) -> str:
     error = endpoint.last_error or ""
     if error.startswith("http_"):
         return error.replace("http_", "HTTP ")
-    return error and _FAILURES.get(error, "An error on our side")
+    return error and _FAILURES.get(error, OUR_ERROR)
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:

@@ -23,6 +23,7 @@ _MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
 _HEX_ROW = 16
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[\[\]{},:]|[^\s\[\]{},:"]+')
+_ENVELOPE = re.compile(r'^\{ ?(?:"(?:type|timestamp)": ?"[^"]*", ?)+"data": ?')
 _CONTROL_CATEGORIES = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
 _HARMLESS = "\t\n\r\u200c\u200d"
 
@@ -58,8 +59,9 @@ def shown(body: bytes) -> PayloadView:
 
 
 def preview(start: bytes) -> str:
-    """Format the start of a payload as one line. Binary data has no preview."""
-    return escape_controls(" ".join((_decode(start, is_whole=False) or "").split()))
+    """Format the start of a payload as one line, without a standard envelope's fields. Binary data has no preview."""
+    line = " ".join((_decode(start, is_whole=False) or "").split())
+    return escape_controls(_ENVELOPE.sub("\N{HORIZONTAL ELLIPSIS}", line))
 
 
 def escape_controls(text: str) -> str:

@@ -132,7 +132,9 @@ def primary_action(endpoint: EndpointShown, health: EndpointHealthShown) -> str:
     """Choose the next step toward a working endpoint. Dead letters come last, because they would fail again."""
     if endpoint.state != "active":
         return "resume"
-    if endpoint.closed_by in ("breaker", "retry_after") and health.pending:
+    # If every delivery has a later retry time of its own, ending the wait would send nothing.
+    is_held_up = health.next_attempt_at is not None and health.next_attempt_at == health.opens_at
+    if is_held_up and health.closed_by in ("breaker", "retry_after"):
         return "try-now"
     return "redrive" if health.dead and endpoint.health != "failing" else "test"
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from decimal import Decimal
 from itertools import islice
 from typing import Any, NamedTuple
 from urllib.parse import unquote
@@ -50,6 +49,12 @@ class FieldTable(NamedTuple):
     is_whole: bool
 
 
+class _Number(NamedTuple):
+    """A JSON number as it was written."""
+
+    text: str
+
+
 class _Part(NamedTuple):
     """One of the subschemas that describe a value. It is an alternative if it is under `anyOf` or `oneOf`."""
 
@@ -63,7 +68,7 @@ class _Part(NamedTuple):
 
 
 def field_table(schema: bytes) -> FieldTable:
-    root = json.loads(schema, parse_int=Decimal, parse_float=Decimal)
+    root = json.loads(schema, parse_int=_Number, parse_float=_Number)
     reader = _Reader(root)
     fields = list(islice(reader.fields(reader.expand([_Part(root)]), "", {}, 0), MAX_FIELDS + 1))
     return FieldTable(fields[:MAX_FIELDS], reader.is_whole and len(fields) <= MAX_FIELDS)
@@ -173,7 +178,7 @@ def _values(parts: Sequence[_Part]) -> list[str]:
 def _literal(value: object) -> str:
     if isinstance(value, dict | list):
         return "{…}" if isinstance(value, dict) else "[…]"
-    return _shorten(str(value) if isinstance(value, Decimal) else json.dumps(value, ensure_ascii=False))
+    return _shorten(value.text if isinstance(value, _Number) else json.dumps(value, ensure_ascii=False))
 
 
 def _shorten(text: str) -> str:
