@@ -61,3 +61,8 @@ def test_values_are_exact_and_bounded():
 )
 def test_schema_without_fields_has_no_rows(schema):
     assert rows(schema) == []
+
+
+def test_short_description_cannot_become_a_large_table():
+    (field,) = table({"properties": {"a": {"description": "|a" * 30 + "\n" + "|-" * 30 + "\na" * 60}}}).fields
+    assert "<td" not in field.description

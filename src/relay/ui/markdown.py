@@ -15,7 +15,7 @@ from markupsafe import Markup
 MAX_CHARACTERS = 4_000
 SUMMARY_CHARACTERS = 400
 
-_MAX_TABLE_CELLS = 2_000
+_CHARACTERS_PER_CELL = 4
 
 
 class _Parser(MarkdownIt):
@@ -56,8 +56,8 @@ def _parse(text: str, limit: int) -> list[Token]:
     if len(text) > limit:
         text = f"{text[:limit]}\N{HORIZONTAL ELLIPSIS}"
     # Short rows are padded, so a little text can describe a huge table.
-    columns = max(line.count("|") for line in text.split("\n"))
-    return (_WITH_TABLES if columns * len(text.splitlines()) <= _MAX_TABLE_CELLS else _WITHOUT_TABLES).parse(text)
+    cells = max(line.count("|") for line in text.split("\n")) * len(text.splitlines())
+    return (_WITH_TABLES if cells <= limit // _CHARACTERS_PER_CELL else _WITHOUT_TABLES).parse(text)
 
 
 def _walk(blocks: Sequence[Token]) -> Iterator[Token]:
