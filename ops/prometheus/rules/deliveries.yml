@@ -49,6 +49,19 @@ groups:
             affected.
           runbook: docs/operations.md#relayconsumerdown
 
+      # The window bridges the gap while another dispatcher takes over the gauges.
+      - alert: RelayManyCustomersFailing
+        expr: max by (installation) (max_over_time(relay_widespread_failures[1m])) > 0
+        for: 3m
+        labels:
+          severity: page
+        annotations:
+          summary: Deliveries are failing for many customers
+          description: >-
+            At least half of the recently active customers are failing, so the cause is probably on your side.
+            `relay doctor` names the organization and the most common error.
+          runbook: docs/operations.md#relaymanycustomersfailing
+
       - alert: RelaySendsFailHere
         expr: sum by (installation, instance) (rate(relay_deliveries_handed_back_total{reason="local"}[1m])) > 0
         for: 2m

@@ -243,6 +243,31 @@ tests:
         eval_time: 7m
         exp_alerts: []
 
+  # The slowest case at a steady rate: every event is for a different customer, so half of the ten-minute window's
+  # customers are failing after five minutes. The next measurement sees that, and then the dispatcher restarts.
+  - name: an outage that starts at 0m pages within ten minutes
+    interval: 30s
+    input_series:
+      - series: 'relay_widespread_failures{job="relay-dispatcher", instance="d:9091", installation="compose"}'
+        values: '0x10 1x3 stale 1x15 0x10'
+    alert_rule_test:
+      - alertname: RelayManyCustomersFailing
+        eval_time: 8m
+        exp_alerts: []
+      - alertname: RelayManyCustomersFailing
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              installation: compose
+            exp_annotations:
+              summary: "Deliveries are failing for many customers"
+              description: "At least half of the recently active customers are failing, so the cause is probably on your side. `relay doctor` names the organization and the most common error."
+              runbook: "docs/operations.md#relaymanycustomersfailing"
+      - alertname: RelayManyCustomersFailing
+        eval_time: 17m
+        exp_alerts: []
+
   - name: there are no dispatcher metrics
     interval: 1m
     input_series:
@@ -265,5 +290,8 @@ tests:
         eval_time: 20m
         exp_alerts: []
       - alertname: RelayDeliveriesUnaccounted
+        eval_time: 20m
+        exp_alerts: []
+      - alertname: RelayManyCustomersFailing
         eval_time: 20m
         exp_alerts: []

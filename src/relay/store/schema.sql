@@ -445,6 +445,11 @@ CREATE TABLE public.customer_deletions (
     last_error text
 );
 
+CREATE TABLE public.customer_totals (
+    organization text NOT NULL,
+    totals jsonb NOT NULL
+);
+
 CREATE TABLE public.dead_letter_days (
     tenant text NOT NULL,
     day date NOT NULL,
@@ -1095,6 +1100,9 @@ ALTER TABLE ONLY public.console_sessions
 
 ALTER TABLE ONLY public.customer_deletions
     ADD CONSTRAINT customer_deletions_pkey PRIMARY KEY (tenant);
+
+ALTER TABLE ONLY public.customer_totals
+    ADD CONSTRAINT customer_totals_pkey PRIMARY KEY (organization);
 
 ALTER TABLE ONLY public.dead_letter_days
     ADD CONSTRAINT dead_letter_days_pkey PRIMARY KEY (tenant, day, consumer);

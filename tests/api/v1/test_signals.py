@@ -14,6 +14,7 @@ async def test_new_installation_reports_empty_signals(harness: Harness) -> None:
     assert signals["oldest_open_receipt"] == {
         "seconds": 0.0,
         "receipt_id": None,
+        "tenant": None,
         "normal": None,
         "marks": {"warn": 300.0, "page": 900.0},
         "verdict": "normal",

@@ -18,6 +18,15 @@ from tests.api.openapi_document import response_example
 from tests.console.harness import Browser, ConsoleHarness
 
 SIGNALS: dict[str, Any] = response_example("read_signals")
+CUSTOMERS = {
+    "active": 35,
+    "failing": 35,
+    "common_error": "tls_certificate",
+    "window_seconds": 600,
+    "verdict": "page",
+    "new_dead_letters": {},
+    "at": SIGNALS["at"],
+}
 
 
 def view_of(document):
@@ -37,6 +46,27 @@ def test_critical_alerts_come_first_with_details() -> None:
     inflow, commit = view_of(document).alerts
     assert all(each in inflow.label for each in ("ledger", "7", "exhausted"))
     assert all(each in commit.label for each in ("8.2 ms", format_count(61_240)))
+
+
+def test_two_slow_events_cause_no_alert():
+    document = signals()
+    document["commit_latency"] |= {"verdict": "page", "events": 2}
+    assert ("page", "#commit") not in alert_links(document)
+    assert view_of(document).commit.state.tone == "wait"
+
+
+def test_widespread_failure_comes_first_and_links_name_the_customer():
+    document = signals(customers=CUSTOMERS)
+    document["commit_latency"]["verdict"] = "page"
+    document["oldest_open_receipt"]["tenant"] = document["open_breakers"][0]["tenant"] = "acct_ada"
+    assert alert_links(document)[0] == ("page", "/console/customers/failing")
+    view = view_of(document)
+    assert all(url.endswith("?tenant=acct_ada") for url in (view.oldest_url, view.breakers[0].url))
+
+
+def test_stale_customer_totals_cause_a_warning():
+    document = signals(customers=CUSTOMERS | {"at": "2020-01-01T00:00:00.000Z"})
+    assert alert_links(document)[0] == ("warn", "/console/settings")
 
 
 def alert_links(document: dict[str, Any]) -> list[tuple[str, str]]:
@@ -151,7 +181,12 @@ def test_disabled_endpoint_alerts_but_paused_does_not() -> None:
 
 
 def blocked_endpoint(number: int) -> dict[str, str]:
-    return {"consumer": f"n-{number}", "endpoint_id": f"ep_{number}"}
+    return {
+        "consumer": f"n-{number}",
+        "endpoint_id": f"ep_{number}",
+        "tenant": "acct_default",
+        "tenant_name": "default",
+    }
 
 
 def test_rates_come_with_a_note_that_explains_them() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.domain.telemetry.customers import CustomerActivity, CustomerGroup, customer_activity
+from relay.domain.telemetry.customers import CustomerActivity, CustomerGroup, customer_activity, installation_activity
 
 MINUTES, DAY, WEEK = 600, 86_400, 604_800
 
@@ -39,3 +39,21 @@ def test_widespread_failure(groups, expected):
 def test_common_error_is_the_one_that_most_customers_have():
     groups = [failing(3, error="http_500"), failing(2), failing(2, DAY), failing(9, error=None)]
     assert customer_activity(groups) == CustomerActivity(16, 16, "tls_certificate", WEEK)
+
+
+@pytest.mark.parametrize(("count", "verdict"), [(0, "normal"), (1, "warn"), (35, "page")])
+def test_verdict(count, verdict):
+    assert CustomerActivity(35, count, None, WEEK).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        (failing(3), working(900), 1),
+        (failing(3), failing(3), 2),
+        (failing(2), failing(2), 1),
+        (failing(2), working(2), 0),
+    ],
+)
+def test_organizations_count_alone_and_together(first, second, expected):
+    assert installation_activity({"first": [first], "second": [second]}).widespread_failures == expected

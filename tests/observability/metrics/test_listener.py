@@ -45,6 +45,9 @@ GATEWAY, DISPATCHER = t.Process.GATEWAY, t.Process.DISPATCHER
 NOW = 1_700_000_000.5
 
 REPORT = h.QueueMeasured(
+    active_customers=35,
+    failing_customers=30,
+    widespread_failures=1,
     pending=3,
     in_flight=2,
     dead=7,
@@ -118,7 +121,8 @@ def _test_id(value: object) -> str:
           "receipts_open_age_seconds{stat=max}": 61, "relay_attempt_default_partition_rows": 1,
           "relay_journal_default_partition_rows": 2, "relay_leases_expired": 5,
           "relay_partitions_ahead{table=journal}": 14, "relay_partitions_ahead{table=delivery_attempts}": 13,
-          "dlq_depth{consumer=billing}": 4, "dlq_depth{consumer=ledger}": 3, "relay_breaker_open{consumer=ledger}": 1}),
+          "dlq_depth{consumer=billing}": 4, "dlq_depth{consumer=ledger}": 3, "relay_breaker_open{consumer=ledger}": 1,
+          "relay_customers_active": 35, "relay_customers_failing": 30, "relay_widespread_failures": 1}),
     ],
     ids=_test_id,
 )  # fmt: skip

@@ -74,8 +74,8 @@ WHOLE_TABLES = {
     "bump_credentials",
 }
 
-# These count all pending and in-flight rows by scanning the smallest index.
-COUNTS = {"count_backlog", "measure_queue"}
+# These read all pending and in-flight rows by scanning the smallest index.
+COUNTS = {"count_backlog", "measure_queue", "busy_customers"}
 
 # These values make partition pruning keep one day. With null, it would keep none.
 SAMPLES = {

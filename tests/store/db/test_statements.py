@@ -119,7 +119,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "transaction_cutoff",
     }
     tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
-    tenant_management |= {"lock_tenant", "hold_tenant"}
+    tenant_management |= {"lock_tenant", "hold_tenant", "read_tenant_kind"}
     tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
     journal_wide = {"add_commits", "recent_commits", "commit_baseline", "count_running_processes"}
@@ -139,6 +139,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "history/listing.sql",
         "history/receipts.sql",
         "history/signals.sql",
+        "history/workload.sql",
         "journal/matching.sql",
         "catalog/schemas.sql",
         "messages/attempts.sql",

@@ -14,7 +14,8 @@ from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import SignalVerdict
 from relay.store.db.database import Database
 from relay.store.dead_letters.redrive import RedriveStore
-from relay.store.history.signals import MAX_ACCEPTED, MAX_CONSUMERS, BlockedEndpoints, EndpointRef, SignalStore
+from relay.store.history.signals import SignalStore
+from relay.store.history.workload import MAX_ACCEPTED, MAX_CONSUMERS, BlockedEndpoints, EndpointRef
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
@@ -179,7 +180,7 @@ async def test_oldest_open_receipt_matches_gauge(harness: Harness, store: Signal
     await harness.enqueue(1, endpoints[1])
     await harness.sql("update journal set committed_at = now() - interval '400 seconds' where receipt_id = $1", old)
     read = await store.read(TENANT)
-    assert read.oldest_receipt == old
+    assert read.oldest_receipt.id == old
     assert 400 <= read.oldest_open.value < 460
     assert read.oldest_open.verdict is SignalVerdict.WARN
     async with HealthStore(harness.database).reporting() as reporting:
@@ -301,11 +302,14 @@ async def test_blocked_endpoints_are_grouped_by_reason(harness: Harness, store: 
     await harness.sql("update deliveries set due_at = now() - interval '90 seconds' where endpoint_id = $1", late)
     read = await store.read(TENANT)
     assert read.queues.gates == {
-        "breaker": BlockedEndpoints(1, [EndpointRef("broken", broken)]),
-        "paused": BlockedEndpoints(1, [EndpointRef("paused", paused)]),
-        "disabled": BlockedEndpoints(1, [EndpointRef("disabled", disabled)]),
+        "breaker": BlockedEndpoints(1, [EndpointRef("broken", broken, TENANT, "default")]),
+        "paused": BlockedEndpoints(1, [EndpointRef("paused", paused, TENANT, "default")]),
+        "disabled": BlockedEndpoints(1, [EndpointRef("disabled", disabled, TENANT, "default")]),
     }
-    assert (read.queues.open_breakers, read.queues.with_open_breaker) == (1, [EndpointRef("broken", broken)])
+    assert (read.queues.open_breakers, read.queues.with_open_breaker) == (
+        1,
+        [EndpointRef("broken", broken, TENANT, "default")],
+    )
     assert 90 <= read.queues.late_seconds < 150
     assert read.depth.pending == 4, healthy
 

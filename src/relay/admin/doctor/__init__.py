@@ -12,6 +12,7 @@ from collections.abc import Callable
 from relay.admin.doctor import machine
 from relay.admin.doctor.backlog import diagnose_backlog
 from relay.admin.doctor.broker import diagnose_broker, diagnose_shared_stream
+from relay.admin.doctor.customers import diagnose_customers
 from relay.admin.doctor.database import diagnose_database
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Finding, Findings, Level, failure, with_timeout
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
@@ -67,7 +68,8 @@ async def run_checks(
         if endpoint is not None:
             return receivers
         foreign = await diagnose_shared_stream(effective, database)
-        return (*foreign, *receivers, *await diagnose_backlog(database, retention_windows(effective)))
+        customers = await diagnose_customers(database)
+        return (*foreign, *customers, *receivers, *await diagnose_backlog(database, retention_windows(effective)))
 
     scheme = "http" if settings.tls_cert is None else "https"
     groups = await asyncio.gather(

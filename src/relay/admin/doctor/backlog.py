@@ -1,7 +1,7 @@
 """Warn about disabled endpoints, open circuit breakers, dead letters, failing jobs and data overdue for deletion.
 
 These are warnings rather than failures, because the cause is outside Relay: a failing receiver or a long-running
-transaction. Customers' endpoints are left out, because the operator cannot fix them.
+transaction. Customers' endpoints have a check of their own.
 """
 
 from __future__ import annotations
@@ -33,14 +33,16 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
     findings = [
         warning(
             f"endpoint {name}",
-            f"Disabled ({reason}). Fix the cause, then run `relay endpoints resume {shlex.quote(name)}`.",
+            f"Disabled ({reason}). Fix the cause, then run `relay endpoints resume {shlex.quote(name)}` "
+            f"in the tenant {tenant}.",
         )
-        for name, reason in disabled[:MAX_LISTED]
+        for name, tenant, reason in disabled[:MAX_LISTED]
     ]
     if len(disabled) > MAX_LISTED:
         findings.append(warning("endpoints", "More endpoints are disabled. Run `relay endpoints list` to see them."))
     if breakers:
-        names = ", ".join(breakers[:MAX_LISTED]) + (", …" if len(breakers) > MAX_LISTED else "")
+        names = ", ".join(f"{name} (tenant {tenant})" for name, tenant in breakers[:MAX_LISTED])
+        names += ", …" if len(breakers) > MAX_LISTED else ""
         findings.append(
             warning(
                 "breakers",

@@ -170,8 +170,8 @@ async def _probe_endpoint(
     error = await probe.check(url, tls, public_only=endpoint.public_only)
     check = f"endpoint {endpoint.name}"
     if error is None:
-        return ok(check, f"{_host_and_port(url)} is reachable")
-    return failure(check, f"{_host_and_port(url)}: {error}")
+        return ok(check, f"{_host_and_port(url)} is reachable (tenant {endpoint.tenant})")
+    return failure(check, f"{_host_and_port(url)}: {error} (tenant {endpoint.tenant})")
 
 
 def _host_and_port(url: str) -> str:

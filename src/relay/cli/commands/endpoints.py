@@ -190,13 +190,15 @@ def _mask_given_secret(response: dict[str, Any], given: str | None, streams: Str
 @json_option
 @click.pass_obj
 def show_one(streams: Streams, endpoint: str) -> None:
-    """Show one endpoint, and its blocked ordering keys if it has any."""
+    """Show one endpoint, with its backlog if it is failing and any blocked ordering keys."""
     with connect(read_settings()) as relay:
         path = endpoint_path(relay, endpoint)
         shown = relay.call("GET", path)
-        show_endpoint(shown, streams)
-        is_ordered = shown.get("ordering", "none") != "none"
-        if is_ordered and not streams.json and (keys := relay.call("GET", f"{path}/health")["blocked_keys"]):
+        may_be_blocked = shown.get("health") == "failing" or shown.get("ordering", "none") != "none"
+        health = relay.call("GET", f"{path}/health") if may_be_blocked and not streams.json else {}
+        backlog = {name: health[name] for name in ("pending", "next_attempt_at") if name in health}
+        show_endpoint(shown | backlog, streams)
+        if keys := health.get("blocked_keys"):
             streams.line("")
             show_blocked_keys(keys, streams)
 

@@ -31,9 +31,11 @@ def endpoint_path(relay: ApiClient, endpoint: str) -> str:
 
 
 def state_text(endpoint: Endpoint) -> Text:
-    """Return an endpoint's colored state. The API calls an endpoint `active` while its circuit breaker is open."""
+    """Return an endpoint's colored state. The API calls an endpoint `active` even while it is failing."""
     if endpoint.get("closed_by") == "breaker":
         return escaped_text("circuit breaker open", "red")
+    if endpoint["state"] == "active" and endpoint.get("health") == "failing":
+        return escaped_text("failing", "red")
     return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 

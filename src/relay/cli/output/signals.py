@@ -41,6 +41,8 @@ class SignalsView:
         if self.values is None:
             yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
+            if customers := self.values.get("customers"):
+                yield _customers(customers)
             yield from _table(*(self.values[name] for name in _SIGNAL_NAMES))
         yield escaped_text("")
 
@@ -63,7 +65,13 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
 def _parse_signals(response: object) -> SignalsView:
     if not (isinstance(response, dict) and all(name in response for name in _SIGNAL_NAMES)):
         return SignalsView(missing="Unexpected response. Check RELAY_URL.")
-    return SignalsView({name: response[name] for name in _SIGNAL_NAMES})
+    return SignalsView({name: response[name] for name in (*_SIGNAL_NAMES, "customers") if response.get(name)})
+
+
+def _customers(customers: Json) -> RenderableType:
+    verdict = customers["verdict"]
+    summary = story.describe_customers(customers["active"], customers["failing"], customers["common_error"])
+    return escaped_text(f"{story.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 
 def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
@@ -73,6 +81,9 @@ def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]
         _row(story.OLDEST, oldest["seconds"], oldest, story.format_seconds),
         _row(_INFLOW, None if consumers else 0, inflow, story.format_dead_letters),
     ]
+    if story.is_commit_inconclusive(commit):
+        name, _, *values = rows[0]
+        rows[0] = (name, story.TOO_FEW_EVENTS, *values)
     for each in consumers[:MAX_CONSUMERS]:
         marked = {**each, "marks": story.inflow_thresholds(each, inflow["marks"])}
         rows.append(_row(f"  {each['consumer'] or story.NO_ROUTE}", each["letters"], marked, story.format_dead_letters))

@@ -1,8 +1,8 @@
 """Collect the delivery queue's gauge metrics.
 
 Only the process that holds the reporting lock exports them, so summing across instances does not double count. That
-process also stores two values for health checks: the age of the oldest unfinished receipts and the number of new dead
-letters.
+process also stores values for the health signals: the age of the oldest unfinished receipts, the number of new dead
+letters, and the totals of large organizations' customers.
 """
 
 from __future__ import annotations
@@ -13,11 +13,15 @@ import math
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import ReportingEnded, poll_delay
+from relay.store.history.customer_totals import save_customer_totals
 from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
 """Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""
+
+TOTALS_INTERVAL_SECONDS = 15.0
+"""The maximum interval while an organization's overview depends on the stored totals."""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
 """How often the age of the oldest unfinished receipts is saved to the database."""
@@ -61,13 +65,14 @@ class QueueMetricsReporter:
                     due = started + SAMPLE_INTERVAL_SECONDS
                 while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
                     pass
+                saved = await save_customer_totals(session, self._deadlines)
                 self._emit(LoopSucceeded(Loop.REPORTER))
                 duration = self._runtime.monotonic() - started
                 delay = poll_delay(
                     duration,
                     previous_duration=previous_duration,
                     interval=INTERVAL_SECONDS,
-                    maximum=MAX_INTERVAL_SECONDS,
+                    maximum=TOTALS_INTERVAL_SECONDS if saved else MAX_INTERVAL_SECONDS,
                 )
                 previous_duration = duration
                 await self._wait(session, delay)

@@ -12,9 +12,11 @@ considered abandoned.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
+
+from relay.domain.telemetry.signals import SignalVerdict
 
 WINDOW_SECONDS = (600, 3_600, 6 * 3_600, 86_400, 7 * 86_400)
 
@@ -43,6 +45,32 @@ class CustomerActivity:
     @property
     def is_widespread(self) -> bool:
         return self.failing >= max(MIN_FAILING, self.active * WIDESPREAD_SHARE)
+
+    @property
+    def verdict(self) -> SignalVerdict:
+        if self.is_widespread:
+            return SignalVerdict.PAGE
+        return SignalVerdict.WARN if self.failing else SignalVerdict.NORMAL
+
+
+@dataclass(frozen=True, slots=True)
+class InstallationActivity:
+    """The customers of each organization, and of all organizations together."""
+
+    organizations: Mapping[str, CustomerActivity]
+    total: CustomerActivity
+
+    @property
+    def widespread_failures(self) -> int:
+        """The number of organizations with a widespread failure. One that shows only in the total counts as one."""
+        return sum(each.is_widespread for each in self.organizations.values()) or int(self.total.is_widespread)
+
+
+def installation_activity(groups: Mapping[str, Sequence[CustomerGroup]]) -> InstallationActivity:
+    return InstallationActivity(
+        organizations={organization: customer_activity(own) for organization, own in groups.items()},
+        total=customer_activity([group for own in groups.values() for group in own]),
+    )
 
 
 def customer_activity(groups: Sequence[CustomerGroup]) -> CustomerActivity:

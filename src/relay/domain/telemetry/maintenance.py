@@ -57,6 +57,9 @@ class QueueMeasured:
     unaccounted: int | None = None
     # The number of future daily partitions per table.
     days_ahead: tuple[tuple[DayTable, int], ...] = ()
+    active_customers: int = 0
+    failing_customers: int = 0
+    widespread_failures: int = 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -204,6 +204,9 @@ class MetricsListener:
         self._set(definitions.DEFAULT_PARTITION, event.default_partition_rows)
         self._set(definitions.JOURNAL_DEFAULT_PARTITION, event.journal_default_partition_rows)
         self._set(definitions.UNACCOUNTED, event.unaccounted or 0)
+        self._set(definitions.CUSTOMERS_ACTIVE, event.active_customers)
+        self._set(definitions.CUSTOMERS_FAILING, event.failing_customers)
+        self._set(definitions.WIDESPREAD_FAILURES, event.widespread_failures)
         for table, days in event.days_ahead:
             self._set(definitions.PARTITIONS_AHEAD, days, (table,))
         self._set_per_consumer(definitions.DLQ_DEPTH, event.dead_by_consumer)

@@ -213,6 +213,15 @@ RETRIES = _counter("relay_retries_scheduled_total", _DISPATCHER, "Retries schedu
 BREAKER_OPEN = _reported_gauge(
     "relay_breaker_open", "1 while the endpoint's circuit breaker is open or half-open", *_per_consumer()
 )
+CUSTOMERS_ACTIVE = _reported_gauge("relay_customers_active", "Recently active customers of all organizations")
+CUSTOMERS_FAILING = _reported_gauge("relay_customers_failing", "Recently active customers that have a failing endpoint")
+WIDESPREAD_FAILURES = _reported_gauge(
+    "relay_widespread_failures",
+    (
+        "Organizations in which at least half of the recently active customers, and at least three, are failing; 1 if "
+        "that is true only of all organizations together"
+    ),
+)
 LEASES_REAPED = _counter("relay_leases_reaped_total", _DISPATCHER, "Deliveries requeued after their lease expired")
 LEASES_EXPIRED = _reported_gauge(
     "relay_leases_expired", "In-flight deliveries whose lease has expired and that have not been requeued yet"
@@ -354,6 +363,9 @@ ALL_METRICS: tuple[Metric, ...] = (
     GLOBAL_WAIT,
     RETRIES,
     BREAKER_OPEN,
+    CUSTOMERS_ACTIVE,
+    CUSTOMERS_FAILING,
+    WIDESPREAD_FAILURES,
     LEASES_REAPED,
     LEASES_EXPIRED,
     LEASES_LOST,

@@ -9,13 +9,33 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
-from relay.store.history.signals import MAX_COUNTED, BlockedEndpoints, DeadLetterInflow, EndpointRef, SignalsSnapshot
+from relay.store.history.customer_totals import CustomerTotals
+from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
+from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.web import timestamps
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."
 )
+_EXAMPLE_LANE = {
+    "consumer": "ledger",
+    "endpoint_id": EXAMPLE_ENDPOINT,
+    "tenant": "acct_default",
+    "tenant_name": "Default",
+}
 _NORMAL = "The normal range over the last 30 days. Null until there are three days of data."
+
+
+class SignalsQuery(BaseModel):
+    """The scope of the signals."""
+
+    include_customers: bool = Field(
+        default=False,
+        description=(
+            "Whether an organization's oldest open receipt, throughput, lag, depth and lists of endpoints include its "
+            "customers. Its own endpoints are listed first."
+        ),
+    )
 
 
 class NormalShown(BaseModel):
@@ -59,6 +79,7 @@ class OldestOpenShown(BaseModel):
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
     receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])
+    tenant: str | None = Field(description="The receipt's tenant.", examples=["acct_default"])
     normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0, "high": 86.0, "days": 30}])
     marks: MarksShown = Field(examples=[{"warn": 300.0, "page": 900.0}])
     verdict: SignalVerdict
@@ -124,10 +145,17 @@ class LaneShown(BaseModel):
 
     consumer: str = Field(examples=["ledger"])
     endpoint_id: EndpointText
+    tenant: str = Field(examples=["acct_default"])
+    tenant_name: str = Field(examples=["Default"])
 
     @classmethod
     def of(cls, endpoint: EndpointRef) -> LaneShown:
-        return cls(consumer=endpoint.consumer, endpoint_id=ids.write(ids.ENDPOINT, endpoint.endpoint))
+        return cls(
+            consumer=endpoint.consumer,
+            endpoint_id=ids.write(ids.ENDPOINT, endpoint.endpoint),
+            tenant=endpoint.tenant,
+            tenant_name=endpoint.tenant_name,
+        )
 
 
 class ClosedLanesShown(BaseModel):
@@ -148,6 +176,42 @@ class ProcessesShown(BaseModel):
     dispatchers: int = Field(examples=[1])
 
 
+class CustomersShown(BaseModel):
+    """The condition of an organization's customers."""
+
+    active: int = Field(description="Customers that received a delivery or began to fail in the window.", examples=[35])
+    failing: int = Field(description="Active customers that have a failing endpoint.", examples=[1])
+    common_error: str | None = Field(
+        description="The most frequent `last_error` among the failing customers.", examples=["tls_certificate"]
+    )
+    window_seconds: int = Field(
+        description="Seven days, unless a failure is widespread only in a shorter window.", examples=[604800]
+    )
+    verdict: SignalVerdict = Field(
+        description="`page` if at least half of the active customers, and at least three, fail. `warn` if any does.",
+        examples=["warn"],
+    )
+    new_dead_letters: dict[DeadReason, int] = Field(
+        description="All customers' dead letters in the last 15 minutes, by reason.", examples=[{"exhausted": 2}]
+    )
+    at: Timestamp = Field(
+        description="When the customers were measured. With over 500 customers, a dispatcher does that periodically."
+    )
+
+    @classmethod
+    def of(cls, totals: CustomerTotals) -> CustomersShown:
+        activity = totals.activity
+        return cls(
+            active=activity.active,
+            failing=activity.failing,
+            common_error=activity.common_error,
+            window_seconds=activity.window_seconds,
+            verdict=activity.verdict,
+            new_dead_letters=dict(totals.workload.new_dead_letters),
+            at=timestamps.write(totals.workload.at),
+        )
+
+
 class SignalsShown(BaseModel):
     """A tenant's health signals."""
 
@@ -155,6 +219,7 @@ class SignalsShown(BaseModel):
     commit_latency: CommitShown
     oldest_open_receipt: OldestOpenShown
     dead_letter_inflow: DeadLetterInflowShown
+    customers: CustomersShown | None = Field(description="Null unless the tenant is an organization.")
     throughput: ThroughputShown
     late_seconds: float = Field(
         description="How overdue the oldest due delivery is, in seconds. It is 0 if no delivery is overdue."
@@ -165,7 +230,7 @@ class SignalsShown(BaseModel):
             "Blocked endpoints that have due deliveries, by cause, such as `paused`, `disabled`, `breaker` or "
             "`rate_limit`."
         ),
-        examples=[{"breaker": {"lanes": 1, "first": [{"consumer": "ledger", "endpoint_id": EXAMPLE_ENDPOINT}]}}],
+        examples=[{"breaker": {"lanes": 1, "first": [_EXAMPLE_LANE]}}],
     )
     open_breakers: list[LaneShown] = Field(
         description="The first 100 endpoints, by name, whose circuit breaker is not closed."
@@ -187,7 +252,8 @@ class SignalsShown(BaseModel):
             ),
             oldest_open_receipt=OldestOpenShown(
                 seconds=oldest.value or 0.0,
-                receipt_id=None if receipt is None else ids.write(ids.RECEIPT, receipt),
+                receipt_id=None if receipt is None else ids.write(ids.RECEIPT, receipt.id),
+                tenant=None if receipt is None else receipt.tenant,
                 normal=NormalShown.of(oldest.normal),
                 marks=MarksShown.of(oldest.marks),
                 verdict=oldest.verdict,
@@ -198,6 +264,7 @@ class SignalsShown(BaseModel):
                 marks=MarksShown.of(DEAD_LETTERS),
                 verdict=worst(each.verdict for each in read.inflow),
             ),
+            customers=None if read.customers is None else CustomersShown.of(read.customers),
             throughput=ThroughputShown(
                 accepted_per_second=read.accepted_per_second, acked_per_second=read.acked_per_second
             ),
@@ -216,5 +283,6 @@ class SignalsShown(BaseModel):
 
 
 @query()
-async def read_signals(ctx: Context) -> SignalsShown:
-    return SignalsShown.of(await ctx.deps.signals_cache.get(ctx.tenant))
+async def read_signals(ctx: Context, params: SignalsQuery) -> SignalsShown:
+    read = await ctx.deps.signals_cache.get(ctx.tenant)
+    return SignalsShown.of(read.including_customers() if params.include_customers else read)

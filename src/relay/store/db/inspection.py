@@ -40,6 +40,7 @@ class EndpointAddress:
     url: str
     transport: Transport
     public_only: bool
+    tenant: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,17 +113,17 @@ class DatabaseInspector:
             rows = await connection.fetch(statements.text("find_endpoints_to_probe"), name, endpoint)
         return tuple(map(_endpoint_address, rows))
 
-    async def disabled(self, limit: int) -> tuple[tuple[str, str], ...]:
-        """Return the name and reason of up to `limit` disabled endpoints. Requires a migrated database."""
+    async def disabled(self, limit: int) -> tuple[tuple[str, str, str], ...]:
+        """Return the name, tenant and reason of up to `limit` disabled endpoints. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("disabled_endpoints"), limit)
-        return tuple((row["name"], row["reason"] or "no reason was recorded") for row in rows)
+        return tuple((row["name"], row["tenant"], row["reason"] or "no reason was recorded") for row in rows)
 
-    async def open_breakers(self) -> tuple[str, ...]:
-        """Return the names of endpoints with an open or half-open circuit breaker. Requires a migrated database."""
+    async def open_breakers(self) -> tuple[tuple[str, str], ...]:
+        """Return the name and tenant of endpoints whose circuit breaker is not closed. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("open_breakers"))
-        return tuple(row["name"] for row in rows)
+        return tuple((row["name"], row["tenant"]) for row in rows)
 
     async def dead_letters(self) -> int:
         """Count the deliveries in the dead-letter queue. Requires a migrated database."""
@@ -137,4 +138,6 @@ def tables() -> tuple[str, ...]:
 
 
 def _endpoint_address(row: asyncpg.Record) -> EndpointAddress:
-    return EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"]), row["public_only"])
+    return EndpointAddress(
+        row["id"], row["name"], row["url"], Transport(row["transport"]), row["public_only"], row["tenant"]
+    )

@@ -6,19 +6,18 @@ the tenant's number of endpoints, not its number of deliveries. Daily rollups ar
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
-from uuid import UUID
+from datetime import datetime
 
-from relay.domain import ids
-from relay.domain.delivery.backoff import PATIENT
+from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Thresholds
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
+from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
+from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
 from relay.store.stats.attempts import AttemptStatsStore
 from relay.store.stats.customers import CustomerHealthReader
@@ -29,20 +28,8 @@ GATEWAY_SESSION = "relay gateway checks"
 COMMIT_MINUTES = 5
 """Number of minutes over which the p99 commit latency is computed. The commit latency alert uses the same period."""
 
-MAX_CONSUMERS = 100
-"""Maximum number of endpoints in each list in a `SignalsSnapshot`."""
-
 MAX_CONSUMERS_FROM_YESTERDAY = 20
 """Maximum number of additional endpoints that are listed because they had dead letters yesterday."""
-
-MAX_COUNTED = 10_000
-"""Delivery counts stop at this number to bound the cost of a read."""
-
-ACCEPTED_SECONDS = 60.0
-MAX_ACCEPTED = 2_000
-"""The ingest rate is measured over the last `ACCEPTED_SECONDS`, using at most the latest `MAX_ACCEPTED` events."""
-
-ACKED_SECONDS = 60.0
 
 AGGREGATION_BATCH_SIZE = 10_000
 
@@ -69,41 +56,6 @@ class DeadLetterInflow:
 
 
 @dataclass(frozen=True, slots=True)
-class EndpointRef:
-    """An endpoint's name and id."""
-
-    consumer: str
-    endpoint: UUID
-
-
-@dataclass(frozen=True, slots=True)
-class BlockedEndpoints:
-    """The endpoints that are blocked for the same reason. `total` counts them, and `first` lists the first few."""
-
-    total: int
-    first: Sequence[EndpointRef]
-
-
-@dataclass(frozen=True, slots=True)
-class EndpointQueueSummary:
-    """A tenant's worst delivery lag, its blocked endpoints by reason (`gates`), and its open circuit breakers."""
-
-    late_seconds: float
-    gates: Mapping[str, BlockedEndpoints]
-    open_breakers: int
-    with_open_breaker: Sequence[EndpointRef]
-
-
-@dataclass(frozen=True, slots=True)
-class QueueDepth:
-    """Delivery counts, each capped at `MAX_COUNTED`."""
-
-    pending: int
-    in_flight: int
-    dead: int
-
-
-@dataclass(frozen=True, slots=True)
 class SignalsSnapshot:
     """A tenant's three health signals, with its throughput, queue depth and the number of running processes.
 
@@ -114,7 +66,7 @@ class SignalsSnapshot:
     commit: Signal
     commits: int
     oldest_open: Signal
-    oldest_receipt: UUID | None
+    oldest_receipt: OpenReceipt | None
     inflow: Sequence[DeadLetterInflow]
     more_inflow: int
     accepted_per_second: float
@@ -123,6 +75,25 @@ class SignalsSnapshot:
     queues: EndpointQueueSummary
     gateways: int
     dispatchers: int
+    customers: CustomerTotals | None
+
+    def including_customers(self) -> SignalsSnapshot:
+        """Add the workload of an organization's customers. Their open receipts cause at most a warning."""
+        if self.customers is None:
+            return self
+        theirs, oldest, receipt = self.customers.workload, self.oldest_open, self.oldest_receipt
+        if (age := theirs.oldest_open_seconds) > (oldest.value or 0.0):
+            verdict = signals.worst([oldest.verdict, signals.at_most_warning(oldest.marks.verdict(age))])
+            oldest, receipt = replace(oldest, value=age, verdict=verdict), theirs.oldest_open
+        return replace(
+            self,
+            oldest_open=oldest,
+            oldest_receipt=receipt,
+            accepted_per_second=self.accepted_per_second + theirs.accepted_per_second,
+            acked_per_second=self.acked_per_second + theirs.acked_per_second,
+            depth=self.depth + theirs.depth,
+            queues=self.queues + theirs.queues,
+        )
 
 
 class SignalStore:
@@ -141,9 +112,13 @@ class SignalStore:
             )
             assert processes is not None, "expected one row, got none"
             commit, commits = await _commit(connection)
-            oldest, receipt = await self._oldest_open(connection, tenant)
+            workload = await read_workload(connection, [tenant], self._deadlines)
+            oldest = await _oldest_open(connection, tenant, workload.oldest_open_seconds)
             inflow, more = await _inflow(connection, tenant)
-            if await connection.fetchval(statements.text("is_customer"), tenant):
+            kind, customers = await connection.fetchval(statements.text("read_tenant_kind"), tenant), None
+            if kind == TenantKind.ORGANIZATION:
+                customers = await read_customer_totals(connection, tenant, self._deadlines)
+            elif kind == TenantKind.CUSTOMER:
                 oldest = replace(oldest, verdict=signals.at_most_warning(oldest.verdict))
                 inflow = [replace(each, verdict=signals.at_most_warning(each.verdict)) for each in inflow]
             return SignalsSnapshot(
@@ -151,14 +126,14 @@ class SignalStore:
                 commit=commit,
                 commits=commits,
                 oldest_open=oldest,
-                oldest_receipt=receipt,
+                oldest_receipt=workload.oldest_open,
                 inflow=inflow,
                 more_inflow=more,
-                accepted_per_second=await _accepted(connection, tenant, processes["now"]),
-                acked_per_second=await connection.fetchval(statements.text("count_recent_acks"), tenant)
-                / ACKED_SECONDS,
-                depth=await _depth(connection, tenant),
-                queues=await _queue_summary(connection, tenant),
+                accepted_per_second=workload.accepted_per_second,
+                acked_per_second=workload.acked_per_second,
+                depth=workload.depth,
+                queues=workload.queues,
+                customers=customers,
                 gateways=processes["gateways"],
                 dispatchers=processes["dispatchers"],
             )
@@ -178,33 +153,17 @@ class SignalStore:
             added: int = await connection.fetchval(statements.text("aggregate_dead_letters"), AGGREGATION_BATCH_SIZE)
         return added
 
-    async def _oldest_open(self, connection: Connection, tenant: str) -> tuple[Signal, UUID | None]:
-        deadlines = self._deadlines
-        row = await connection.fetchrow(
-            statements.text("oldest_open"),
-            tenant,
-            deadlines.retry_window_seconds,
-            PATIENT.window_seconds,
-            deadlines.ack_seconds,
-        )
-        days = await connection.fetch(
-            statements.text("oldest_open_baseline"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
-        )
-        age = 0.0 if row is None else max(row["age"], 0.0)
-        marks = signals.OPEN_SECONDS
-        found = Signal(age, signals.normal_range([tuple(day) for day in days]), marks, marks.verdict(age))
-        return found, None if row is None else row["receipt_id"]
-
 
 async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
     await connection.execute(statements.text("delete_tenant_signals"), tenant)
 
 
-async def _depth(connection: Connection, tenant: str) -> QueueDepth:
-    row = await connection.fetchrow(statements.text("tenant_queue_depth"), tenant, MAX_COUNTED)
-    assert row is not None, "expected one row, got none"
-    pending, in_flight, dead = (min(row[name], MAX_COUNTED) for name in ("pending", "in_flight", "dead"))
-    return QueueDepth(pending, in_flight, dead)
+async def _oldest_open(connection: Connection, tenant: str, age: float) -> Signal:
+    days = await connection.fetch(
+        statements.text("oldest_open_baseline"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
+    )
+    marks = signals.OPEN_SECONDS
+    return Signal(age, signals.normal_range([tuple(day) for day in days]), marks, marks.verdict(age))
 
 
 async def _commit(connection: Connection) -> tuple[Signal, int]:
@@ -235,22 +194,6 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
     return inflow, max(len(found) - MAX_CONSUMERS, 0)
 
 
-async def _queue_summary(connection: Connection, tenant: str) -> EndpointQueueSummary:
-    row = await connection.fetchrow(statements.text("endpoint_queue_summary"), tenant, MAX_CONSUMERS)
-    assert row is not None, "expected one row, got none"
-    gates = {
-        limit: BlockedEndpoints(total, _endpoint_refs(first))
-        for limit, (total, first) in json.loads(row["blocked"] or "{}").items()
-    }
-    return EndpointQueueSummary(
-        row["late"] or 0.0, gates, row["open_breakers"], _endpoint_refs(json.loads(row["breakers"] or "[]"))
-    )
-
-
-def _endpoint_refs(pairs: Sequence[tuple[str, str]]) -> list[EndpointRef]:
-    return [EndpointRef(consumer, UUID(endpoint)) for consumer, endpoint in pairs]
-
-
 def _consumer_inflow(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
 ) -> DeadLetterInflow:
@@ -261,13 +204,3 @@ def _consumer_inflow(
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
     return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))
-
-
-async def _accepted(connection: Connection, tenant: str, now: datetime) -> float:
-    since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    row = await connection.fetchrow(statements.text("count_recent_events"), tenant, since, MAX_ACCEPTED)
-    assert row is not None, "expected one row, got none"
-    if row["events"] < MAX_ACCEPTED:
-        return float(row["events"]) / ACCEPTED_SECONDS
-    # Ids use the gateways' clocks, which may be ahead of the database's.
-    return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)

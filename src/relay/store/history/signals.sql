@@ -184,17 +184,6 @@ where c.minute > now() - $1::integer * interval '1 minute' and c.minute <= now()
 select d.low, d.high from commit_days d
 where d.day >= (now() at time zone 'UTC')::date - $1::integer and d.day < (now() at time zone 'UTC')::date;
 
--- name: oldest_open
--- parameters: tenant, retry window seconds, window seconds of the preset, ack seconds
--- index: endpoints_page, deliveries_to_pending, deliveries_leased, journal_pkey
--- Return one tenant's oldest open receipt among its active endpoints. See functions/oldest_open_delivery.sql.
-select extract(epoch from now() - d.committed_at)::double precision as age, d.receipt_id
-from endpoints e
-cross join unnest('{pending,in_flight}'::delivery_status[]) as s (status)
-cross join lateral oldest_open_delivery(e.id, s.status, e.retry, $2, $3, $4) d
-where e.tenant = $1 and e.removed_at is null and e.status = 'active'
-order by d.committed_at limit 1;
-
 -- name: oldest_open_baseline
 -- parameters: tenant, days integer, low share double precision, high share double precision
 -- index: open_receipt_days_pkey, tenants_pkey
@@ -264,80 +253,10 @@ cross join lateral (
     select min(e0.created_at) as since from endpoints e0 where e0.tenant = $1 and e0.name = c.consumer
 ) e;
 
--- name: count_recent_events
--- parameters: tenant, first id, max integer
--- index: receipts_page
--- Count the most recent events and return the id of the oldest among them.
-select count(*) as events, (array_agg(r.id order by r.id))[1] as first
-from (select r0.id from receipts r0 where r0.tenant = $1 and r0.id >= $2 order by r0.id desc limit $3) r;
-
--- name: count_recent_acks
+-- name: read_tenant_kind
 -- parameters: tenant
--- index: acks_counted_pkey, endpoints_page or endpoints_name or endpoints_every_name, recent_attempts_shard
--- Sum the latest six ten-second intervals that every process has already reported. For a customer, acks_counted has
--- only the explicit acknowledgments.
-select coalesce(sum(c.acks), 0)::bigint from (
-    select a.at, a.acks from acks_counted a
-    where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
-    union all
-    select r.at, r.attempts from endpoints e
-    cross join recent_attempts_of(e.id, date_bin('10 seconds', now(), 'epoch') - interval '80 seconds') r
-    where e.tenant = $1 and r.acked and is_customer($1)
-) c
-where c.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
-
--- name: endpoint_queue_summary
--- parameters: tenant, max names integer
--- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
--- Return the tenant's worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
--- whose circuit breaker is not closed. Paused and disabled endpoints are reported separately.
-with endpoint_queue as materialized (
-    select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
-           case when f.due_at <= now() then
-               case when e.status = 'disabled' then 'disabled' else
-                   coalesce(blocking_limit(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
-           end as blocked_by,
-           case when e.status = 'active' and f.due_at <= now() and not is_full(s)
-                then extract(epoch from now() - lag_since(e, s, f.due_at))::double precision
-           end as late
-    from endpoints e
-    cross join lateral state_of(e.id) s
-    left join lateral (
-        select d.due_at from deliveries d where d.status = 'pending' and d.endpoint_id = e.id order by d.due_at limit 1
-    ) f on true
-    where e.tenant = $1 and e.removed_at is null
-)
-select greatest(max(l.late), 0) as late,
-       (select jsonb_object_agg(g.blocked_by, jsonb_build_array(g.total, g.first))::text
-        from (select c.blocked_by, count(*) as total,
-                     jsonb_agg(jsonb_build_array(c.name, c.id) order by c.name) filter (where c.ordinal <= $2) as first
-              from (select l0.*, row_number() over (partition by l0.blocked_by order by l0.name) as ordinal
-                    from endpoint_queue l0 where l0.blocked_by is not null) c
-              group by c.blocked_by) g) as blocked,
-       (select jsonb_agg(jsonb_build_array(b.name, b.id) order by b.name)::text
-        from (select b0.name, b0.id from endpoint_queue b0
-              where b0.has_open_breaker order by b0.name limit $2) b) as breakers,
-       count(*) filter (where l.has_open_breaker) as open_breakers
-from endpoint_queue l;
-
--- name: tenant_queue_depth
--- parameters: tenant, max integer
--- index: endpoints_page, deliveries_pending or deliveries_to_pending, deliveries_leased, deliveries_dead, receipts_unrouted
--- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
-select (select count(*) from (
-            select from endpoints e cross join lateral (
-                select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' limit $2) d
-            where e.tenant = $1 and e.removed_at is null limit $2) p) as pending,
-       (select count(*) from (
-            select from endpoints e cross join lateral (
-                select from deliveries d where d.endpoint_id = e.id and d.status = 'in_flight' limit $2) d
-            where e.tenant = $1 and e.removed_at is null limit $2) p) as in_flight,
-       (select count(*) from (
-            select from deliveries d where d.tenant = $1 and d.status = 'dead' and d.discarded_at is null
-            order by d.dead_at limit $2) p)
-     + (select count(*) from (
-            select from receipts r where r.tenant = $1 and r.unrouted_at is not null
-            order by r.unrouted_at limit $2) p) as dead;
+-- index: tenants_pkey
+select t.kind from tenants t where t.id = $1;
 
 -- name: is_customer
 -- parameters: tenant

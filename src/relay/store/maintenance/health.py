@@ -9,7 +9,7 @@ import asyncio
 import json
 import math
 import sys
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from datetime import datetime
@@ -18,12 +18,14 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import CommitSettings
+from relay.store.stats.activity import read_installation_activity
 
 DISPATCHER = "dispatcher"
 GATEWAY = "gateway"
@@ -110,11 +112,13 @@ class QueueReporter:
         lag_scan_size: int = LAG_SCAN_SIZE,
         measuring_seconds: float = MEASUREMENT_TIMEOUT_SECONDS,
     ) -> None:
-        self._connection = connection
+        self.connection = connection
         self._measuring_seconds = measuring_seconds
         self._lag_scan_size = lag_scan_size
         self._lost = asyncio.Event()
         self._oldest_open: dict[str, float] = {}
+        self.activity: Mapping[str, CustomerActivity] = {}
+        """Each organization's customers, as of the last measurement."""
         connection.add_termination_listener(lambda _: self._lost.set())
 
     async def lost(self) -> None:
@@ -123,7 +127,7 @@ class QueueReporter:
 
     async def measure(self, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> QueueMeasured:
         """Return the queue metrics, including delivery counts, delivery lag and open circuit breakers."""
-        connection, timeout = self._connection, self._measuring_seconds
+        connection, timeout = self.connection, self._measuring_seconds
         row = await connection.fetchrow(
             statements.text("measure_queue"),
             deadlines.retry_window_seconds,
@@ -135,6 +139,8 @@ class QueueReporter:
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "expected one row, got none"
+        customers = await read_installation_activity(connection, timeout)
+        self.activity = customers.organizations
         ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
         return QueueMeasured(
@@ -146,7 +152,7 @@ class QueueReporter:
             oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
             oldest_open_receipt_age=max([0.0, *(age for age, is_customer in ages.values() if not is_customer)]),
             dead_by_consumer=tuple((each[0], each[1]) for each in dead),
-            open_breakers=tuple(each[0] for each in breakers),
+            open_breakers=tuple(dict.fromkeys(each["name"] for each in breakers)),
             default_partition_rows=row["default_partition_rows"],
             journal_default_partition_rows=row["journal_default_partition_rows"],
             days_ahead=(
@@ -154,12 +160,15 @@ class QueueReporter:
                 (DayTable.ATTEMPTS, row["attempt_days_ahead"]),
             ),
             unaccounted=row["unaccounted"],
+            active_customers=customers.total.active,
+            failing_customers=customers.total.failing,
+            widespread_failures=customers.widespread_failures,
         )
 
     async def save_oldest_open(self) -> None:
         """Store the age of each tenant's oldest open receipt, as of the last measurement."""
         oldest = self._oldest_open
-        await self._connection.execute(
+        await self.connection.execute(
             statements.text("save_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds
         )
 

@@ -1,13 +1,36 @@
-"""Count an organization's active and failing customers."""
+"""Count the active and failing customers of organizations."""
 
 from __future__ import annotations
 
-from relay.domain.telemetry.customers import WINDOW_SECONDS, CustomerActivity, CustomerGroup, customer_activity
+from collections.abc import Sequence
+
+from relay.domain.telemetry.customers import (
+    WINDOW_SECONDS,
+    CustomerActivity,
+    CustomerGroup,
+    InstallationActivity,
+    customer_activity,
+    installation_activity,
+)
 from relay.store.db import statements
 from relay.store.db.database import Connection
 
 
 async def read_customer_activity(connection: Connection, organization: str) -> CustomerActivity:
     """Return the organization's counts. Their `is_widespread` says whether it has a widespread failure."""
-    rows = await connection.fetch(statements.text("customer_groups"), organization, WINDOW_SECONDS)
-    return customer_activity([CustomerGroup(*row) for row in rows])
+    return customer_activity((await _groups(connection, [organization]))[organization])
+
+
+async def read_installation_activity(connection: Connection, timeout: float | None = None) -> InstallationActivity:
+    organizations = await connection.fetchval(statements.text("organization_ids"), timeout=timeout)
+    return installation_activity(await _groups(connection, organizations, timeout))
+
+
+async def _groups(
+    connection: Connection, organizations: Sequence[str], timeout: float | None = None
+) -> dict[str, list[CustomerGroup]]:
+    groups: dict[str, list[CustomerGroup]] = {organization: [] for organization in organizations}
+    rows = await connection.fetch(statements.text("customer_groups"), organizations, WINDOW_SECONDS, timeout=timeout)
+    for organization, *group in rows:
+        groups[organization].append(CustomerGroup(*group))
+    return groups

@@ -1,12 +1,22 @@
 -- The active and failing customers of organizations, as defined in relay.domain.telemetry.customers.
 
+-- name: organization_ids
+-- parameters:
+-- index: tenants_top_level
+select array(
+    select t.id from tenants t where t.parent is null and t.kind = 'organization' and t.removed_at is null order by t.id
+);
+
 -- name: customer_groups
--- parameters: organization, window seconds integer[] in ascending order
+-- parameters: organizations text[], window seconds integer[] in ascending order
 -- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
 -- A customer is represented by the endpoint that began to fail last, or else by the one that responded last. Endpoints
 -- that a person has stopped do not count.
-select ($2::integer[])[c.windows_passed + 1] as window_seconds, c.is_failing, c.last_error, count(*) as customers
-from tenants t
+select o.id, ($2::integer[])[c.windows_passed + 1] as window_seconds, c.is_failing, c.last_error, count(*) as customers
+from unnest($1::text[]) as o (id)
+cross join lateral (
+    select t0.id from tenants t0 where t0.parent = o.id and t0.parent <> '' and t0.removed_at is null offset 0
+) t
 cross join lateral (
     select unhealthy_since(s) is not null as is_failing, s.last_error, w.windows_passed
     from endpoints e
@@ -16,8 +26,7 @@ cross join lateral (
                             $2::integer[]) as windows_passed
     ) w
     where e.tenant = t.id and e.removed_at is null and w.windows_passed < cardinality($2::integer[])
-      and e.status <> 'paused'
+      and (e.status = 'active' or e.status = 'disabled' and disabling_cause(e.status_reason) <> 'manual')
     order by is_failing desc, w.windows_passed limit 1
 ) c
-where t.parent = $1 and t.parent <> '' and t.removed_at is null
-group by 1, 2, 3;
+group by 1, 2, 3, 4;

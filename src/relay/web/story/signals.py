@@ -21,6 +21,21 @@ NOT_KNOWN_YET = "not known yet"
 """Shown in place of the normal range until there is enough data."""
 
 
+MIN_COMMITS = 20
+TOO_FEW_EVENTS = "too few events"
+
+
+def is_commit_inconclusive(commit: Json) -> bool:
+    """Return whether a high commit latency rests on too few events, such as the first ones after a start."""
+    return commit["verdict"] in {"warn", "page"} and commit["events"] < MIN_COMMITS
+
+
+def describe_customers(active: int, failing: int, common_error: str | None) -> str:
+    subject = f"{failing:,} of {active:,} recently active {'customer' if active == 1 else 'customers'}"
+    cause = f" (most common error: {common_error})" if common_error else ""
+    return f"{subject} {'is' if failing == 1 else 'are'} failing{cause}"
+
+
 def format_count(number: float) -> str:
     """Format a count with thousands separators."""
     return f"{number:,.0f}".replace(",", "\N{NARROW NO-BREAK SPACE}")

@@ -12,32 +12,27 @@ from relay.console.feeds import ServerSentEvent
 from relay.console.pages.overview.view import Overview, overview
 from relay.console.rendering import render
 from relay.console.requests import PageVisit, page_endpoint
-from relay.services.fields import PageQuery
-from relay.services.signals.customers import list_failing_customers
-from relay.services.signals.service import read_signals
+from relay.services.signals.service import SignalsQuery, read_signals
 
 PATH = "/console/"
 
 POLL_SECONDS = 2.0
 
-_FAILING_COUNTED = PageQuery(limit=20)
+_SCOPE = SignalsQuery(include_customers=True)
 
 
 async def show_overview(visit: PageVisit) -> Response:
-    is_organization = visit.caller.is_organization
     return visit.page(
         "overview/page.html",
         title="Overview",
-        now=overview(await read_signals(visit.client)),
+        now=overview(await read_signals(visit.client, _SCOPE)),
         charts=await load_charts(visit),
-        is_organization=is_organization,
-        failing=await list_failing_customers(visit.client, _FAILING_COUNTED) if is_organization else None,
     )
 
 
 async def watch_overview(visit: PageVisit) -> Response:
     async def poll() -> Overview:
-        return overview(await read_signals(visit.client))
+        return overview(await read_signals(visit.client, _SCOPE))
 
     def write(snapshot: Overview) -> Iterator[ServerSentEvent]:
         yield ServerSentEvent("alerts", render("overview/alerts.html", {"now": snapshot}))

@@ -7,13 +7,17 @@ that look the same compare equal.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import datetime
 from urllib.parse import quote, urlencode
 
+from relay.console.links import tenant_url
 from relay.console.pages.events.routes import StatusBadge
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.services.signals.service import (
     ClosedLanesShown,
     CommitShown,
+    CustomersShown,
     InflowShown,
     LaneShown,
     MarksShown,
@@ -28,16 +32,20 @@ from relay.web.story.signals import (
     NO_ROUTE,
     NOT_KNOWN_YET,
     OLDEST,
+    TOO_FEW_EVENTS,
     VERDICTS,
     Json,
+    describe_customers,
     format_count,
     format_dead_letters,
     format_seconds,
     inflow_thresholds,
+    is_commit_inconclusive,
     normal_range,
 )
 
 DEAD_LETTERS, ENDPOINTS = "/console/dead-letters", "/console/endpoints"
+FAILING_CUSTOMERS, ALL_DEAD_LETTERS = "/console/customers/failing", "/console/customers/dead-letters"
 
 COMMIT_END, OPEN_END, LETTERS_END = 0.060, 1200.0, 30.0
 """The full-scale values of the gauges: commit latency (seconds), oldest open receipt (seconds) and new dead letters."""
@@ -55,6 +63,9 @@ MAX_NAMES = 12
 """Maximum number of endpoint names in one list."""
 
 MAX_ALERTS = 5
+
+STALE_SECONDS = 90.0
+"""The age at which the stored totals of an organization's customers cause a warning."""
 
 
 _Signal = CommitShown | OldestOpenShown | InflowShown
@@ -145,6 +156,7 @@ class BlockedGroup:
 class Overview:
     """The content of the overview page."""
 
+    is_organization: bool
     alerts: Sequence[Alert]
     more_alerts: int
     commit: SignalCard
@@ -154,7 +166,9 @@ class Overview:
     inflow: StatusBadge
     consumers: Sequence[ConsumerRow]
     more_consumers: int
+    customer_letters: Statistic | None
     waiting: str | None
+    dead_letters_url: str
     facts: Sequence[Statistic]
     blocked: Sequence[BlockedGroup]
     breakers: Sequence[EndpointLink]
@@ -165,25 +179,25 @@ def overview(signals: SignalsShown) -> Overview:
     commit, oldest, inflow = signals.commit_latency, signals.oldest_open_receipt, signals.dead_letter_inflow
     rows = inflow.data
     shown = min(max(sum(each.letters > 0 for each in rows), MIN_ENDPOINTS), MAX_ENDPOINTS)
-    breakers = signals.open_breakers
-    receipt = oldest.receipt_id
-    oldest_url = None if receipt is None else f"/console/receipts/{receipt}"
-    alerts = [*_dispatcher_alerts(signals), *_alerts(commit, oldest, oldest_url, rows, signals.closed_lanes)]
+    alerts = [*_dispatcher_alerts(signals), *_staleness_alerts(signals), *_alerts(signals), *_disabled_alerts(signals)]
     dead = signals.depth.dead
     return Overview(
+        is_organization=signals.customers is not None,
         alerts=alerts[:MAX_ALERTS],
         more_alerts=max(len(alerts) - MAX_ALERTS, 0),
-        commit=_card(commit.p99_seconds, commit, as_json(commit.marks), format_seconds, COMMIT_END),
+        commit=_commit_card(commit),
         commit_events=commit.events,
         oldest=_card(oldest.seconds, oldest, as_json(oldest.marks), format_seconds, OPEN_END),
-        oldest_url=oldest_url,
+        oldest_url=_oldest_url(signals),
         inflow=_state(inflow.verdict),
         consumers=[_consumer(each, inflow.marks) for each in rows[:shown]],
         more_consumers=inflow.more + max(sum(each.letters > 0 for each in rows) - shown, 0),
+        customer_letters=_customer_letters(signals.customers),
+        dead_letters_url=DEAD_LETTERS if signals.customers is None else ALL_DEAD_LETTERS,
         waiting=_waiting(dead, signals.depth.counted_up_to),
         facts=_facts(signals),
-        blocked=[_blocked_group(name, blocked) for name, blocked in sorted(signals.closed_lanes.items())],
-        breakers=_endpoint_links(breakers),
+        blocked=[_blocked_group(signals, name, blocked) for name, blocked in sorted(signals.closed_lanes.items())],
+        breakers=_endpoint_links(signals, signals.open_breakers),
         more_breakers=max(signals.open_breaker_count - MAX_NAMES, 0),
     )
 
@@ -197,30 +211,49 @@ def _dispatcher_alerts(signals: SignalsShown) -> list[Alert]:
     return [Alert(_state("page"), label, "/console/settings")]
 
 
-def _alerts(
-    commit: CommitShown,
-    oldest: OldestOpenShown,
-    oldest_url: str | None,
-    inflow: Sequence[InflowShown],
-    blocked: Mapping[str, ClosedLanesShown],
-) -> list[Alert]:
-    """Return the critical alerts, then the warnings, then one warning per disabled endpoint."""
-    candidates: list[tuple[_Signal, str, str]] = [
-        (commit, f"{COMMIT}: {format_seconds(commit.p99_seconds or 0.0)}, {_events(commit.events)}", "#commit"),
-        (oldest, f"{OLDEST}: {format_seconds(oldest.seconds)}", oldest_url or "#oldest"),
-        *((each, _describe_inflow(each), _dead_letters_url(each)) for each in inflow),
-    ]
-    disabled = blocked[DISABLED].first if DISABLED in blocked else []
-    alerts = [
+def _staleness_alerts(signals: SignalsShown) -> list[Alert]:
+    if signals.customers is None:
+        return []
+    age = (datetime.fromisoformat(signals.at) - datetime.fromisoformat(signals.customers.at)).total_seconds()
+    if age < STALE_SECONDS:
+        return []
+    label = f"The customers' totals are {format_seconds(age)} old. Check that a dispatcher is running."
+    return [Alert(_state("warn"), label, "/console/settings")]
+
+
+def _alerts(signals: SignalsShown) -> list[Alert]:
+    """Return the critical alerts, then the warnings."""
+    customers, commit, oldest = signals.customers, signals.commit_latency, signals.oldest_open_receipt
+    candidates: list[tuple[_Signal | CustomersShown, str, str]] = []
+    if customers is not None:
+        label = describe_customers(customers.active, customers.failing, customers.common_error)
+        candidates.append((customers, label, FAILING_CUSTOMERS))
+    if not is_commit_inconclusive(as_json(commit)):
+        label = f"{COMMIT}: {format_seconds(commit.p99_seconds or 0.0)}, {_events(commit.events)}"
+        candidates.append((commit, label, "#commit"))
+    candidates.append((oldest, f"{OLDEST}: {format_seconds(oldest.seconds)}", _oldest_url(signals) or "#oldest"))
+    candidates += [(each, _describe_inflow(each), _dead_letters_url(each)) for each in signals.dead_letter_inflow.data]
+    return [
         Alert(_state(verdict), label, url)
         for verdict in ("page", "warn")
         for each, label, url in candidates
         if each.verdict == verdict
     ]
-    for endpoint in _endpoint_links(disabled):
-        label = f"{endpoint.name} is disabled. Its deliveries are on hold."
-        alerts.append(Alert(_state("warn"), label, endpoint.url))
-    return alerts
+
+
+def _disabled_alerts(signals: SignalsShown) -> list[Alert]:
+    disabled = signals.closed_lanes[DISABLED].first if DISABLED in signals.closed_lanes else []
+    return [
+        Alert(_state("warn"), f"{endpoint.name} is disabled. Its deliveries are on hold.", endpoint.url)
+        for endpoint in _endpoint_links(signals, disabled)
+    ]
+
+
+def _oldest_url(signals: SignalsShown) -> str | None:
+    oldest = signals.oldest_open_receipt
+    if oldest.receipt_id is None:
+        return None
+    return tenant_url(f"/console/receipts/{oldest.receipt_id}", oldest.tenant if signals.customers else None)
 
 
 def _events(number: int) -> str:
@@ -230,11 +263,18 @@ def _events(number: int) -> str:
 def _describe_inflow(row: InflowShown) -> str:
     number, name = row.letters, row.consumer
     description = f"{format_count(number)} {'dead letter' if number == 1 else 'dead letters'} in 15 minutes"
-    return f"No matching endpoint: {description}" if name is None else f"{name}: {description} ({_reasons(row)})"
+    return (
+        f"No matching endpoint: {description}" if name is None else f"{name}: {description} ({_reasons(row.reasons)})"
+    )
 
 
 def _state(verdict: str) -> StatusBadge:
     return StatusBadge(VERDICTS[verdict], _TONES[verdict])
+
+
+def _commit_card(commit: CommitShown) -> SignalCard:
+    card = _card(commit.p99_seconds, commit, as_json(commit.marks), format_seconds, COMMIT_END)
+    return replace(card, state=StatusBadge(TOO_FEW_EVENTS, "wait")) if is_commit_inconclusive(as_json(commit)) else card
 
 
 def _card(
@@ -289,7 +329,14 @@ def _consumer(row: InflowShown, marks: MarksShown) -> ConsumerRow:
     card = _card(
         float(row.letters), row, inflow_thresholds(as_json(row), as_json(marks)), format_dead_letters, LETTERS_END
     )
-    return ConsumerRow(row.consumer or NO_ROUTE, _dead_letters_url(row), _reasons(row), card)
+    return ConsumerRow(row.consumer or NO_ROUTE, _dead_letters_url(row), _reasons(row.reasons), card)
+
+
+def _customer_letters(customers: CustomersShown | None) -> Statistic | None:
+    if customers is None or not customers.new_dead_letters:
+        return None
+    letters = customers.new_dead_letters
+    return Statistic("All customers", format_count(sum(letters.values())), _reasons(letters))
 
 
 def _dead_letters_url(row: InflowShown) -> str:
@@ -297,8 +344,8 @@ def _dead_letters_url(row: InflowShown) -> str:
     return f"{DEAD_LETTERS}?{urlencode({'reason': 'no_route'} if name is None else {'consumer': name})}"
 
 
-def _reasons(row: InflowShown) -> str:
-    counts = sorted(row.reasons.items())
+def _reasons(reasons: Mapping[DeadReason, int]) -> str:
+    counts = sorted(reasons.items())
     return (
         counts[0][0] if len(counts) == 1 else ", ".join(f"{format_count(count)} {reason}" for reason, count in counts)
     )
@@ -316,7 +363,7 @@ def _waiting(dead: int, cap: int) -> str | None:
 
 def _facts(signals: SignalsShown) -> list[Statistic]:
     depth, throughput, processes = signals.depth, signals.throughput, signals.processes
-    cap = depth.counted_up_to
+    cap, customers = depth.counted_up_to, signals.customers
     return [
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "events per second, last minute"),
         Statistic(
@@ -329,16 +376,25 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
         ),
         Statistic("Pending", _format_capped(depth.pending, cap), "deliveries"),
         Statistic("In flight", _format_capped(depth.in_flight, cap), "deliveries"),
+        *([Statistic("Customers", format_count(customers.active), "recently active")] if customers else []),
         Statistic("Dispatchers", str(processes.dispatchers), "processes"),
         Statistic("Gateways", str(processes.gateways), "processes"),
     ]
 
 
-def _blocked_group(limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
-    first = _endpoint_links(blocked.first)
+def _blocked_group(signals: SignalsShown, limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
+    first = _endpoint_links(signals, blocked.first)
     labels = {PAUSED: "paused by an operator", DISABLED: "disabled"}
     return BlockedGroup(limit, labels.get(limit) or describe_limit(limit), first, blocked.lanes - len(first))
 
 
-def _endpoint_links(endpoints: Sequence[LaneShown]) -> list[EndpointLink]:
-    return [EndpointLink(each.consumer, f"{ENDPOINTS}/{quote(each.endpoint_id)}") for each in endpoints[:MAX_NAMES]]
+def _endpoint_links(signals: SignalsShown, endpoints: Sequence[LaneShown]) -> list[EndpointLink]:
+    """Link to the first few endpoints. An organization's overview also names each one's tenant."""
+
+    def link(endpoint: LaneShown) -> EndpointLink:
+        url = f"{ENDPOINTS}/{quote(endpoint.endpoint_id)}"
+        if signals.customers is None:
+            return EndpointLink(endpoint.consumer, url)
+        return EndpointLink(f"{endpoint.tenant_name} / {endpoint.consumer}", tenant_url(url, endpoint.tenant))
+
+    return [link(each) for each in endpoints[:MAX_NAMES]]

@@ -1,0 +1,57 @@
+"""Add up the workload of an organization's customers.
+
+A small organization is measured on demand. That would take seconds for a large one, so the dispatcher that reports the
+queue metrics measures it and stores the result.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import msgspec
+
+from relay.domain.telemetry.customers import CustomerActivity
+from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.history.workload import Workload, read_workload
+from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
+from relay.store.stats.activity import read_customer_activity
+
+
+@dataclass(frozen=True, slots=True)
+class CustomerTotals:
+    """The condition of an organization's customers, and their combined workload."""
+
+    activity: CustomerActivity
+    workload: Workload
+
+
+async def read_customer_totals(
+    connection: Connection, organization: str, deadlines: DeliveryDeadlines
+) -> CustomerTotals:
+    customers = await customers_if_few(connection, organization)
+    if customers is None:
+        if stored := await connection.fetchval(statements.text("read_customer_totals"), organization):
+            return msgspec.json.decode(stored, type=CustomerTotals)
+        customers = (await _busy_customers(connection)).get(organization, [])
+    activity = await read_customer_activity(connection, organization)
+    return CustomerTotals(activity, await read_workload(connection, customers, deadlines))
+
+
+async def save_customer_totals(reporter: QueueReporter, deadlines: DeliveryDeadlines) -> int:
+    """Store the totals of the large organizations, and return their number. Call `reporter.measure` first."""
+    connection, timeout = reporter.connection, MEASUREMENT_TIMEOUT_SECONDS
+    large = await connection.fetchval(statements.text("large_organizations"), list(reporter.activity), MAX_CUSTOMERS)
+    busy = await _busy_customers(connection, timeout) if large else {}
+    for organization in large:
+        workload = await read_workload(connection, busy.get(organization, []), deadlines, timeout)
+        totals = msgspec.json.encode(CustomerTotals(reporter.activity[organization], workload))
+        await connection.execute(statements.text("save_customer_totals"), organization, totals.decode())
+    await connection.execute(statements.text("prune_customer_totals"), large)
+    return len(large)
+
+
+async def _busy_customers(connection: Connection, timeout: float | None = None) -> dict[str, list[str]]:
+    rows = await connection.fetch(statements.text("busy_customers"), timeout=timeout)
+    return {row["organization"]: row["customers"] for row in rows}

@@ -1,0 +1,159 @@
+"""Measure the throughput and backlog of a set of tenants."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain import ids
+from relay.domain.delivery.backoff import PATIENT
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.maintenance.health import DeliveryDeadlines
+
+MAX_CONSUMERS = 100
+"""Maximum number of endpoints in each list in a `SignalsSnapshot`."""
+
+MAX_COUNTED = 10_000
+"""Delivery counts stop at this number to bound the cost of a read."""
+
+ACCEPTED_SECONDS = 60.0
+MAX_ACCEPTED = 2_000
+"""The ingest rate is measured over the last `ACCEPTED_SECONDS`, using at most the latest `MAX_ACCEPTED` events."""
+
+ACKED_SECONDS = 60.0
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointRef:
+    """An endpoint's name and id, and its tenant."""
+
+    consumer: str
+    endpoint: UUID
+    tenant: str
+    tenant_name: str
+
+
+@dataclass(frozen=True, slots=True)
+class BlockedEndpoints:
+    """The endpoints that are blocked for the same reason. `total` counts them, and `first` lists the first few."""
+
+    total: int
+    first: Sequence[EndpointRef]
+
+    def __add__(self, other: BlockedEndpoints) -> BlockedEndpoints:
+        return BlockedEndpoints(self.total + other.total, [*self.first, *other.first][:MAX_CONSUMERS])
+
+
+_NONE_BLOCKED = BlockedEndpoints(0, [])
+
+
+@dataclass(frozen=True, slots=True)
+class EndpointQueueSummary:
+    """The worst delivery lag, the blocked endpoints by reason (`gates`), and the open circuit breakers."""
+
+    late_seconds: float
+    gates: Mapping[str, BlockedEndpoints]
+    open_breakers: int
+    with_open_breaker: Sequence[EndpointRef]
+
+    def __add__(self, other: EndpointQueueSummary) -> EndpointQueueSummary:
+        return EndpointQueueSummary(
+            late_seconds=max(self.late_seconds, other.late_seconds),
+            gates={
+                reason: self.gates.get(reason, _NONE_BLOCKED) + other.gates.get(reason, _NONE_BLOCKED)
+                for reason in {**self.gates, **other.gates}
+            },
+            open_breakers=self.open_breakers + other.open_breakers,
+            with_open_breaker=[*self.with_open_breaker, *other.with_open_breaker][:MAX_CONSUMERS],
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class QueueDepth:
+    """Delivery counts, each capped at `MAX_COUNTED`."""
+
+    pending: int
+    in_flight: int
+    dead: int
+
+    def __add__(self, other: QueueDepth) -> QueueDepth:
+        return _capped_depth(self.pending + other.pending, self.in_flight + other.in_flight, self.dead + other.dead)
+
+
+@dataclass(frozen=True, slots=True)
+class OpenReceipt:
+    """An open receipt and its age in seconds."""
+
+    age: float
+    id: UUID
+    tenant: str
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """The throughput and backlog of some tenants. `new_dead_letters` covers the last 15 minutes."""
+
+    at: datetime
+    oldest_open: OpenReceipt | None
+    new_dead_letters: Mapping[DeadReason, int]
+    accepted_per_second: float
+    acked_per_second: float
+    depth: QueueDepth
+    queues: EndpointQueueSummary
+
+    @property
+    def oldest_open_seconds(self) -> float:
+        return 0.0 if self.oldest_open is None else max(self.oldest_open.age, 0.0)
+
+
+async def read_workload(
+    connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines, timeout: float | None = None
+) -> Workload:
+    """Measure the tenants together. `timeout` applies to each query."""
+
+    async def fetch(statement: str, *arguments: object) -> list[asyncpg.Record]:
+        return await connection.fetch(statement, tenants, *arguments, timeout=timeout)
+
+    now: datetime = await connection.fetchval(statements.text("read_clock"))
+    since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
+    [events] = await fetch(statements.text("count_recent_events"), since, MAX_ACCEPTED)
+    [acks] = await fetch(statements.text("count_recent_acks"))
+    [depth] = await fetch(statements.text("tenant_queue_depth"), MAX_COUNTED)
+    [queues] = await fetch(statements.text("endpoint_queue_summary"), MAX_CONSUMERS)
+    letters = await fetch(statements.text("count_new_dead_letters"))
+    oldest = await fetch(
+        statements.text("oldest_open"), deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
+    )
+    return Workload(
+        at=now,
+        oldest_open=OpenReceipt(*oldest[0]) if oldest else None,
+        new_dead_letters={DeadReason(row["reason"]): row["letters"] for row in letters},
+        accepted_per_second=_accepted_per_second(events, now),
+        acked_per_second=acks[0] / ACKED_SECONDS,
+        depth=_capped_depth(*depth),
+        queues=_queue_summary(queues),
+    )
+
+
+def _capped_depth(*counts: int) -> QueueDepth:
+    return QueueDepth(*(min(count, MAX_COUNTED) for count in counts))
+
+
+def _queue_summary(row: asyncpg.Record) -> EndpointQueueSummary:
+    lists = msgspec.json.decode(row["lists"], type=dict[str, BlockedEndpoints])
+    breakers = lists.pop("open_breakers", _NONE_BLOCKED)
+    return EndpointQueueSummary(row["late"], lists, breakers.total, breakers.first)
+
+
+def _accepted_per_second(row: asyncpg.Record, now: datetime) -> float:
+    if row["events"] < MAX_ACCEPTED:
+        return float(row["events"]) / ACCEPTED_SECONDS
+    # Ids use the gateways' clocks, which may be ahead of the database's.
+    return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)

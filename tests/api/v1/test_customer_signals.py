@@ -1,0 +1,118 @@
+"""Tests for the customers in an organization's signals."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.store.auth.small_organizations import MAX_CUSTOMERS
+from relay.store.history.customer_totals import save_customer_totals
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import DEFAULT_DEADLINES
+from tests.api.harness import ENDPOINTS
+from tests.support.failing import exhaust, fail_for, succeed
+from tests.support.organizations import UIDS, create_organization
+
+ALL = "/v1/signals?include_customers=true"
+
+
+async def fail_all(harness, organization):
+    """Give each customer a failing endpoint with a dead letter. Return the last one's path, and act in its customer."""
+    for uid in UIDS:
+        organization.act_in(uid)
+        endpoint = await harness.create(disable_after_seconds=100)
+        await harness.post_event()
+        await exhaust(harness)
+    return f"{ENDPOINTS}/{endpoint['id']}"
+
+
+async def totals(harness, organization):
+    return (await SignalStore(harness.database).read(organization.id)).customers
+
+
+async def counts(harness, organization):
+    activity = (await totals(harness, organization)).activity
+    return activity.failing, activity.active, activity.is_widespread
+
+
+async def report(harness):
+    """Do what the reporting dispatcher does."""
+    async with harness.health.reporting() as reporter:
+        await reporter.measure()
+        await SignalStore(harness.database).aggregate_dead_letters()
+        return await save_customer_totals(reporter, DEFAULT_DEADLINES)
+
+
+async def test_totals_include_customers_on_request(harness, organization):
+    await fail_all(harness, organization)
+    oldest = await harness.post_event()
+    await harness.sql("update journal set committed_at = now() - interval '1 hour'")
+    organization.act_in()
+    await harness.create(event_types=["invoice.*"])
+    await harness.post_event()
+    own, whole = [(await harness.get(path)).json() for path in ("/v1/signals", ALL)]
+    expected = {"active": 3, "failing": 3, "common_error": "http_408", "new_dead_letters": {"exhausted": 3}}
+    assert own["customers"].items() >= expected.items()
+    assert [(each["depth"]["pending"], each["depth"]["dead"]) for each in (own, whole)] == [(1, 0), (2, 3)]
+    added = whole["throughput"]["accepted_per_second"] - own["throughput"]["accepted_per_second"]
+    assert added == pytest.approx(4 / 60)
+    expected = {"receipt_id": oldest["receipt_id"], "tenant": organization.customers["cyd"], "verdict": "warn"}
+    assert whole["oldest_open_receipt"].items() >= expected.items()
+
+
+async def test_other_callers_see_nothing_of_the_customers(harness, organization):
+    await fail_all(harness, organization)
+    organization.act_in()
+    ada = organization.customers["ada"]
+    token = (await harness.send("POST", f"/v1/tenants/{ada}/portal-sessions", {})).json()["token"]
+    await create_organization(harness, "acct_rival")
+    rival = (await harness.get(ALL)).json()
+    assert (rival["customers"]["active"], rival["depth"]["dead"]) == (0, 0)
+    harness.default_headers.clear()
+    key = await harness.credentials.key("admin", tenant=ada)
+    customer = (await harness.get(ALL, ("Authorization", f"Bearer {key.secret}"))).json()
+    assert (customer["customers"], customer["depth"]["dead"]) == (None, 1)
+    assert (await harness.get(ALL, ("Authorization", f"Bearer {token}"))).status == 403
+
+
+async def test_customers_that_relay_disabled_count_until_they_are_abandoned(harness, organization):
+    path = await fail_all(harness, organization)
+    await fail_for(harness, 200)
+    assert (await harness.get(path)).json()["state"] == "disabled"
+    await harness.sql("update endpoint_state set first_failed_at = now() - interval '6 days'")
+    assert await counts(harness, organization) == (3, 3, True)
+    await harness.sql("update endpoint_state set first_failed_at = now() - interval '8 days'")
+    assert await counts(harness, organization) == (0, 0, False)
+
+
+@pytest.mark.parametrize(("method", "action"), [("POST", "/pause"), ("POST", "/disable"), ("DELETE", "")])
+async def test_endpoint_that_a_person_stopped_does_not_count(harness, organization, method, action):
+    await harness.send(method, await fail_all(harness, organization) + action)
+    assert await counts(harness, organization) == (2, 2, False)
+
+
+async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harness, organization):
+    await fail_all(harness, organization)
+    await harness.post_event()
+    assert await report(harness) == 0
+    live = await totals(harness, organization)
+    await harness.sql(
+        "insert into tenants (id, name, kind, parent, partition)"
+        " select 'acct_idle' || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
+        organization.id,
+        MAX_CUSTOMERS,
+    )
+    before_first_report = await totals(harness, organization)
+    assert await report(harness) == 1
+    await succeed(harness)
+    stored = await totals(harness, organization)
+    for each in (before_first_report, stored):
+        assert (each.activity, each.workload.depth) == (live.activity, live.workload.depth)
+        assert each.workload.new_dead_letters == {DeadReason.EXHAUSTED: 3}
+        assert each.workload.accepted_per_second == live.workload.accepted_per_second
+        assert each.workload.oldest_open.id == live.workload.oldest_open.id
+    await report(harness)
+    assert await counts(harness, organization) == (2, 3, False)
+    await harness.sql("delete from tenants where name = 'Idle'")
+    await report(harness)
+    assert await harness.count("customer_totals") == 0
