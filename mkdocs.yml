@@ -46,6 +46,7 @@ nav:
       - guides/recovery.md
       - guides/failing-endpoints.md
       - guides/operational-events.md
+      - guides/email.md
   - Serving customers:
       - guides/customers.md
       - guides/portal.md

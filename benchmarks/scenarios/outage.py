@@ -8,7 +8,7 @@ import time
 from collections.abc import Mapping
 
 from benchmarks.deployment import Deployment
-from benchmarks.meter import Figures, percentiles
+from benchmarks.meter import Figures, memory_mib, percentiles
 from benchmarks.pages import get_page, sign_in
 from benchmarks.receivers import Receivers
 from benchmarks.seed import history
@@ -36,6 +36,7 @@ async def measure(relay: Deployment, *, failing: int) -> Figures:
     # The signals of a read that takes under 200 ms are cached for under 4 seconds.
     figures = await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
     figures |= await _time_page(relay, "overview", "/console/", session)
+    figures |= await _export(relay, key["secret"])
     return figures
 
 
@@ -57,3 +58,20 @@ async def _time_page(relay: Deployment, name: str, path: str, session: Mapping[s
         await get_page(relay, path, session)
         durations.append(time.monotonic() - started)
     return percentiles(name, durations, (50, 95))
+
+
+async def _export(relay: Deployment, key: str) -> Figures:
+    """Export every customer's attempts, and sample the services' memory each second."""
+    url, headers = f"{relay.url}/v1/attempts/export?tenant=*&format=jsonl", {"Authorization": f"Bearer {key}"}
+    samples, rows, started = [memory_mib(relay)], 0, time.monotonic()
+    async with relay.http.stream("GET", url, headers=headers) as response:
+        async for chunk in response.raise_for_status().aiter_bytes():
+            rows += chunk.count(b"\n")
+            if time.monotonic() - started > len(samples):
+                samples.append(memory_mib(relay))
+    return {
+        "attempts exported": rows,
+        "attempts exported per second": rows / (time.monotonic() - started),
+        "memory before the export, MiB": samples[0],
+        "peak memory during the export, MiB": max(*samples, memory_mib(relay)),
+    }

@@ -59,6 +59,9 @@ copy (
     where e.tenant = :'tenant' and e.removed_at is null
 ) to stdout;
 \echo '\\.'
+\echo 'copy email_recipients from stdin;'
+copy (select * from email_recipients where tenant = :'tenant') to stdout;
+\echo '\\.'
 \echo 'copy sources from stdin;'
 copy (select * from sources where tenant = :'tenant' and removed_at is null) to stdout;
 \echo '\\.'

@@ -59,6 +59,7 @@ FIELDS: dict[str, str] = {
     "seconds": "A duration in seconds, or one for each item.",
     "held_up_seconds": "Seconds for which the loop was blocked.",
     "restart_seconds": "Seconds until the loop tries again.",
+    "retry_seconds": "Seconds until an email is retried.",
     "ahead_seconds": "Seconds by which the local clock is ahead of the database's.",
     "handled": "The number of rows that the iteration processed.",
     "whole": "False if some of the loop's work is still blocked.",

@@ -24,6 +24,7 @@ from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.notifier import notifier_loop
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.sender import egress_proxy, log_sender_bug, private_cas
@@ -42,7 +43,7 @@ from relay.dispatcher.pipeline.delivery_sender import OnResults, Requester
 from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
-from relay.domain.telemetry.events import Process
+from relay.domain.telemetry.events import Loop, Process
 from relay.net import CaBundleNotFound, HttpSender, ResolverLimits, SendLimits
 from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
@@ -122,6 +123,8 @@ async def run_dispatcher(work: WorkerContext) -> None:
             stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)
             emit = create_emitter(metrics, work.log_writer, spans, stats)
             dispatcher = _dispatcher(installation, work, pools, runtime, emit)
+            if notifier := notifier_loop(work.settings, pools.housekeeping, runtime, emit):
+                dispatcher.add_loop(Loop.NOTIFIER, notifier)
             try:
                 async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit):
                     broker_error = None if work.settings.broker_url is None else dispatcher.broker_error

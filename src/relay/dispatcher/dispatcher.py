@@ -205,6 +205,10 @@ class Dispatcher:
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 
+    def add_loop(self, loop: Loop, body: LoopBody) -> None:
+        """Add an optional background loop. Call this before `run`."""
+        self._background[loop] = body
+
     async def run(self, stop: asyncio.Event) -> None:
         """Run until `stop` is set, then finish the sends in progress and return unsent deliveries to the queue.
 

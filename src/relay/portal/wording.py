@@ -12,8 +12,8 @@ from typing import NamedTuple, cast
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.rejection import EgressRejectionReason
+from relay.domain.endpoints.error_labels import OUR_ERROR, error_label
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -47,7 +47,6 @@ _ENDPOINT_STATES = {
     ),
 }
 
-OUR_ERROR = "An error on our side"
 
 _GENERATED_NAME = re.compile(r".+-[0-9a-f]{6}")
 
@@ -93,24 +92,6 @@ _FIELD_PROBLEMS = {
     "until": "Choose a time after the start.",
 }
 
-_FAILURES: Mapping[object, str] = {
-    ErrorClass.DNS_FAILED: "Hostname not found",
-    ErrorClass.DNS_TIMEOUT: "Hostname lookup timed out",
-    ErrorClass.CONNECT_REFUSED: "Connection refused",
-    ErrorClass.CONNECT_FAILED: "Could not connect",
-    ErrorClass.CONNECT_TIMEOUT: "Connection timed out",
-    ErrorClass.TLS_FAILED: "TLS handshake failed",
-    ErrorClass.TLS_CERTIFICATE: "Could not verify the TLS certificate",
-    ErrorClass.RESET: "Connection closed early",
-    ErrorClass.PROTOCOL: "Invalid HTTP response",
-    ErrorClass.SILENCE_TIMEOUT: "Response timed out",
-    ErrorClass.TOTAL_TIMEOUT: "Response timed out",
-    ErrorClass.OAUTH2_FAILED: "Could not get an OAuth2 token",
-    ErrorClass.REFUSED_URL: "URL not allowed",
-    ErrorClass.REFUSED_ADDRESS: "Address is not public",
-    "rejected": "Rejected",
-}
-
 _FINAL_FAILURES: Mapping[object, str] = {
     DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
     DeadReason.PERMANENT_FAILURE: "Your endpoint rejected this event, so we will not retry it.",
@@ -138,10 +119,11 @@ def endpoint_status(endpoint: EndpointShown) -> Status:
 
 def endpoint_error(endpoint: EndpointShown) -> str:
     """Return a few words on why an endpoint is failing, or an empty string if that is not known."""
-    error = endpoint.last_error or ""
-    if error.startswith("http_"):
-        return error.replace("http_", "HTTP ")
-    return error and _FAILURES.get(error, OUR_ERROR)
+    return error_label(endpoint.last_error) if endpoint.last_error else ""
+
+
+def is_our_error(endpoint: EndpointShown) -> bool:
+    return endpoint_error(endpoint) == OUR_ERROR
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
@@ -174,7 +156,7 @@ def failure_cause(delivery: DeliveryShown) -> str:
         return ""
     # A stored error starts with the status code or the error class.
     code = re.split(r"[ :]", delivery.last_error or "")[0]
-    return f"HTTP {code}" if code.isdecimal() else _FAILURES.get(code, "")
+    return f"HTTP {code}" if code.isdecimal() else error_label(code, "")
 
 
 def attempt_status(attempt: AttemptShown) -> Status:
@@ -183,7 +165,7 @@ def attempt_status(attempt: AttemptShown) -> Status:
         return Status(f"HTTP {attempt.status_code}", tone)
     if attempt.error_class is None:  # Only a pull consumer's ack or nack has neither a status nor an error.
         return Status("Acknowledged" if tone == "good" else "Rejected", tone)
-    return Status(_FAILURES.get(attempt.error_class, "Interrupted on our side"), tone)
+    return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)
 
 
 def endpoint_caption(endpoint: EndpointShown) -> str:

@@ -204,6 +204,13 @@ class Settings:
         "Certificate authorities (PEM) that are trusted for outgoing requests, in addition to the system's.",
     )
 
+    smtp_url: Secret | None = optional(
+        parsers.SMTP_URL, "no emails", "Mail server through which dispatchers send emails about failing endpoints."
+    )
+    email_from: str | None = optional(
+        parsers.EMAIL_SENDER, "no emails", "Sender of those emails. Its name defaults to the organization's."
+    )
+
     claim_batch: int = setting(
         parsers.integer(1, 5000),
         "300",

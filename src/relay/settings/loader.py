@@ -151,6 +151,11 @@ _CHECKS = (
         ),
     ),
     _Check(
+        ("smtp_url", "email_from"),
+        lambda s: s.smtp_url is None or s.email_from is not None,
+        lambda _: "requires a sender: also set RELAY_EMAIL_FROM",
+    ),
+    _Check(
         ("tls_cert", "tls_key"),
         lambda s: (s.tls_cert is None) == (s.tls_key is None),
         lambda _: "and RELAY_TLS_KEY must be used together: set both or neither",

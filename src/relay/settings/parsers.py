@@ -18,6 +18,7 @@ from urllib.parse import SplitResult, urlsplit
 from relay.domain.auth.portal import check_origin
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import ALL_TENANTS, check_reference
+from relay.domain.email.addresses import check_address
 from relay.domain.url_authority import parse_authority
 from relay.settings import conninfo
 
@@ -268,6 +269,36 @@ PROXY_URL: SettingType[Secret] = SettingType(
     lambda value: mask(value.expose()),
     secret=True,
 )
+
+
+def _smtp_url(text: str) -> Secret:
+    parts = urlsplit(_url(text, ("smtp", "smtps")))
+    if parts.path not in ("", "/") or parts.query not in ("", "starttls=off") or parts.port == 0:
+        raise ValueError
+    if bool(parts.username) != bool(parts.password):
+        raise ValueError
+    return Secret(text)
+
+
+SMTP_URL: SettingType[Secret] = SettingType(
+    "a URL of the form smtp[s]://[user:password@]host[:port][?starttls=off], with special characters in its user and "
+    "password percent-encoded",
+    _smtp_url,
+    # Some providers use the same token as the user and the password.
+    lambda value: re.sub(r"//.*@", f"//{MASK}@", value.expose()),
+    secret=True,
+)
+
+
+def _email_sender(text: str) -> str:
+    named = re.fullmatch(r'(?:"[^"\\]*" *|[^][<>()@,:;"\\]*)<(.*)>', text)
+    if not text.isprintable():
+        raise ValueError
+    check_address(named[1] if named else text)
+    return text
+
+
+EMAIL_SENDER: SettingType[str] = SettingType("an email address, alone or in the form `Name <address>`", _email_sender)
 
 
 def _database_url(text: str) -> Secret:

@@ -497,6 +497,22 @@ CREATE TABLE public.delivery_attempts_default (
     response_headers text
 );
 
+CREATE TABLE public.email_holds (
+    tenant text NOT NULL,
+    held_at timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.email_recipients (
+    tenant text NOT NULL,
+    address text NOT NULL,
+    reported jsonb DEFAULT '{}'::jsonb NOT NULL,
+    lease_token uuid NOT NULL,
+    due_at timestamp with time zone NOT NULL,
+    refilled_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text
+);
+
 CREATE TABLE public.erasures (
     id uuid NOT NULL,
     tenant text NOT NULL,
@@ -1045,6 +1061,8 @@ CREATE TABLE public.tenants (
     throttle_rate integer,
     updated_at timestamp with time zone,
     restrict_customer_keys boolean DEFAULT false NOT NULL,
+    notification_emails text[] DEFAULT '{}'::text[] NOT NULL,
+    notify_after_seconds integer,
     CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
     CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
     CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
@@ -1121,6 +1139,12 @@ ALTER TABLE ONLY public.delivery_attempts_default
 
 ALTER TABLE ONLY public.disabled_periods
     ADD CONSTRAINT disabled_periods_pkey PRIMARY KEY (endpoint_id, disabled_at);
+
+ALTER TABLE ONLY public.email_holds
+    ADD CONSTRAINT email_holds_pkey PRIMARY KEY (tenant);
+
+ALTER TABLE ONLY public.email_recipients
+    ADD CONSTRAINT email_recipients_pkey PRIMARY KEY (tenant, address);
 
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_pkey PRIMARY KEY (endpoint_id, claimed_second);

@@ -30,6 +30,14 @@ def test_options_become_the_request_body() -> None:
     }
 
 
+@pytest.mark.parametrize(("address", "after", "sent"), [("a@b", "1", (["a@b"], 1)), ("none", "none", ([], None))])
+def test_notification_options(address, after, sent):
+    options = ("--notification-email", address, "--notify-after", after)
+    with scripted(lambda _: (200, TENANT)) as api:
+        Shell(RELAY_URL=api.url).run_json("tenants", "change", TENANT["id"], *options)
+    assert (api.calls[-1].body["notification_emails"], api.calls[-1].body["notify_after_seconds"]) == sent
+
+
 def test_tenant_option_overrides_the_variable() -> None:
     with scripted(lambda _: (200, {"data": [], "next_cursor": None})) as api:
         shell = Shell(RELAY_URL=api.url, RELAY_TENANT="ada")

@@ -18,6 +18,8 @@ GATEWAY = {
     "idempotent_replays_total",
 }
 DISPATCHER = {
+    "relay_emails_sent_total",
+    "relay_emails_failed_total",
     "relay_queue_depth{status}",
     "relay_queue_oldest_pending_age_seconds",
     "relay_delivery_attempts_total{outcome}",

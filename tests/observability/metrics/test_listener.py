@@ -89,6 +89,8 @@ def _test_id(value: object) -> str:
         (GATEWAY, t.DeadLettered("", DeadReason.NO_ROUTE, 2), {"dlq_inflow_total{consumer=,reason=no_route}": 2}),
         (GATEWAY, t.ReceiptsClosed(ReceiptOutcome.DELIVERED, 3), {"receipts_closed_total{outcome=delivered}": 3}),
         (GATEWAY, t.ReceiptsRedriven(1), {"receipts_redriven_total": 1}),
+        (DISPATCHER, t.EmailSent("acct_a", 2), {"relay_emails_sent_total": 1}),
+        (DISPATCHER, t.EmailNotSent("acct_a", "451", 5), {"relay_emails_failed_total": 1}),
         (DISPATCHER, t.RetriesScheduled(4), {"relay_retries_scheduled_total": 4}),
         (DISPATCHER, t.DeferralsRecorded(3), {"relay_delivery_attempts_total{outcome=deferred}": 3}),
         (DISPATCHER, t.LaneFoundClosed("crm", DeferralReason.PAUSED),

@@ -33,6 +33,8 @@ class TenantChange(TypedDict):
     strict_schemas: NotRequired[bool]
     portal: NotRequired[PortalChange | None]
     restrict_customer_keys: NotRequired[bool]
+    notification_emails: NotRequired[list[str] | None]
+    notify_after_seconds: NotRequired[int | None]
     name: NotRequired[str]
 
 
@@ -62,6 +64,8 @@ class TenantShown(TypedDict):
     strict_schemas: bool
     portal: PortalShown | None
     restrict_customer_keys: bool
+    notification_emails: list[str]
+    notify_after_seconds: int | None
     created_at: str
 
 

@@ -14,6 +14,7 @@ from relay.admin.doctor.backlog import diagnose_backlog
 from relay.admin.doctor.broker import diagnose_broker, diagnose_shared_stream
 from relay.admin.doctor.customers import diagnose_customers
 from relay.admin.doctor.database import diagnose_database
+from relay.admin.doctor.emails import diagnose_emails
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Finding, Findings, Level, failure, with_timeout
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.receivers import diagnose_receivers
@@ -68,8 +69,13 @@ async def run_checks(
         if endpoint is not None:
             return receivers
         foreign = await diagnose_shared_stream(effective, database)
-        customers = await diagnose_customers(database)
-        return (*foreign, *customers, *receivers, *await diagnose_backlog(database, retention_windows(effective)))
+        return (
+            *foreign,
+            *await diagnose_customers(database),
+            *receivers,
+            *await diagnose_emails(database),
+            *await diagnose_backlog(database, retention_windows(effective)),
+        )
 
     scheme = "http" if settings.tls_cert is None else "https"
     groups = await asyncio.gather(

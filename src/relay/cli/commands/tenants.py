@@ -181,6 +181,7 @@ def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
         fields = {**tenant, **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
         del fields["limits"], fields["strict_schemas"]
         fields.pop("portal", None)  # `relay portal settings` shows it.
+        fields["notification_emails"] = ", ".join(tenant.get("notification_emails", ())) or None
         for name in ("metadata", "endpoint_defaults"):
             fields[name] = json.dumps(fields[name], ensure_ascii=False) if fields[name] else None
         show(streams, key_values(fields.items()))

@@ -25,6 +25,8 @@ FIELD_OPTIONS = {
     "endpoint_defaults": "--endpoint-defaults",
     "operational_events": "--operational-events",
     "restrict_customer_keys": "--restrict-customer-keys",
+    "notification_emails": "--notification-email",
+    "notify_after_seconds": "--notify-after",
 }
 
 _LIMITS: Mapping[str, Callable[[str], object]] = {
@@ -71,6 +73,19 @@ def settings_options(command: F) -> F:
                 default=None,
                 help="Whether the keys of an organization's customers have the same caps as portal sessions.",
             ),
+            click.option(
+                "--notification-email",
+                "notification_emails",
+                multiple=True,
+                metavar="ADDRESS",
+                help="An address to email about failing endpoints, or 'none'. Can be repeated. Replaces earlier ones.",
+            ),
+            click.option(
+                "--notify-after",
+                "notify_after_seconds",
+                metavar="SECONDS",
+                help="How long an endpoint fails before an email is sent, or 'none' to inherit it.",
+            ),
         )
     ):
         command = option(command)
@@ -87,13 +102,17 @@ def settings_body(options: Mapping[str, Any]) -> dict[str, Any]:
             body["endpoint_defaults"] = json.loads(body["endpoint_defaults"])
         except (ValueError, RecursionError):
             raise click.BadParameter("It is not valid JSON.", param_hint="--endpoint-defaults") from None
-    if limits := {name: _parse_limit(name, body.pop(name)) for name in _LIMITS if name in body}:
+    if body.get("notification_emails") == ("none",):
+        body["notification_emails"] = []
+    if "notify_after_seconds" in body:
+        body["notify_after_seconds"] = _number("notify_after_seconds", body["notify_after_seconds"], click.IntRange(1))
+    if limits := {name: _number(f"limits/{name}", body.pop(name), _LIMITS[name]) for name in _LIMITS if name in body}:
         body["limits"] = limits
     return body
 
 
-def _parse_limit(name: str, text: str) -> object:
+def _number(field: str, text: str, parse: Callable[[str], object]) -> object:
     try:
-        return None if text == "none" else _LIMITS[name](text)
+        return None if text == "none" else parse(text)
     except click.BadParameter as error:
-        raise click.BadParameter(error.message, param_hint=FIELD_OPTIONS[f"limits/{name}"]) from None
+        raise click.BadParameter(error.message, param_hint=FIELD_OPTIONS[field]) from None

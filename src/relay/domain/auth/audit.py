@@ -73,7 +73,7 @@ class FieldChange:
     new: object = None
 
 
-_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal"})
+_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails"})
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
 _INTERNAL_FIELDS = frozenset({"public_only", "portal_fields"})

@@ -61,6 +61,9 @@ class TenantConfig:
     throttle_rate: int | None = None
     """A field of Svix's applications. Like Svix's open-source server, Relay only stores it."""
     restrict_customer_keys: bool = False
+    notification_emails: tuple[str, ...] = ()
+    notify_after_seconds: int | None = None
+    """None means the organization's value, or else the default."""
 
 
 class Customer(NamedTuple):

@@ -68,6 +68,7 @@ class Loop(StrEnum):
     CONDENSER = "condenser"
     EXPIRER = "expirer"
     SEQUENCER = "sequencer"
+    NOTIFIER = "notifier"
 
 
 class Process(StrEnum):
@@ -356,6 +357,23 @@ class EndpointDisabled:
 
 
 @dataclass(frozen=True, slots=True)
+class EmailSent:
+    """The mail server accepted a notification email about `count` of a tenant's endpoints."""
+
+    tenant: str
+    count: int
+
+
+@dataclass(frozen=True, slots=True)
+class EmailNotSent:
+    """A notification email failed. It is retried in `retry_seconds` if it is still needed."""
+
+    tenant: str
+    reason: str
+    retry_seconds: float
+
+
+@dataclass(frozen=True, slots=True)
 class BrokerModeChanged:
     """The dispatcher switched between receiving work from the Redis broker (`active`) and polling the database."""
 
@@ -495,6 +513,8 @@ TelemetryEvent = (
     | BreakerMoved
     | LaneHeld
     | EndpointDisabled
+    | EmailSent
+    | EmailNotSent
     | QueueMeasured
     | ReportingEnded
     | BrokerModeChanged

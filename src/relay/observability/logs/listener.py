@@ -96,6 +96,8 @@ LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
     t.BreakerMoved: _breaker_level,
     t.LaneHeld: INFO,
     t.EndpointDisabled: WARNING,
+    t.EmailSent: INFO,
+    t.EmailNotSent: WARNING,
     h.QueueMeasured: DEBUG,
     h.ReportingEnded: INFO,
     t.BrokerModeChanged: _broker_level,

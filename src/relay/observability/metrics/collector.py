@@ -91,6 +91,8 @@ class MetricsListener:
             t.DeliveriesAcked: (self._on_acks, frozenset({definitions.DELIVERY})),
             t.ReceiptsClosed: (self._on_receipts_closed, frozenset({definitions.RECEIPTS_CLOSED})),
             t.ReceiptsRedriven: self._add_count(definitions.RECEIPTS_REDRIVEN),
+            t.EmailSent: self._count_each(definitions.EMAILS_SENT),
+            t.EmailNotSent: self._count_each(definitions.EMAILS_FAILED),
             h.QueueMeasured: (self._on_queue_measured, _REPORTED),
             h.ReportingEnded: (self._on_reporting_ended, _REPORTED),
             t.SpansDropped: self._add_count(definitions.SPANS_DROPPED),

@@ -332,6 +332,8 @@ WORKERS_LOST = _counter("relay_workers_lost_total", _BOTH, "Workers that exited 
 RECEIPTS_REDRIVEN = _counter(
     "receipts_redriven_total", _BOTH, "Receipts re-driven, either on request or automatically by a dispatcher"
 )
+EMAILS_SENT = _counter("relay_emails_sent_total", _DISPATCHER, "Notification emails that the mail server accepted")
+EMAILS_FAILED = _counter("relay_emails_failed_total", _DISPATCHER, "Failed attempts to send a notification email")
 SPANS_DROPPED = _counter(
     "relay_spans_dropped_total", _BOTH, "Spans dropped because the collector was unavailable or too slow"
 )
@@ -387,6 +389,8 @@ ALL_METRICS: tuple[Metric, ...] = (
     RECEIPTS_OPEN_AGE,
     RECEIPTS_CLOSED,
     RECEIPTS_REDRIVEN,
+    EMAILS_SENT,
+    EMAILS_FAILED,
     WORKERS_LOST,
     LOG_LINES_DROPPED,
     SPANS_DROPPED,

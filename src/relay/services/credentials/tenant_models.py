@@ -9,6 +9,8 @@ from pydantic import AfterValidator, BaseModel, Field, field_validator
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.tenants import MAX_UID_LENGTH, TenantKind, Unrouted, check_uid
+from relay.domain.email.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
+from relay.domain.email.notices import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
 from relay.services.credentials.models import Name, TenantId
 from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown
@@ -45,6 +47,11 @@ def check_storable(value: dict[str, Any]) -> dict[str, Any]:
 JsonObject = Annotated[dict[str, Any], AfterValidator(check_storable), could_fit_in(MAX_METADATA_BYTES)]
 Uid = Annotated[Text, Field(min_length=1, max_length=MAX_UID_LENGTH, examples=["cus_42"]), AfterValidator(check_uid)]
 Flag = Annotated[bool, Field(strict=True)]
+Address = Annotated[
+    Text,
+    Field(max_length=MAX_ADDRESS_LENGTH, json_schema_extra={"pattern": f"^{ADDRESS}$"}),
+    AfterValidator(check_address),
+]
 
 
 class TenantLimits(RequestModel):
@@ -102,13 +109,23 @@ class _TenantFields(RequestModel):
     restrict_customer_keys: Flag | None = Field(
         None, description="Whether the keys of an organization's customers have the same caps as portal sessions."
     )
+    notification_emails: Annotated[list[Address], Field(max_length=MAX_ADDRESSES)] | None = Field(
+        None, description="The addresses to email when this tenant's endpoints fail, are disabled or recover."
+    )
+    notify_after_seconds: Annotated[int, Field(strict=True, ge=1, le=MAX_NOTIFY_AFTER_SECONDS)] | None = Field(
+        None,
+        description=(
+            "How long an endpoint fails before an email is sent. Null means the organization's value, or else "
+            f"{DEFAULT_NOTIFY_AFTER_SECONDS:,}."
+        ),
+    )
 
     _not_null = field_validator(
         "kind", "metadata", "unrouted", "operational_events", "strict_schemas", "restrict_customer_keys", mode="before"
     )(reject_null)
 
 
-_NULLABLE = ("uid", "endpoint_defaults", "limits", "portal")
+_NULLABLE = ("uid", "endpoint_defaults", "limits", "portal", "notification_emails", "notify_after_seconds")
 
 
 class TenantNew(_TenantFields):
@@ -157,6 +174,8 @@ class TenantShown(BaseModel):
     strict_schemas: bool
     portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
     restrict_customer_keys: bool
+    notification_emails: list[str] = Field(examples=[["ops@example.com"]])
+    notify_after_seconds: int | None = Field(description="Null if the organization's value or the default applies.")
     created_at: Timestamp
 
     @classmethod
@@ -177,6 +196,8 @@ class TenantShown(BaseModel):
             strict_schemas=config.strict_schemas,
             portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
             restrict_customer_keys=config.restrict_customer_keys,
+            notification_emails=list(config.notification_emails),
+            notify_after_seconds=config.notify_after_seconds,
             created_at=timestamps.write(tenant.created_at),
         )
 

@@ -32,6 +32,7 @@ from relay.services.credentials.tenant_models import (
     TenantShown,
 )
 from relay.services.endpoints.defaults import changed_defaults
+from relay.services.fields import without_duplicates
 from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
@@ -201,6 +202,8 @@ def _with_fields(ctx: Context, config: TenantConfig, request: TenantNew | Tenant
         given |= (
             TenantLimits().model_dump() if request.limits is None else request.limits.model_dump(exclude_unset=True)
         )
+    if "notification_emails" in given:
+        given["notification_emails"] = tuple(without_duplicates(request.notification_emails or []))
     if request.portal is not None:
         given["portal"] = request.portal.applied_to(config.portal or PortalSettings())
     if request.kind is TenantKind.STANDARD:

@@ -216,4 +216,5 @@ def _tenant(row: asyncpg.Record) -> TenantRow:
     values |= {name: msgspec.json.decode(row[name] or "null") for name in _JSON_COLUMNS}
     values |= {"kind": TenantKind(row["kind"]), "unrouted": Unrouted(row["unrouted"])}
     values["portal"] = values["portal"] and msgspec.convert(values["portal"], PortalSettings)
+    values["notification_emails"] = tuple(row["notification_emails"])
     return TenantRow(row["id"], TenantConfig(**values), row["created_at"], row["updated_at"] or row["created_at"])

@@ -38,7 +38,7 @@ begin
         p_tenant,
         '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
           dead_letters_noted, dead_letter_minutes, dead_letter_days, attempt_stats, portal_tokens, portal_usage,
-          urgent_events}',
+          urgent_events, email_recipients, email_holds}',
         p_batch
     ) then
         return false;
@@ -49,7 +49,8 @@ begin
     )
     select array(select unnest(array[d.secret_id, d.previous_secret_id]) from deleted d) into unused;
     delete from secrets s where s.id = any (unused);
-    update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null
+    update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null,
+        notification_emails = '{}'
     where t.id = p_tenant;
     return unused = '{}';
 end $$;

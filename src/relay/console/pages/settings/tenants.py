@@ -28,8 +28,9 @@ TENANTS = f"{PATH}/tenants"
 PAGE_SIZE = 50
 
 _LIMITS = ("events_per_second", "max_endpoints")
+_NUMBERS = (*_LIMITS, "notify_after_seconds")
 _TEXT_FIELDS = ("name", "kind", "uid", "unrouted")
-_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", "restrict_customer_keys", *_LIMITS)
+_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", "restrict_customer_keys", *_NUMBERS)
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -87,16 +88,19 @@ def _form_values(tenant: TenantShown) -> dict[str, str]:
     as_json = {
         name: "" if fields[name] is None else json.dumps(fields[name], ensure_ascii=False) for name in _JSON_FIELDS
     }
-    return as_json | {name: str(fields[name] or "") for name in _TEXT_FIELDS}
+    addresses = {"notification_emails": ", ".join(tenant.notification_emails)}
+    return as_json | addresses | {name: str(fields[name] or "") for name in _TEXT_FIELDS}
 
 
 def _parse_field(name: str, text: str) -> object:
+    if name == "notification_emails":
+        return text.replace(",", " ").split()
     if name in _TEXT_FIELDS:
         return text or None
     try:
         return json.loads(text or ("{}" if name == "metadata" else "null"))
     except (ValueError, RecursionError):
-        raise invalid_field(name, "Enter a number." if name in _LIMITS else "Enter valid JSON.") from None
+        raise invalid_field(name, "Enter a number." if name in _NUMBERS else "Enter valid JSON.") from None
 
 
 async def create_tenant(visit: PageVisit) -> Response:

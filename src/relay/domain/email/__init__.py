@@ -1,0 +1,1 @@
+"""Notification emails: their addresses, when they are due, and their text."""

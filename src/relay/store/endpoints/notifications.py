@@ -1,0 +1,96 @@
+"""Read the state that decides notification emails, and record what each recipient was told."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import NamedTuple
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain.email.notices import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.stats.activity import read_customer_activity
+
+_PRUNE_BATCH = 1_000
+
+
+@dataclass(frozen=True, slots=True)
+class Recipient:
+    """One of a tenant's addresses, with everything that decides its next email."""
+
+    tenant: str
+    tenant_name: str
+    organization_name: str
+    address: str
+    read_at: datetime
+    notify_after_seconds: int
+    held_at: datetime
+    reported: Reported
+    failures: int
+    lease_token: UUID | None
+    endpoints: list[WatchedEndpoint]
+
+
+class Lease(NamedTuple):
+    """The right to email a recipient."""
+
+    tenant: str
+    address: str
+    token: UUID
+
+
+class FailingEmails(NamedTuple):
+    """The number of emails that last failed with one error, and one of their tenants."""
+
+    error: str
+    emails: int
+    tenant: str
+
+
+class NotificationStore:
+    """Storage for notification emails."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def watched_tenants(self) -> dict[str, list[str]]:
+        """Return the tenants that may be due an email, by top-level tenant."""
+        return {row["owner"]: row["tenants"] for row in await self._fetch("watched_tenants")}
+
+    async def hold_if_widespread(self, organization: str) -> bool:
+        """Return whether the organization has a widespread failure, and record the time if it does."""
+        async with self._database.connection() as connection:
+            activity = await read_customer_activity(connection, organization)
+        if activity.is_widespread:
+            await self._fetch("hold_emails", organization)
+        return activity.is_widespread
+
+    async def available_recipients(self, tenants: Sequence[str]) -> list[Recipient]:
+        rows = await self._fetch("available_recipients", tenants, DEFAULT_NOTIFY_AFTER_SECONDS)
+        return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
+
+    async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
+        """Lease a recipient, unless another dispatcher has done so since it was read."""
+        lease = Lease(recipient.tenant, recipient.address, token)
+        return lease if await self._fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
+
+    async def record_sent(self, lease: Lease, reported: Reported) -> None:
+        await self._fetch("record_email_sent", *lease, msgspec.json.encode(reported).decode(), REFILL, BURST)
+
+    async def record_failed(self, lease: Lease, error: str, delay: timedelta) -> None:
+        await self._fetch("record_email_failed", *lease, error, delay)
+
+    async def prune(self) -> None:
+        await self._fetch("prune_recipients", _PRUNE_BATCH)
+
+    async def failing(self, limit: int) -> list[FailingEmails]:
+        return [FailingEmails(*row) for row in await self._fetch("failing_emails", limit)]
+
+    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+        async with self._database.connection() as connection:
+            return await connection.fetch(statements.text(statement), *arguments)

@@ -1,0 +1,100 @@
+-- The state behind notification emails. relay.domain.email.notices has the rules.
+
+-- name: watched_tenants
+-- parameters:
+-- index: endpoint_state_failing or endpoint_state_failing_since, disabled_periods_open, endpoints_pkey, tenants_pkey
+-- Return the tenants that may be due an email, by top-level tenant. The cost depends only on the unhealthy endpoints.
+select coalesce(t.parent, t.id) as owner, array_agg(t.id order by t.id) as tenants
+from (
+    select e.tenant from (
+        select s.endpoint_id from endpoint_state s where s.failing_since is not null
+        union all
+        select p.endpoint_id from disabled_periods p where p.enabled_at is null and p.cause <> 'manual'
+    ) unhealthy
+    cross join lateral (select e0.tenant, e0.removed_at from endpoints e0 where e0.id = unhealthy.endpoint_id offset 0) e
+    where e.removed_at is null
+    union
+    select r.tenant from email_recipients r where r.reported <> '{}'
+) w
+cross join lateral (select t0.* from tenants t0 where t0.id = w.tenant offset 0) t
+where t.notification_emails <> '{}' and t.removed_at is null
+group by 1;
+
+-- name: hold_emails
+-- parameters: organization
+-- index:
+insert into email_holds (tenant, held_at) values ($1, now()) on conflict (tenant) do update set held_at = now();
+
+-- name: available_recipients
+-- parameters: tenants text[], default notify_after_seconds
+-- index: tenants_pkey, email_recipients_pkey, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
+-- Return the addresses that can be emailed now, each with its tenant's unhealthy or reported endpoints.
+select jsonb_build_object(
+    'tenant', t.id, 'tenant_name', t.name, 'organization_name', o.name, 'address', a.address, 'read_at', now(),
+    'notify_after_seconds', coalesce(t.notify_after_seconds, o.notify_after_seconds, $2),
+    'held_at', coalesce((select h.held_at from email_holds h where h.tenant = o.id), 'epoch'),
+    'reported', coalesce(r.reported, '{}'), 'failures', coalesce(r.failures, 0), 'lease_token', r.lease_token,
+    'endpoints', array(
+        select jsonb_build_object(
+            'id', e.id, 'name', e.name, 'is_ok', e.health ->> 'status' = 'ok',
+            'failing_since', unhealthy_since(s), 'last_error', s.last_error,
+            'last_failed_at', case when e.status = 'active' and s.failing_since is not null
+                                   then greatest(s.failing_since, s.last_failed_at) end,
+            'disabled_at', (select p.disabled_at from disabled_periods p
+                            where p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'))
+        from endpoints e cross join lateral state_of(e.id) s
+        where e.tenant = t.id and e.removed_at is null
+          and (s.failing_since is not null or e.status = 'disabled' or r.reported ? e.id::text)
+        order by e.name))::text
+from unnest($1::text[]) as w (id)
+cross join lateral (select t0.* from tenants t0 where t0.id = w.id offset 0) t
+cross join lateral (select o0.* from tenants o0 where o0.id = coalesce(t.parent, t.id) offset 0) o
+cross join unnest(t.notification_emails) as a (address)
+left join lateral (select r0.* from email_recipients r0 where r0.tenant = t.id and r0.address = a.address offset 0) r on true
+where t.removed_at is null and coalesce(r.due_at <= now(), true);
+
+-- name: lease_recipient
+-- parameters: tenant, address, new token, token that was read, lease interval
+-- index:
+-- Return no row if another dispatcher has leased the recipient since it was read.
+insert into email_recipients as r (tenant, address, lease_token, due_at) values ($1, $2, $3, now() + $5::interval)
+on conflict (tenant, address) do update set lease_token = excluded.lease_token, due_at = excluded.due_at
+where r.lease_token = $4
+returning true;
+
+-- name: record_email_sent
+-- parameters: tenant, address, token, reported, refill interval, burst
+-- index: email_recipients_pkey
+-- The next email is due once the rate limit lacks at most `burst - 1` emails.
+update email_recipients r
+set reported = $4::text::jsonb, failures = 0, last_error = null,
+    refilled_at = greatest(r.refilled_at, now()) + $5::interval,
+    due_at = greatest(r.refilled_at, now()) + $5 - ($6::integer - 1) * $5
+where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
+
+-- name: record_email_failed
+-- parameters: tenant, address, token, error, delay interval
+-- index: email_recipients_pkey
+update email_recipients r set failures = r.failures + 1, last_error = $4, due_at = now() + $5::interval
+where r.tenant = $1 and r.address = $2 and r.lease_token = $3;
+
+-- name: prune_recipients
+-- parameters: limit
+-- index: tenants_pkey, endpoints_pkey
+-- Forget the addresses that were removed, and the idle ones that await no current endpoint's recovery.
+delete from email_recipients where ctid = any (array(
+    select r.ctid from email_recipients r
+    where (select t.removed_at is not null or r.address <> all (t.notification_emails) from tenants t where t.id = r.tenant)
+       or greatest(r.due_at, r.refilled_at) < now() - interval '1 hour' and not exists (
+           select from jsonb_object_keys(r.reported) as k (id)
+           where (select e.removed_at is null from endpoints e where e.id = k.id::uuid))
+    limit $1 for update skip locked
+));
+
+-- name: failing_emails
+-- parameters: limit
+-- index:
+-- An email whose retry is long overdue is no longer needed, or is held.
+select r.last_error, count(*) as emails, min(r.tenant) as tenant from email_recipients r
+where r.last_error is not null and r.due_at > now() - interval '2 minutes'
+group by r.last_error order by emails desc, r.last_error limit $1;

@@ -1,0 +1,169 @@
+"""Tests for notification emails, with a real database and SMTP server."""
+
+import asyncio
+
+import pytest
+
+from relay.admin.doctor.emails import diagnose_emails
+from relay.app.wiring.runtime import system_runtime
+from relay.dispatcher.maintenance.notifier import Notifier
+from relay.domain.auth.secret import Secret
+from relay.domain.email.notices import BURST, Change
+from relay.domain.telemetry.events import EmailNotSent
+from relay.net.smtp import Mailer, SmtpServer
+from relay.store.endpoints.notifications import NotificationStore
+from relay.store.erasure.customers import CustomerDeletions
+from tests.api.v1.test_portal_rights import portal_headers
+from tests.support.credentials import bearer
+from tests.support.database import tables_containing
+from tests.support.failing import exhaust, fail_for, gone, succeed
+from tests.support.mail import SENDER, Inbox
+from tests.support.organizations import create_organization
+
+HOUR = 3_600
+
+
+class Scene:
+    """An organization, a notifier and its mail server."""
+
+    def __init__(self, harness, organization):
+        self.harness, self.organization, self.inbox, self.events = harness, organization, Inbox(), []
+        mailer = Mailer(SmtpServer.from_url(Secret(self.inbox.url())), SENDER, "")
+        store = NotificationStore(harness.database)
+        self.notifier = Notifier(store=store, mailer=mailer, runtime=system_runtime(), emit=self.events.append)
+
+    async def configure(self, tenant, **fields):
+        self.organization.act_in()
+        assert (await self.harness.send("PATCH", f"/v1/tenants/{tenant}", fields)).status == 200
+
+    async def add_failing(self, uid, event_type="a"):
+        await self.configure(uid, notification_emails=[f"{uid}@example.org"])
+        self.organization.act_in(uid)
+        endpoint = await self.harness.create(event_types=[event_type])
+        await self.attempt(uid, exhaust, event_type)
+        return f"/v1/endpoints/{endpoint['id']}"
+
+    async def attempt(self, uid, result, event_type="a"):
+        self.organization.act_in(uid)
+        await self.harness.post_event(event_type)
+        await result(self.harness)
+
+    async def emails(self, after_failing_for=HOUR):
+        """Run two checks at once, and return each new email's mailbox and kind."""
+        await fail_for(self.harness, after_failing_for)
+        self.inbox.messages.clear()
+        await asyncio.gather(self.notifier.check(), self.notifier.check())
+        return sorted(
+            f"{message['To'].partition('@')[0]} {next(each for each in Change if each in message['Subject'])}"
+            for message in self.inbox.messages
+        )
+
+    async def skip_delays(self):
+        await self.harness.sql("update email_recipients set due_at = now()")
+
+
+@pytest.fixture
+def scene(harness, organization):
+    created = Scene(harness, organization)
+    with created.inbox.serving():
+        yield created
+
+
+async def test_reports_each_change_once_per_customer(harness, scene):
+    path, _ = await scene.add_failing("ada"), await scene.add_failing("ada", "b")
+    assert await scene.emails(HOUR - 600) == []
+    assert await scene.emails(600) == ["ada failing"]
+    assert scene.inbox.messages[0].get_content().count("ep_") == 2
+    assert await scene.emails() == []
+    await scene.attempt("ada", gone)
+    assert [await scene.emails(), await scene.emails()] == [["ada disabled"], []]
+    await harness.send("POST", f"{path}/resume")
+    assert await scene.emails() == []
+    await scene.attempt("ada", succeed)
+    assert [await scene.emails(), await scene.emails()] == [["ada recovered"], []]
+
+
+async def test_delay_is_inherited_unless_set(scene):
+    await scene.configure("acct_org", notify_after_seconds=1)
+    await scene.configure("bob", notify_after_seconds=1000)
+    await scene.add_failing("ada")
+    await scene.add_failing("bob")
+    assert [await scene.emails(1), await scene.emails(1000)] == [["ada failing"], ["bob failing"]]
+
+
+async def test_endpoint_that_a_person_stopped_is_not_reported(harness, scene):
+    for action in ("pause", "disable"):
+        await harness.send("POST", f"{await scene.add_failing('ada', action)}/{action}")
+    assert await scene.emails() == []
+
+
+async def test_flapping_is_bounded_and_ends_with_the_truth(scene):
+    await scene.add_failing("ada")
+    sent = await scene.emails()
+    for result in (succeed, exhaust) * (BURST - 1):
+        await scene.attempt("ada", result)
+        sent += await scene.emails()
+    assert sent == ["ada failing", "ada recovered"] * (BURST // 2)
+    await scene.skip_delays()
+    assert await scene.emails() == ["ada failing"]
+
+
+async def test_widespread_failure_leaves_no_stale_email(scene):
+    for uid in ("ada", "bob", "cyd"):
+        await scene.add_failing(uid)
+    assert await scene.emails() == []
+    await scene.attempt("ada", succeed)
+    assert await scene.emails() == []
+    await scene.attempt("bob", succeed)
+    await scene.attempt("cyd", exhaust)
+    assert await scene.emails() == ["cyd failing"]
+
+
+async def test_mail_outage_is_visible_and_retried(harness, organization):
+    scene = Scene(harness, organization)
+    await scene.add_failing("ada")
+    assert await scene.emails() == []
+    assert any(isinstance(each, EmailNotSent) for each in scene.events)
+    assert [each.level for each in await diagnose_emails(harness.database)] == ["warning"]
+    with scene.inbox.serving():
+        await scene.skip_delays()
+        assert await scene.emails() == ["ada failing"]
+    assert await diagnose_emails(harness.database) == ()
+
+
+async def test_refused_address_blocks_nobody_else(scene):
+    await scene.add_failing("ada")
+    scene.inbox.refusals = {"gone@example.org": "550 Unknown", "full@example.org": "452 Full"}
+    await scene.configure("ada", notification_emails=[*scene.inbox.refusals, "ada@example.org"])
+    assert await scene.emails() == ["ada failing"]
+    assert {each.retry_seconds for each in scene.events if isinstance(each, EmailNotSent)} == {5, HOUR}
+    scene.inbox.refusals.clear()
+    await scene.skip_delays()
+    await scene.attempt("ada", succeed)
+    assert await scene.emails() == ["ada recovered"]
+
+
+async def test_removed_addresses_and_customers_leave_no_trace(harness, scene):
+    await scene.add_failing("ada")
+    await scene.add_failing("bob")
+    assert len(await scene.emails()) == 2
+    await scene.configure("ada", notification_emails=[])
+    await scene.notifier.check()
+    await harness.send("DELETE", "/v1/tenants/bob")
+    while await CustomerDeletions(harness.database).advance():
+        pass
+    assert await tables_containing(harness, "@example.org") == set()
+
+
+async def test_only_the_organization_sets_addresses(harness, organization):
+    path = f"/v1/tenants/{organization.customers['ada']}"
+    for invalid in ({"notification_emails": ["a@b\r\nBcc: c@d"]}, {"notify_after_seconds": 0}):
+        assert (await harness.send("PATCH", path, invalid)).status == 422
+    organization.act_in("ada")
+    key = (await harness.send("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]})).json()["secret"]
+    portal = await portal_headers(harness, organization, "ada")
+    other = await create_organization(harness, "acct_other", ())
+    for headers in ([bearer(key)], portal, other.headers()):
+        harness.default_headers[:] = headers
+        for method in ("PATCH", "PUT"):
+            assert (await harness.send(method, path, {"notification_emails": ["a@example.org"]})).status in (403, 404)

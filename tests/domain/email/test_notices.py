@@ -1,0 +1,71 @@
+"""Tests for the rules and text of notification emails."""
+
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+from uuid import uuid4
+
+import pytest
+
+from relay.domain.email.addresses import check_address
+from relay.domain.email.message import MAX_LISTED, compose
+from relay.domain.email.notices import Change, Notice, WatchedEndpoint, after_sending, due_notices, retry_delay
+
+NOW = datetime(2026, 1, 1, tzinfo=UTC)
+
+
+def ago(minutes):
+    return NOW - timedelta(minutes=minutes)
+
+
+def failing(minutes):
+    return WatchedEndpoint(uuid4(), "ledger", failing_since=ago(minutes), last_failed_at=ago(5), last_error="http_500")
+
+
+def due(endpoints, reported=None, held=10_000):
+    return due_notices(endpoints, reported or {}, after=timedelta(hours=1), held_at=ago(held), now=NOW)
+
+
+def test_each_change_is_reported_once():
+    endpoint, reported = failing(60), {}
+    for state, change in (
+        (endpoint, Change.FAILING),
+        (replace(endpoint, disabled_at=ago(2)), Change.DISABLED),
+        (replace(endpoint, disabled_at=ago(1)), Change.DISABLED),
+        (WatchedEndpoint(endpoint.id, "ledger", is_ok=True), Change.RECOVERED),
+    ):
+        notices = due([state], reported)
+        assert notices == [(change, state)]
+        reported = after_sending(reported, notices)
+        assert due([state], reported) == []
+
+
+def test_nearly_due_endpoints_join_an_email():
+    assert due([failing(59)]) == []
+    assert len(due([failing(60), failing(30), failing(29)])) == 2
+
+
+def test_widespread_failure_is_not_reported_afterward():
+    assert [len(due([failing(60)], held=held)) for held in (4, 6)] == [0, 1]
+    assert [len(due([replace(failing(60), disabled_at=ago(20))], held=held)) for held in (9, 10)] == [0, 1]
+
+
+def test_retries_back_off():
+    assert [retry_delay(count, is_rejected=False).seconds for count in (0, 1, 1000)] == [5, 10, 160]
+    assert retry_delay(0, is_rejected=True) == timedelta(hours=1)
+
+
+def test_email_is_bounded_and_leads_with_the_worst_news():
+    notices = [Notice(Change.RECOVERED, WatchedEndpoint(uuid4(), "crm")), *due([failing(60)] * 50)]
+    email = compose("Acme", "Ada", notices)
+    assert "50" in email.subject
+    assert (email.text.count("ledger"), email.text.count("crm")) == (MAX_LISTED, 1)
+
+
+def test_domain_is_lowercased():
+    assert check_address("O'Neil+x@Example.COM") == "O'Neil+x@example.com"
+
+
+@pytest.mark.parametrize("text", ["", "a", "a@b\n", "a@b, c@d", "A <a@b>", "é@b", "a..b@c", "a@" + "b" * 253])
+def test_invalid_address_is_rejected(text):
+    with pytest.raises(ValueError, match="address"):
+        check_address(text)

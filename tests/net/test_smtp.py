@@ -1,0 +1,72 @@
+"""Tests for sending email to a real SMTP server."""
+
+import socket
+from dataclasses import replace
+from uuid import uuid4
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.domain.email.message import Email, compose
+from relay.domain.email.notices import Change, Notice, WatchedEndpoint
+from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
+from tests.net.certificate_authority import CertificateAuthority
+from tests.support.mail import LOGIN, PASSWORD, SENDER, Inbox
+
+AUTHORITY = CertificateAuthority()
+EMAIL = Email("Acme", "Subject", "Text")
+
+
+async def send(url, email=EMAIL, timeout=30, *, is_local=False):
+    """Send an email. The server is on loopback, but by default is treated as a remote one."""
+    server = replace(SmtpServer.from_url(Secret(url)), is_local=is_local)
+    await Mailer(server, SENDER, AUTHORITY.identity.certificate_pem, timeout).send("ops@example.org", email)
+
+
+@pytest.mark.parametrize(("scheme", "option"), [("smtp", "tls_context"), ("smtps", "ssl_context")])
+async def test_logs_in_over_tls(scheme, option):
+    with Inbox().serving(auth_require_tls=False, **{option: AUTHORITY.server_context()}) as inbox:
+        await send(inbox.url(LOGIN, scheme))
+        with pytest.raises(MailServerUnavailable, match="535") as failure:
+            await send(inbox.url("relay:hunter3@", scheme))
+    assert "hunter3" not in str(failure.value)
+    assert (len(inbox.messages), inbox.passwords[0]) == (1, PASSWORD)
+
+
+@pytest.mark.parametrize("identity", [AUTHORITY.self_signed("127.0.0.1"), AUTHORITY.issue("other.example")])
+async def test_bad_certificate_never_falls_back_to_clear_text(identity):
+    with Inbox().serving(tls_context=identity.context()) as inbox:
+        with pytest.raises(MailServerUnavailable, match="CERTIFICATE_VERIFY_FAILED"):
+            await send(inbox.url())
+        await send(f"{inbox.url()}?starttls=off")
+    assert len(inbox.messages) == 1
+
+
+async def test_password_goes_in_clear_text_only_to_this_machine():
+    with Inbox().serving(auth_require_tls=False) as inbox:
+        with pytest.raises(MailServerUnavailable):
+            await send(inbox.url(LOGIN))
+        assert inbox.passwords == []
+        await send(inbox.url(LOGIN), is_local=True)
+    assert inbox.passwords == [PASSWORD]
+
+
+def test_only_loopback_is_local():
+    hosts = {"localhost": True, "127.0.0.1": True, "[::1]": True, "192.0.2.1": False, "localhost.example": False}
+    assert {host: SmtpServer.from_url(Secret(f"smtp://{host}")).is_local for host in hosts} == hosts
+
+
+async def test_silent_server_times_out():
+    with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(MailServerUnavailable):
+        await send(f"smtp://127.0.0.1:{silent.getsockname()[1]}", timeout=0.05)
+
+
+async def test_name_adds_no_header_or_address():
+    names = ("A", "A\r\nBcc: x@example.org", "Zoë\u2028Bcc: x", "=?utf-8?q?=0ABcc:_x?=", '", <x@example.org>' * 5)
+    with Inbox().serving() as inbox:
+        for name in names:
+            await send(inbox.url(), compose(name, name, [Notice(Change.FAILING, WatchedEndpoint(uuid4(), name))]))
+    assert [message.keys() for message in inbox.messages] == [inbox.messages[0].keys()] * len(names)
+    for message in inbox.messages:
+        assert [each.addr_spec for each in message["From"].addresses] == [SENDER]
+        assert message["Subject"].isprintable()
