@@ -38,6 +38,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault, new_key
@@ -282,6 +283,7 @@ class Harness:
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),
                 recoveries=RecoveryStore(database),
+                bulk_jobs=BulkJobStore(database, entropy=os.urandom),
                 stored_events=StoredEvents(database),
                 messages=MessageStore(database),
                 attempts=AttemptStore(database),

@@ -13,9 +13,11 @@ from relay.portal import create_portal, wording
 from relay.portal.app import PAGES
 from relay.services.receipts.models import DeliveryShown
 from tests.api.harness import JSON, attempt_record
+from tests.api.v1.test_recoveries import finish
 from tests.console.harness import FORM, Page
 from tests.support.asgi import call
 from tests.support.credentials import bearer
+from tests.support.failing import gone
 
 BASE = "/portal/acct_org"
 HOSTILE = "\"'><x-evil onload=alert(1)>\u202egpj.exe"
@@ -68,10 +70,12 @@ async def customer(organization, uid):
     replay = await harness.send(
         "POST", f"/v1/endpoints/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "all"}
     )
+    recovery = await harness.send("POST", "/v1/recoveries", {"since": "2020-01-01", "endpoint": endpoint["id"]})
     ids = {
         "endpoints": endpoint["id"],
         "events": event["receipt_id"],
         "deliveries": str(claimed.id),
+        "recoveries": recovery.json()["id"],
         "replays": replay.json()["id"],
     }
     return Customer(create_portal(harness.api.state.deps), token, ids)
@@ -317,3 +321,17 @@ async def test_chart_counts_only_the_customers_own_attempts(harness, organizatio
     )
     page = await ada.open("GET", f"{BASE}/deliveries")
     assert [page.texts(f"key {each}")[0].split()[0] for each in ("succeeded", "failed")] == ["7", "2"]
+
+
+async def test_catch_up_enables_the_endpoint_and_sends_what_it_missed(harness, organization):
+    ada = await customer(organization, "ada")
+    await ada.open("POST", f"{BASE}/recoveries/{{id}}/cancel")
+    await harness.send("PATCH", f"/v1/endpoints/{ada.ids['endpoints']}", {"when_disabled": "skip"})
+    await harness.post_event()
+    await gone(harness)
+    await harness.post_event()
+
+    started = await ada.open("POST", f"{BASE}/endpoints/{{id}}/recover")
+
+    shown = await finish(harness, "/v1" + started.location.removeprefix(BASE))
+    assert (shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (2, 1, 1)

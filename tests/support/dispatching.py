@@ -36,6 +36,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, LoopSucceeded, TelemetryEvent
 from relay.net import HttpSender, ResolverLimits, SendLimits
 from relay.store.db.database import CommitMode, Database
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.erasure.customers import CustomerDeletions
@@ -238,6 +239,7 @@ class DispatchHarness:
                     AckStore(records),
                     ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     RecoverySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
+                    BulkJobStore(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     ExpiryStore(records) if self.housekeeping else _Parked(),
                     OrderingStore(claims, records) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),

@@ -76,6 +76,8 @@ class Portal:
         endpoint = f"/endpoints/{customer.endpoints['Accounting']}"
         deliveries = customer.call("GET", f"/v1{endpoint}/deliveries")["data"]
         replay = customer.call("POST", f"/v1{endpoint}/replays", {"since": "2026-01-01", "mode": "missing"})
+        wanted = {"since": "2026-01-01", "endpoint": endpoint.rpartition("/")[2], "dry_run": True}
+        recovery = customer.call("POST", "/v1/recoveries", wanted)
         paths = {
             "endpoints": "",
             "endpoint-new": "/endpoints/new",
@@ -86,6 +88,7 @@ class Portal:
             "endpoint-edit": f"/endpoints/{customer.endpoints['Staging']}/edit",
             **{each: f"{endpoint}/{each}" for each in ("rotate-secret", "delete", "recover", "replay")},
             "replay-progress": f"/replays/{replay['id']}",
+            "recovery-progress": f"/recoveries/{recovery['id']}",
             "deliveries": "/deliveries",
             "deliveries-empty": "/deliveries?search=nothing",
             "export": "/export",

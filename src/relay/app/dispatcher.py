@@ -53,6 +53,7 @@ from relay.process.worker import main
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db.database import CommitMode, Database
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.endpoints.config import Destinations
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
@@ -197,6 +198,7 @@ def _dispatcher(
             acks=AckStore(pools.housekeeping),
             replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
             recoveries=RecoverySteps(pools.housekeeping, entropy=runtime.entropy),
+            bulk_jobs=BulkJobStore(pools.housekeeping, entropy=runtime.entropy),
             expiry=ExpiryStore(pools.records),
             ordering=OrderingStore(pools.claims, pools.records),
             health=HealthStore(pools.housekeeping),

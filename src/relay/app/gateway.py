@@ -62,6 +62,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault
@@ -273,6 +274,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         dead_letters=DeadLetters(pools.api),
         replays=ReplayStore(pools.api),
         recoveries=RecoveryStore(pools.api),
+        bulk_jobs=BulkJobStore(pools.api, entropy=gateway.runtime.entropy),
         stored_events=StoredEvents(pools.api),
         messages=MessageStore(pools.api),
         attempts=AttemptStore(pools.api),

@@ -25,6 +25,7 @@ from relay.console.pages.export import routes as export
 from relay.console.pages.overview import routes as overview
 from relay.console.pages.receipts import actions as receipt_actions
 from relay.console.pages.receipts import routes as receipts
+from relay.console.pages.recoveries import routes as recoveries
 from relay.console.pages.replays import routes as replays
 from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
@@ -52,6 +53,7 @@ PAGE_MODULES = (
     forms,
     filters,
     replays,
+    recoveries,
     actions,
     durability,
     credentials,

@@ -17,8 +17,6 @@ from relay.store.replication.quorum import ReplicationStatus
 class BulkLimits:
     """Size limits for a bulk re-drive or discard."""
 
-    step: int = 500
-    """Dead letters per batch. A batch of this size takes well under a second, so the page shows steady progress."""
     max_counted: int = 2_500
     """Maximum number of dead letters to count. If more match, the page shows this number with a plus sign."""
     max_groups: int = 50

@@ -15,7 +15,7 @@ TENANT = "tenant"
 
 # Users' text cannot match these patterns, because templates escape its quotes and angle brackets.
 _URL_ATTRIBUTE = re.compile(
-    r'(\s(?:href|action|formaction|hx-get|hx-post|sse-connect|data-url|data-stop)=")'
+    r'(\s(?:href|action|formaction|hx-get|hx-post|sse-connect|data-url)=")'
     r'(/console/(?!static/|sign-out)[^"]*)'
 )
 _GET_FORM = re.compile(r'<form\s[^>]*\bmethod="get"[^>]*>')

@@ -20,7 +20,14 @@ from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
 from relay.dispatcher.maintenance.expiry import Expirer
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
-from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, recovery_steps, replay_steps
+from relay.dispatcher.maintenance.jobs import (
+    JobRunner,
+    bulk_steps,
+    deletion_steps,
+    erasure_steps,
+    recovery_steps,
+    replay_steps,
+)
 from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
@@ -48,6 +55,7 @@ from relay.domain.telemetry.events import (
     ProcessStopped,
 )
 from relay.process.supervisor import LoopBody, supervise
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.endpoints.config import Destinations
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
@@ -117,6 +125,7 @@ class DispatcherStores:
     acks: AckStore
     replays: ReplaySteps
     recoveries: RecoverySteps
+    bulk_jobs: BulkJobStore
     expiry: ExpiryStore
     ordering: OrderingStore
     health: HealthStore
@@ -380,6 +389,7 @@ class Dispatcher:
         replays = [
             replay_steps(self._stores.replays, self._scan_requests.notify, emit),
             *recovery_steps(self._stores.recoveries, self._scan_requests.notify, emit),
+            bulk_steps(self._stores.bulk_jobs, self._scan_requests.notify, emit),
         ]
         windows, retention = self._config.windows, self._stores.retention
         maintainer = PartitionMaintainer(

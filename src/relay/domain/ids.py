@@ -19,6 +19,7 @@ SOURCE = "src_"
 AUDIT = "aud_"
 ERASURE = "era_"
 REPLAY = "rpl_"
+BULK_JOB = "job_"
 RECOVERY = "rcv_"
 
 ENTROPY_BYTES = 10

@@ -17,6 +17,7 @@ from relay.portal.pages.deliveries import routes as deliveries
 from relay.portal.pages.endpoints import forms
 from relay.portal.pages.endpoints import routes as endpoints
 from relay.portal.pages.export import routes as export
+from relay.portal.pages.recoveries import routes as recoveries
 from relay.portal.pages.replays import routes as replays
 from relay.portal.rendering import ASSETS, PREFIX, security_headers, shell, theme_css
 from relay.portal.requests import FORM_BYTES, ROOT, Visit, load_settings, page, read_form
@@ -26,7 +27,15 @@ from relay.services.portal.sessions import redeem_code
 from relay.web.bodies import BodyReader
 from relay.web.middleware import ErrorMiddleware
 
-PAGES = (*forms.routes, *endpoints.routes, *replays.routes, *deliveries.routes, *export.routes, *catalog.routes)
+PAGES = (
+    *forms.routes,
+    *endpoints.routes,
+    *recoveries.routes,
+    *replays.routes,
+    *deliveries.routes,
+    *export.routes,
+    *catalog.routes,
+)
 
 
 def create_portal(deps: ServiceDeps) -> ASGIApp:

@@ -25,6 +25,7 @@ from relay.store.auth.portal import PortalSessions
 from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.config import Destinations, EndpointStore
@@ -87,6 +88,7 @@ class ServiceDeps:
     deletions: CustomerDeletions
     replays: ReplayStore
     recoveries: RecoveryStore
+    bulk_jobs: BulkJobStore
     stored_events: StoredEvents
     messages: MessageStore
     attempts: AttemptStore

@@ -459,6 +459,24 @@ CREATE TABLE public.dead_letter_days (
     high bigint NOT NULL
 );
 
+CREATE TABLE public.dead_letter_jobs (
+    id uuid NOT NULL,
+    tenant text NOT NULL,
+    is_discard boolean NOT NULL,
+    filters jsonb NOT NULL,
+    actor text NOT NULL,
+    actor_tenant text NOT NULL,
+    status text DEFAULT 'running'::text NOT NULL,
+    cursor jsonb DEFAULT 'null'::jsonb NOT NULL,
+    count bigint DEFAULT 0 NOT NULL,
+    total bigint,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text,
+    CONSTRAINT dead_letter_jobs_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
+);
+
 CREATE TABLE public.dead_letter_minutes (
     tenant text NOT NULL,
     minute timestamp with time zone NOT NULL,
@@ -1125,6 +1143,9 @@ ALTER TABLE ONLY public.customer_totals
 ALTER TABLE ONLY public.dead_letter_days
     ADD CONSTRAINT dead_letter_days_pkey PRIMARY KEY (tenant, day, consumer);
 
+ALTER TABLE ONLY public.dead_letter_jobs
+    ADD CONSTRAINT dead_letter_jobs_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.dead_letter_minutes
     ADD CONSTRAINT dead_letter_minutes_pkey PRIMARY KEY (tenant, minute, consumer, reason);
 
@@ -1303,6 +1324,10 @@ CREATE INDEX console_sessions_expiry ON public.console_sessions USING btree (exp
 CREATE INDEX customer_deletions_due ON public.customer_deletions USING btree (due_at);
 
 CREATE INDEX dead_letter_days_day ON public.dead_letter_days USING btree (day);
+
+CREATE INDEX dead_letter_jobs_of_tenant ON public.dead_letter_jobs USING btree (tenant, created_at);
+
+CREATE INDEX dead_letter_jobs_running ON public.dead_letter_jobs USING btree (next_step_at) WHERE (status = 'running'::text);
 
 CREATE INDEX dead_letter_minutes_minute ON public.dead_letter_minutes USING btree (minute);
 

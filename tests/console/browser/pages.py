@@ -5,8 +5,10 @@ A route with a path parameter fails the tests until it has an entry in `EXAMPLES
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 
+import httpx
 from starlette.routing import Route
 
 from relay.console.app import PAGE_MODULES
@@ -24,6 +26,10 @@ EXAMPLES: Mapping[str, Callable[[Showcase], list[str]]] = {
         f"/console/settings/tenants/{showcase.call('GET', '/v1/tenants')['data'][0]['id']}"
     ],
     "/console/replays/{id}": lambda showcase: [f"/console/replays/{_dry_run(showcase)}"],
+    "/console/recoveries/{id}": lambda showcase: [
+        f"/console/recoveries/{showcase.call('POST', '/v1/recoveries', {'since': '2026-01-01', 'dry_run': True})['id']}"
+    ],
+    "/console/dead-letters/jobs/{id}": lambda showcase: [_empty_bulk_job(showcase)],
     "/console/erasures/{id}": lambda showcase: [
         f"/console/erasures/{showcase.call('POST', '/v1/erasures', {'subject': 'nobody'})['id']}"
     ],
@@ -77,6 +83,18 @@ def _dry_run(showcase: Showcase) -> str:
     endpoint = showcase.endpoints[showcase.sample_endpoints[0]]
     body = {"since": "2026-01-01T00:00:00Z", "mode": "all", "dry_run": True}
     return str(showcase.call("POST", f"/v1/endpoints/{endpoint}/replays", body)["id"])
+
+
+def _empty_bulk_job(showcase: Showcase) -> str:
+    """Start a re-drive that matches nothing. Only the console can start one."""
+    with httpx.Client(base_url=showcase.gateway.url, trust_env=False, timeout=60) as client:
+
+        def submit(path: str, **fields: str) -> httpx.Response:
+            csrf = re.findall(r'name="csrf" value="([^"]*)"', client.get(path).text)[0]
+            return client.post(path, data={"csrf": csrf, **fields})
+
+        submit("/console/sign-in", key=showcase.admin)
+        return submit("/console/dead-letters/redrive", as_of="2020-01-01T00:00:00Z").headers["location"]
 
 
 def _paths(pattern: str, showcase: Showcase) -> list[str]:

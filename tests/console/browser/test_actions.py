@@ -293,7 +293,8 @@ async def discard_by_filter(user: User) -> None:
     await expect(user.page.locator("[data-counted]")).to_have_attribute("data-counted", "1")
     await user.page.locator("main input[name=sure]").check()
     await user.page.locator("main form button").click()
-    await expect(user.page.locator("#job")).to_have_attribute("data-progress", "done")
+    await expect(user.page.locator("#job")).to_be_visible()
+    user.relay.call("GET", f"/v1/receipts/{lost}/wait")
     assert user.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
 
 
@@ -445,6 +446,9 @@ ACTIONS: Mapping[str, Action] = {
 
 TESTED_ELSEWHERE = {
     "/console/endpoints/{id}/try-now": "../pages/test_endpoints.py",
+    "/console/dead-letters/jobs/{id}/cancel": "../pages/test_bulk.py",
+    "/console/recoveries": "../pages/test_recoveries.py",
+    "/console/recoveries/{id}/cancel": "../pages/test_recoveries.py",
     "/console/sign-in": "test_frame.py",
     "/console/sign-out": "test_frame.py",
     "/console/dead-letters/redrive": "test_dead_letters.py",

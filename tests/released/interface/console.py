@@ -16,6 +16,8 @@ _PATHS = [
     ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard", "/resend", "/ack", "/erase"),
     ("/endpoints", "/new"),
     ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove", "/disable", "/filter", "/replays"),
+    ("/dead-letters/jobs/{id}", "/cancel"),
+    ("/recoveries", "/{id}", "/{id}/cancel"),
     ("/replays/{id}", "/cancel"),
     ("/erasures", "/{id}"),
     ("/customers", "/failing", "/endpoints", "/dead-letters"),

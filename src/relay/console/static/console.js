@@ -67,31 +67,6 @@ document.addEventListener("htmx:sseMessage", ({ target }) => {
   if (target.matches("[data-live]")) showState(target.closest(".live-part"), target.textContent);
 });
 
-// htmx swaps nothing after a failed request, so report that the bulk job has stopped.
-for (const name of ["htmx:responseError", "htmx:sendError", "htmx:timeout"]) {
-  document.addEventListener(name, (event) => {
-    const message = event.target.closest("#job")?.querySelector(".why");
-    if (!message) return;
-    message.classList.add("stopped");
-    message.textContent = "Interrupted: Relay did not respond. Completed batches are saved. Wait a moment, then continue.";
-  });
-}
-
-// Keep the Stop link pointed at the current progress. Once it is clicked, no further batch starts, however long the
-// next page takes to load.
-const stopLink = document.getElementById("stop");
-if (stopLink) {
-  let isStopped = false;
-  stopLink.addEventListener("click", () => { isStopped = true; });
-  document.addEventListener("submit", () => { isStopped = false; }, { capture: true });
-  document.addEventListener("htmx:beforeRequest", (event) => { if (isStopped) event.preventDefault(); });
-  document.addEventListener("htmx:afterSwap", () => {
-    const address = document.getElementById("job")?.dataset.stop;
-    stopLink.hidden = !address;
-    if (address) stopLink.href = address;
-  });
-}
-
 // The server sends a receipt only when it changes, so count down to the next attempt here. Measure the time elapsed
 // since the server's timestamp, because the local clock may be wrong.
 const UNITS = [[86400, "d"], [3600, "h"], [60, "min"]];

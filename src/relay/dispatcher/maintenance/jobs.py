@@ -18,6 +18,7 @@ from relay.domain.telemetry.events import (
     ReceiptsRedriven,
 )
 from relay.store.db.errors import StoreUnavailable
+from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.jobs import StepFailed
@@ -93,6 +94,20 @@ def recovery_steps(recoveries: RecoverySteps, on_queued: Callable[[], None], emi
         return queued
 
     return [JobSteps(recoveries.advance_recovery, idle_ratio=1.0), JobSteps(advance_task, idle_ratio=1.0)]
+
+
+def bulk_steps(jobs: BulkJobStore, on_queued: Callable[[], None], emit: Listener) -> JobSteps:
+    async def take() -> int | None:
+        effect = await jobs.take_step()
+        if effect is None:
+            return None
+        for event in effect.events:
+            emit(event)
+        if effect.has_new_deliveries:
+            on_queued()
+        return 1
+
+    return JobSteps(take, idle_ratio=1.0)
 
 
 def erasure_steps(erasures: ErasureStore, emit: Listener) -> JobSteps:

@@ -10,7 +10,8 @@ declare
     unused uuid[];
 begin
     if not delete_tenant_rows(
-        p_tenant, '{recovery_tasks, recoveries, replays, replay_events, erasures, idempotency_keys}', p_batch
+        p_tenant, '{dead_letter_jobs, recovery_tasks, recoveries, replays, replay_events, erasures, idempotency_keys}',
+        p_batch
     ) then
         return false;
     end if;

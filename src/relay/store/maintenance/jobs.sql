@@ -57,6 +57,25 @@ order by t.tenant, t.next_step_at limit 1 for update skip locked;
 update recovery_tasks t set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
 where t.id = $1;
 
+-- name: any_bulk_job_due
+-- parameters:
+-- index: dead_letter_jobs_running
+select true from dead_letter_jobs j where j.status = 'running' and j.next_step_at <= now()
+order by j.next_step_at limit 1;
+
+-- name: lock_next_bulk_job
+-- parameters: after tenant
+-- index: dead_letter_jobs_running
+select j.*, now() from dead_letter_jobs j
+where j.status = 'running' and j.next_step_at <= now() and j.tenant || '' > $1  -- See lock_next_erasure.
+order by j.tenant || '', j.next_step_at limit 1 for no key update skip locked;
+
+-- name: set_bulk_job_failures
+-- parameters: id, failures, last error, seconds until the next step
+-- index: dead_letter_jobs_pkey
+update dead_letter_jobs j set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
+where j.id = $1;
+
 -- name: any_erasure_due
 -- parameters:
 -- index: erasures_running
@@ -100,6 +119,7 @@ where d.tenant = $1;
 -- parameters: limit
 -- index:
 select 'deletion', d.tenant, d.last_error from customer_deletions d where d.failures > 0
+union all select 'bulk action', j.tenant, j.last_error from dead_letter_jobs j where j.status = 'running' and j.failures > 0
 union all select 'erasure', e.tenant, e.last_error from erasures e where e.finished_at is null and e.failures > 0
 union all select 'replay', p.tenant, p.last_error from replays p where p.status = 'running' and p.failures > 0
 union all select 'recovery', c.tenant, c.last_error from recoveries c where c.status = 'running' and c.failures > 0

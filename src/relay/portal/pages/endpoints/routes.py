@@ -21,6 +21,7 @@ from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_filter
 from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
+from relay.services.recoveries.service import recent_recoveries
 from relay.services.replays.service import list_replays
 from relay.ui.snippets import snippets
 
@@ -55,6 +56,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         previews=await payload_previews(visit, rows),
         health=await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT)),
         is_outage=endpoint.health == "failing" and await is_outage(visit.client),
+        recoveries=await recent_recoveries(visit.client),
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),

@@ -1,1 +1,1 @@
-"""Recover failed deliveries and replay missed events."""
+"""Replay past events."""

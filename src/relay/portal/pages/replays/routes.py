@@ -1,10 +1,9 @@
-"""Start a recovery or a replay for an endpoint, and watch or cancel it. Both run as replay jobs."""
+"""Replay the events that an endpoint was never sent, and watch or cancel the replay."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from datetime import timedelta
-from functools import partial
 
 from starlette.responses import Response
 
@@ -22,18 +21,18 @@ from relay.web.problems import ProblemError
 _DEFAULT_PERIOD = timedelta(days=7)
 
 
-async def show_form(mode: ReplayMode, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     since = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
     values = {"since": since.replace("+00:00", ":00Z"), "until": "", **visit.form}
-    return visit.render("replays/form.html", errors, mode=mode, endpoint=await current_endpoint(visit), values=values)
+    return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
 
-async def start(mode: ReplayMode, visit: Visit) -> Response:
-    body = {"mode": mode, "since": visit.form.get("since"), "until": visit.form.get("until") or None}
+async def start(visit: Visit) -> Response:
+    body = {"mode": ReplayMode.MISSING, "since": visit.form.get("since"), "until": visit.form.get("until") or None}
     try:
         replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), parse_body(ReplayNew, body))
     except ProblemError as rejection:
-        return await show_form(mode, visit, form_errors(rejection))
+        return await show_form(visit, form_errors(rejection))
     return visit.redirect(f"/replays/{replay.id}")
 
 
@@ -49,10 +48,8 @@ async def cancel(visit: Visit) -> Response:
 
 
 routes = [
-    page("GET", "/endpoints/{id}/recover", partial(show_form, ReplayMode.FAILED), is_form=True),
-    page("POST", "/endpoints/{id}/recover", partial(start, ReplayMode.FAILED)),
-    page("GET", "/endpoints/{id}/replay", partial(show_form, ReplayMode.MISSING), is_form=True),
-    page("POST", "/endpoints/{id}/replay", partial(start, ReplayMode.MISSING)),
+    page("GET", "/endpoints/{id}/replay", show_form, is_form=True),
+    page("POST", "/endpoints/{id}/replay", start),
     page("GET", "/replays/{id}", show),
     page("POST", "/replays/{id}/cancel", cancel),
 ]

@@ -1,0 +1,1 @@
+"""Pages to start, watch and cancel recoveries."""

@@ -1,0 +1,1 @@
+"""Catch up on the events that an endpoint missed."""

@@ -1,0 +1,42 @@
+"""Start, read and cancel bulk re-drives and discards that run in the background."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.services.context import Context, command, known_consumer, query
+from relay.services.dead_letters.models import DeadLettersWanted
+from relay.services.dead_letters.service import store_filter
+from relay.services.parsing import not_found
+from relay.store.dead_letters.jobs import MAX_RUNNING, BulkJob
+from relay.web.problems import ErrorCode, reject
+
+
+@command()
+async def start_bulk_job(ctx: Context, selection: DeadLettersWanted, *, is_discard: bool, total: int | None) -> BulkJob:
+    """Start a job. It covers only the dead letters that exist now, so it ends even if they keep failing."""
+    job = BulkJob(ctx.new_id(), is_discard, store_filter(selection), total)
+    async with known_consumer(ctx, selection.consumer):
+        started = await ctx.deps.bulk_jobs.start(ctx.tenant, job, ctx.author)
+    if started is None:
+        detail = f"At most {MAX_RUNNING} bulk actions can run at once. Stop one, or wait for one to finish."
+        raise reject(ErrorCode.LIMIT_REACHED, detail)
+    return started
+
+
+@query()
+async def get_bulk_job(ctx: Context, job_id: UUID) -> BulkJob:
+    job = await ctx.deps.bulk_jobs.get(ctx.tenant, job_id)
+    if job is None:
+        raise not_found("job")
+    return job
+
+
+@query()
+async def running_bulk_jobs(ctx: Context) -> list[BulkJob]:
+    return await ctx.deps.bulk_jobs.running(ctx.tenant)
+
+
+@command()
+async def cancel_bulk_job(ctx: Context, job_id: UUID) -> None:
+    await ctx.deps.bulk_jobs.cancel(ctx.tenant, job_id)

@@ -1,0 +1,36 @@
+-- Bulk re-drives and discards that run in the background.
+
+-- name: running_bulk_jobs
+-- parameters: tenant
+-- index: dead_letter_jobs_of_tenant or dead_letter_jobs_running
+select j.* from dead_letter_jobs j where j.tenant = $1 and j.status = 'running' order by j.created_at;
+
+-- name: insert_bulk_job
+-- parameters: tenant, id, is discard, filters as JSON, total, actor, actor's tenant, number to keep
+-- index: dead_letter_jobs_of_tenant
+with pruned as (
+    delete from dead_letter_jobs j
+    where j.tenant = $1 and j.status <> 'running' and j.created_at <= (
+        select k.created_at from dead_letter_jobs k where k.tenant = $1
+        order by k.created_at desc offset $8::integer - 1 limit 1)
+)
+insert into dead_letter_jobs (tenant, id, is_discard, filters, total, actor, actor_tenant)
+values ($1, $2, $3, $4::text::jsonb, $5, $6, $7);
+
+-- name: get_bulk_job
+-- parameters: tenant, id
+-- index: dead_letter_jobs_pkey or dead_letter_jobs_of_tenant
+select j.* from dead_letter_jobs j where j.tenant = $1 and j.id = $2;
+
+-- name: cancel_bulk_job
+-- parameters: tenant, id
+-- index: dead_letter_jobs_pkey or dead_letter_jobs_of_tenant or dead_letter_jobs_running
+update dead_letter_jobs j set status = 'canceled' where j.tenant = $1 and j.id = $2 and j.status = 'running';
+
+-- name: advance_bulk_job
+-- parameters: id, newly counted, whether more remain, cursor as JSON
+-- index: dead_letter_jobs_pkey
+update dead_letter_jobs j
+set count = j.count + $2, status = case when $3 then 'running' else 'done' end, cursor = $4::text::jsonb,
+    next_step_at = clock_timestamp()
+where j.id = $1;
