@@ -111,3 +111,9 @@ async def test_append_during_leave_is_stale(source: Harness) -> None:
     with pytest.raises(StaleSnapshot):
         await appending
     assert await source.count_rows("deliveries") == 0
+
+
+async def test_disabled_endpoint_starts_a_period_on_the_new_shard(source, target, database_dsn, target_dsn):
+    await source.sql("update endpoints set status = 'disabled', status_reason = 'HTTP 410' where name = 'ledger'")
+    await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
+    assert await target.value("select cause from disabled_periods where enabled_at is null") == "gone"

@@ -1509,6 +1509,8 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 
 CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 
+CREATE CONSTRAINT TRIGGER endpoints_copied_disabled AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_disabled_period();
+
 CREATE CONSTRAINT TRIGGER endpoints_copied_subscriptions AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_skipped_subscription();
 
 CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, when_disabled ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((old.status = 'disabled'::public.endpoint_status) OR (new.status = 'disabled'::public.endpoint_status))) EXECUTE FUNCTION public.record_disabled_period();

@@ -5,7 +5,7 @@ create or replace function record_disabled_period() returns trigger language plp
 declare
     version bigint := (select v.rules from versions v);
 begin
-    if old.status <> 'disabled' then
+    if old.status is distinct from 'disabled' then
         insert into disabled_periods (endpoint_id, disabled_at, cause, reason, skips, rules_versions)
         values (new.id, clock_timestamp(), disabling_cause(new.status_reason), new.status_reason,
                 new.when_disabled = 'skip', int8range(version, null));
