@@ -119,6 +119,15 @@ async def test_widespread_failure_leaves_no_stale_email(scene):
     assert await scene.emails() == ["cyd failing"]
 
 
+@pytest.mark.parametrize(("others", "expected"), [(("x", "y"), []), (("x", "y", "z"), ["ada failing"])])
+async def test_hold_spans_organizations_only_if_none_explains_the_failure(harness, scene, others, expected):
+    await scene.add_failing("ada")
+    scene.organization = await create_organization(harness, "acct_other", others)
+    for uid in others:
+        await scene.add_failing(uid)
+    assert await scene.emails() == expected
+
+
 async def test_mail_outage_is_visible_and_retried(harness, organization):
     scene = Scene(harness, organization)
     await scene.add_failing("ada")

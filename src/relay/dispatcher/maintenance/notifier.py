@@ -42,15 +42,13 @@ class Notifier:
         """Send the emails that are due, and return whether to check again at once."""
         await self._store.prune()
         watched = await self._store.watched_tenants()
-        tried, is_server_available = 0, True
-        for organization, tenants in watched.items():
-            if not await self._store.hold_if_widespread(organization) and is_server_available:
-                try:
-                    tried += await self._take_turn(tenants)
-                except MailServerUnavailable:
-                    is_server_available = False  # `_notify` has reported it. Holds must still be recorded.
+        held = set(await self._store.hold_widespread() if watched else ())
+        try:
+            tried = sum([await self._take_turn(tenants) for owner, tenants in watched.items() if owner not in held])
+        except MailServerUnavailable:
+            tried = 0  # `_notify` has reported it. The other emails wait for the next check.
         self._emit(LoopSucceeded(Loop.NOTIFIER, tried))
-        return is_server_available and tried > 0
+        return tried > 0
 
     async def _take_turn(self, tenants: Sequence[str]) -> int:
         tried, ends_at = 0, self._runtime.monotonic() + TURN_SECONDS
