@@ -185,6 +185,23 @@ async def test_invalid_input_is_reported_at_its_field(harness, organization):
     assert await harness.count("endpoints") == 1
 
 
+async def test_forms_warn_about_a_filter_that_can_never_match(organization):
+    ada = await customer(organization, "ada")
+    form = {"url": "https://ada.example.com/", "filter": '{"type": "order.*"}'}
+    assert (await ada.open("POST", f"{BASE}/endpoints/{{id}}/edit", **form, preview="1")).texts("data-warning")
+    added = await ada.open("POST", f"{BASE}/endpoints/new", **form)
+    assert (await ada.open("GET", added.location)).texts("data-warning")
+
+
+async def test_event_page_reports_a_skipped_endpoint(harness, organization):
+    ada = await customer(organization, "ada")
+    endpoint = await harness.create(when_disabled="skip")
+    await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/disable")
+    await harness.send("DELETE", f"/v1/endpoints/{ada.ids['endpoints']}")
+    event = await harness.post_event()
+    assert (await ada.open("GET", f"{BASE}/events/{event['receipt_id']}")).texts("data-skipped")
+
+
 async def test_customer_manages_an_endpoint(harness, organization):
     ada = await customer(organization, "ada")
     page, api = f"{BASE}/endpoints/{{id}}", f"/v1/endpoints/{ada.ids['endpoints']}"

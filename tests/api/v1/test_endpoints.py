@@ -87,6 +87,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "tls": None,
         "oauth2": None,
         "filter": None,
+        "warnings": [],
         "channels": [],
         "uid": None,
         "state": "active",

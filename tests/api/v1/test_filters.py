@@ -109,3 +109,15 @@ async def test_filter_test_skips_events_outside_the_endpoints_channels(harness):
     tested = (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/filter/test", {"filter": LARGE})).json()
 
     assert (tested["examined"], [each["receipt_id"] for each in tested["samples"]]) == (1, [in_channel["receipt_id"]])
+
+
+async def test_filter_that_can_never_match_is_saved_with_a_warning(harness):
+    created = await harness.create(filter={"type": "order.*"})
+    path = f"{ENDPOINTS}/{created['id']}"
+    fixed = (await harness.send("PATCH", path, {"filter": {"type": "order.paid"}})).json()
+    narrowed = (await harness.send("PATCH", path, {"event_types": ["invoice.*"]})).json()
+    tested = [
+        (await harness.send("POST", f"{path}/filter/test", {"filter": each})).json()
+        for each in ({"type": ["invoice.paid"]}, LARGE, None)
+    ]
+    assert [len(each["warnings"]) for each in (created, fixed, narrowed, *tested)] == [1, 0, 1, 1, 0, 0]

@@ -1,5 +1,6 @@
 """Test the commands for filters and replays against a running Relay."""
 
+import json
 import shlex
 
 import pytest
@@ -41,3 +42,11 @@ def test_documented_commands_succeed(relay, shell, page):
         assert done.returncode == 0, done.stderr
 
     shell.run_json("endpoints", "remove", endpoint["id"], "--yes")
+
+
+def test_filter_that_can_never_match_is_reported_on_stderr(shell):
+    for command in (("add", "--pull", "--type", "never.sent", "--name"), ("change",), ("test-filter",)):
+        result = shell.run("endpoints", *command, "never", "--filter", '{"type": "never.*"}', "--json")
+        (warning,) = json.loads(result.stdout)["warnings"]
+        assert (result.returncode, warning in result.stderr.decode()) == (0, True)
+    shell.run_json("endpoints", "remove", "never", "--yes")

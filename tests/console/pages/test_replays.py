@@ -1,6 +1,7 @@
 """Test the pages for filters and replays."""
 
 from tests.api.v1.test_replays import finish
+from tests.console.pages.test_endpoint_forms import form_fields
 
 
 async def test_filter_is_tried_and_then_saved(harness, browser):
@@ -46,3 +47,17 @@ async def test_replay_is_started_watched_and_canceled(harness, browser):
 
     assert (await browser.get(replay)).values("data-status") == ["canceled"]
     assert await harness.relay.count("deliveries") == 0
+
+
+async def test_forms_warn_about_a_filter_that_can_never_match(harness, browser):
+    path, form = f"/console/endpoints/{(await harness.relay.create())['id']}", {"filter": '{"type": "order.*"}'}
+    assert not (await browser.get(path)).texts("data-warning")
+    await browser.get(f"{path}/filter")
+    tried = await browser.post(f"{path}/filter", form)
+    await browser.post(f"{path}/filter", {**form, "save": "yes"})
+    defaults = form_fields(await browser.get("/console/endpoints/new"))
+    created = await browser.post(
+        "/console/endpoints/new", {**defaults, **form, "name": "ledger", "url": "https://example.com/"}
+    )
+    for page in (tried, created, await browser.get(path), await browser.get(f"{path}/edit")):
+        assert len(page.texts("data-warning")) == 1

@@ -205,6 +205,7 @@ class EndpointCreated(TypedDict):
     previous_secret_expires_at: str | None
     created_at: str
     updated_at: str
+    warnings: list[str]
     secret: str
 
 
@@ -249,6 +250,7 @@ class EndpointShown(TypedDict):
     previous_secret_expires_at: str | None
     created_at: str
     updated_at: str
+    warnings: list[str]
 
 
 class ListEndpointsQuery(TypedDict):

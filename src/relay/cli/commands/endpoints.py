@@ -29,7 +29,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.blocked import best_effort, endpoint_note
-from relay.cli.output.endpoints import PATH, endpoint_path, show_blocked_keys, show_endpoint, state_text
+from relay.cli.output.endpoints import PATH, endpoint_path, show_blocked_keys, show_endpoint, show_warnings, state_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
@@ -289,6 +289,7 @@ def test_filter(streams: Streams, endpoint: str, filter_text: str | None, filter
         body = {"filter": relay.call("GET", path)["filter"] if pattern is None else pattern}
         tested = relay.call("POST", f"{path}/filter/test", body=body)
     streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
+    show_warnings(tested, streams)
     if tested["samples"] and not streams.json:
         rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
         show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))

@@ -39,11 +39,21 @@ def state_text(endpoint: Endpoint) -> Text:
     return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 
+def show_warnings(response: Mapping[str, Any], streams: Streams) -> None:
+    for warning in response.get("warnings", ()):
+        streams.note(f"Warning: {warning}")
+
+
 def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
     if streams.json:
         streams.document(endpoint)
-        return
-    values = {name: _format_value(value) for name, value in endpoint.items()}
+    else:
+        _show_fields(endpoint, streams)
+    show_warnings(endpoint, streams)
+
+
+def _show_fields(endpoint: Endpoint, streams: Streams) -> None:
+    values = {name: _format_value(value) for name, value in endpoint.items() if name != "warnings"}
     if tls := endpoint.get("tls"):
         values["tls"] = f"{', '.join(name for name, value in tls.items() if value)} (--json shows the certificates)"
     show(

@@ -67,6 +67,11 @@ def check_filter(pattern: Mapping[str, Any]) -> Filter:
     return Filter(text)
 
 
+def compile_value(pattern: object) -> Test:
+    """Compile a part of a valid filter that applies to one value."""
+    return _Compiler().value(pattern, (), 0)
+
+
 class _Compiler:
     """Validates and compiles one filter. Each method takes a part of the filter, its path and its depth."""
 
@@ -84,7 +89,7 @@ class _Compiler:
             if key in _LOGICAL:
                 tests.append(self._logical(key, member, (*path, key), depth, self.event))
             elif key in FIELDS:
-                tests.append(_event_field(FIELDS[key], self._value(member, (*path, key), depth + 1)))
+                tests.append(_event_field(FIELDS[key], self.value(member, (*path, key), depth + 1)))
             else:
                 allowed = ", ".join([*FIELDS, *_LOGICAL])
                 raise InvalidFilter((*path, key), f"Unknown key. Put payload fields under `data`. Allowed: {allowed}")
@@ -92,7 +97,7 @@ class _Compiler:
             self._count_condition(path)
         return _all(tests)
 
-    def _value(self, pattern: object, path: Path, depth: int) -> Test:
+    def value(self, pattern: object, path: Path, depth: int) -> Test:
         self._patterns += 1
         if isinstance(pattern, dict | list):
             _check_depth(path, depth)
@@ -100,7 +105,7 @@ class _Compiler:
             return self._object(pattern, path, depth)
         if isinstance(pattern, list) and pattern:
             before = self._patterns
-            items = [self._value(item, (*path, index), depth + 1) for index, item in enumerate(pattern)]
+            items = [self.value(item, (*path, index), depth + 1) for index, item in enumerate(pattern)]
             return _contains_all(items, self._patterns - before)
         self._count_condition(path)
         if isinstance(pattern, list):
@@ -117,12 +122,12 @@ class _Compiler:
             here = (*path, key)
             _check_literal(key, here, depth)
             if key in _LOGICAL:
-                others.append(self._logical(key, member, here, depth, self._value))
+                others.append(self._logical(key, member, here, depth, self.value))
             elif key.startswith("$"):
                 comparisons.append(self._comparison(key, member, here, depth))
             else:
-                others.append(_field(key, self._value(member, here, depth + 1)))
-        if _names_fields(pattern):
+                others.append(_field(key, self.value(member, here, depth + 1)))
+        if names_fields(pattern):
             others = [_or_any_element(_all(others), self._patterns - before)]
         return _all([*comparisons, *others])
 
@@ -172,12 +177,12 @@ def _check_literal(value: object, path: Path, depth: int) -> None:
         raise InvalidFilter(path, "Numbers must be finite")
 
 
-def _names_fields(pattern: object) -> bool:
+def names_fields(pattern: object) -> bool:
     """Return whether a pattern names a field, directly or through logical operators."""
     if not isinstance(pattern, dict):
         return False
     parts = [*pattern.get("$and", ()), *pattern.get("$or", ()), pattern.get("$not")]
-    return any(not key.startswith("$") for key in pattern) or any(map(_names_fields, parts))
+    return any(not key.startswith("$") for key in pattern) or any(map(names_fields, parts))
 
 
 def _all(tests: Sequence[Test]) -> Test:

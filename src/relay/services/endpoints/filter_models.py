@@ -16,6 +16,8 @@ FILTER_HELP = (
     "payload. Null or `{}` matches every event."
 )
 
+WARNINGS_HELP = "Mistakes that Relay accepts, such as a filter that can never match. Usually empty."
+
 
 def _check(pattern: dict[str, Any]) -> dict[str, Any]:
     try:
@@ -53,3 +55,4 @@ class FilterTested(BaseModel):
     examined: int = Field(description="The number of recent events, of the endpoint's types, that were examined.")
     matched: int = Field(description="How many of those matched the filter.")
     samples: list[FilterSample] = Field(description="The newest matching events.")
+    warnings: list[str] = Field(description=WARNINGS_HELP, examples=[[]])

@@ -11,6 +11,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
+from relay.domain.filters.warnings import filter_warnings
 from relay.services.context import Context, query
 from relay.services.endpoints.filter_models import FilterSample, FilterTested, FilterToTest
 from relay.services.endpoints.service import load_endpoint
@@ -52,4 +53,5 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
                 )
             examined += unfiltered.accepts(event)
             work += len(event.payload) + MAX_STEPS - event.steps_left
-    return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES])
+    warnings = filter_warnings(given.filter, config.event_types)
+    return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES], warnings=warnings)

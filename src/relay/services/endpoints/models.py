@@ -36,9 +36,10 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
+from relay.domain.filters.warnings import filter_warnings
 from relay.domain.ids import ENDPOINT, write
 from relay.services.endpoints.auth_models import OAuth2Given, OAuth2Shown, TlsGiven, TlsShown
-from relay.services.endpoints.filter_models import FILTER_HELP, FilterPattern
+from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
 from relay.services.fields import (
     EndpointText,
     M,
@@ -315,6 +316,7 @@ class EndpointShown(BaseModel, _OptionTypes):
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
     updated_at: Timestamp
+    warnings: list[str] = Field(description=WARNINGS_HELP, examples=[[]])
 
     @classmethod
     def of(cls, endpoint: Endpoint, *, full_url: bool) -> EndpointShown:
@@ -376,6 +378,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "transport": config.transport,
         "event_types": list(config.event_types),
         "filter": config.filter,
+        "warnings": filter_warnings(config.filter, config.event_types),
         "channels": list(config.channels),
         "uid": config.uid,
         "retry": config.retry,

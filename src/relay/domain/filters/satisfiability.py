@@ -1,0 +1,257 @@
+"""Decide whether any value can match a pattern. "No" is always right. "Yes" only means that no conflict was found.
+
+The logical operators are multiplied out into alternatives, each a list of simple conditions. An alternative is then
+checked for each type of value. A comparison changes its result only at its operand, so the real matcher needs to try
+only the values at and next to the operands. Fields and array elements are checked recursively.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from relay.domain import ids
+from relay.domain.filters.event import MISSING, FilterInput
+from relay.domain.filters.operators import OPERATORS
+from relay.domain.filters.pattern import compile_value, names_fields
+
+_UNIQUE = "\0"
+"""No filter contains this text, and it sorts before every other character."""
+
+_LAST_CHARACTER = "\U0010ffff"
+_CHARACTERS_PER_STEP = 16
+_MAX_FRACTIONAL = 2**53
+
+
+@dataclass(frozen=True)
+class AnyJson:
+    """The shape of a value that can be anything, or be missing."""
+
+
+@dataclass(frozen=True)
+class Text:
+    """The shape of a string. `fits(part, at_start, at_end)` is whether the string can contain `part` in that place."""
+
+    fits: Callable[[str, bool, bool], bool]
+
+
+@dataclass(frozen=True)
+class Record:
+    """The shape of an object with exactly these fields. `aliases` maps other names to them."""
+
+    fields: Mapping[str, Shape]
+    aliases: Mapping[str, str] = field(default_factory=dict)
+
+
+Shape = AnyJson | Text | Record
+
+
+class Condition(NamedTuple):
+    """A pattern that must match or, if `holds` is false, must not match."""
+
+    pattern: Any
+    holds: bool = True
+
+    @property
+    def operator(self) -> str | None:
+        """The comparison operator of a simple condition, if it has one."""
+        return next((key for key in self.pattern if key in OPERATORS), None) if isinstance(self.pattern, dict) else None
+
+    @property
+    def operand(self) -> Any:  # noqa: ANN401 - any JSON value
+        return self.pattern[self.operator] if self.operator else self.pattern
+
+    @property
+    def operands(self) -> list[Any]:
+        return self.operand if isinstance(self.operand, list) else [self.operand]
+
+    @property
+    def is_positive(self) -> bool:
+        """Whether the condition asks for its operand, as opposed to excluding it."""
+        return self.holds is (self.operator not in ("$neq", "$nin"))
+
+    @property
+    def is_containment(self) -> bool:
+        """Whether the condition looks for a substring or an element."""
+        return self.operator in ("$in", "$nin") and not isinstance(self.operand, list)
+
+
+Conditions = Sequence[Condition]
+
+
+class Solver:
+    """Checks conditions. It raises `WorkLimitExceeded` once its calls have used `max_steps` in total."""
+
+    def __init__(self, max_steps: int) -> None:
+        self._work = FilterInput("", "", "", ids.EPOCH, b"", steps_left=max_steps)
+
+    def can_match(self, conditions: Conditions, shape: Shape | None) -> bool:
+        """Return whether a value of the shape might meet all conditions. None is the shape of a missing value."""
+        if isinstance(shape, Text):
+            return any(self._can_be_text(each, shape) for each in self._alternatives(conditions))
+        if isinstance(shape, Record):
+            return any(self._can_be_object(each, shape) for each in self._alternatives(conditions))
+        return self._any_meets([MISSING], conditions) or (shape is not None and self._can_be_present(conditions))
+
+    def _can_be_present(self, conditions: Conditions) -> bool:
+        for_arrays = self._alternatives(conditions, for_array=True)
+        return self._can_be_single(conditions) or any(map(self._can_be_array, for_arrays))
+
+    def _can_be_single(self, conditions: Conditions) -> bool:
+        """Return whether a value other than an array might meet the conditions."""
+        return any(
+            self._any_meets([None, True, False, *_numbers_to_try(each)], each)
+            or self._can_be_text(each, Text(lambda *_: True))
+            or self._can_be_object(each, None)
+            for each in self._alternatives(conditions)
+        )
+
+    def _can_be_text(self, conditions: Conditions, shape: Text) -> bool:
+        texts = [text for each in conditions for text in each.operands if isinstance(text, str)]
+        if any(map(_lists_every_value, conditions)):
+            return self._any_meets((text for text in texts if shape.fits(text, True, True)), conditions)
+        prefixes, suffixes = (
+            [each for each in conditions if each.operator == key] for key in ("$startsWith", "$endsWith")
+        )
+        substrings = [each for each in conditions if each.is_containment and isinstance(each.operand, str)]
+        # The remaining conditions select ranges in the sort order.
+        ranges = [each for each in conditions if each not in suffixes and each not in substrings]
+        excluded = [each for each in substrings if not each.is_positive]
+        required = [
+            [part for part in each.operands if shape.fits(part, each in prefixes, each in suffixes)]
+            for each in (*prefixes, *suffixes, *substrings)
+            if each.is_positive
+        ]
+        return (
+            self._any_meets(_range_starts(texts), ranges)
+            and self._any_meets(["", *texts], suffixes)
+            and all(self._any_meets(parts, excluded) for parts in ([""], *required))
+        )
+
+    def _can_be_object(self, conditions: Conditions, shape: Record | None) -> bool:
+        if exact := _exact_values(conditions, dict):
+            return self._any_meets((each for each in exact if shape is None or _has_shape(each, shape)), conditions)
+        by_field: dict[str, list[Condition]] = {}
+        for pattern, holds in conditions:
+            if names_fields(pattern):
+                ((name, member),) = pattern.items()
+                by_field.setdefault(shape.aliases.get(name, name) if shape else name, []).append(
+                    Condition(member, holds)
+                )
+        on_object = [each for each in conditions if not names_fields(each.pattern)]
+        return self._any_meets([{_UNIQUE: None}], on_object) and all(
+            self.can_match(members, shape.fields.get(name) if shape else AnyJson())
+            for name, members in by_field.items()
+        )
+
+    def _can_be_array(self, conditions: Conditions) -> bool:
+        if exact := _exact_values(conditions, list):
+            return self._any_meets(exact, conditions)
+        # An item is directly in the array. A leaf can also be in a nested array.
+        on_array, on_items, on_leaves = [], [], []
+        for each in conditions:
+            if each.is_containment:
+                on_items.append(Condition({"$eq": each.operand}, each.is_positive))
+            elif each.operator or each.pattern == []:
+                on_array.append(each)
+            elif isinstance(each.pattern, list):
+                on_items.append(Condition(each.pattern[0], each.holds))
+            else:
+                on_leaves.append(each)
+        no_item, no_leaf = ([each for each in group if not each.holds] for group in (on_items, on_leaves))
+        return (
+            self._any_meets([[_UNIQUE]], on_array)
+            and all(self._can_be_present([each, *no_item, *no_leaf]) for each in on_items if each.holds)
+            and all(self._can_be_single([each, *no_leaf]) for each in on_leaves if each.holds)
+        )
+
+    def _any_meets(self, values: Iterable[object], conditions: Conditions) -> bool:
+        self._work.spend(sum(1 + len(repr(each.pattern)) // _CHARACTERS_PER_STEP for each in conditions))
+        tests = [(compile_value(pattern), holds) for pattern, holds in conditions]
+        for value in values:
+            self._work.spend(len(tests))
+            if all(test(value, self._work) is holds for test, holds in tests):
+                return True
+        return False
+
+    def _alternatives(self, conditions: Conditions, *, for_array: bool = False) -> Iterator[Conditions]:
+        """Yield lists of simple conditions. A present value meets `conditions` if it meets all in any one list."""
+        stack: list[tuple[Conditions, Conditions]] = [((), conditions)]
+        while stack:
+            self._work.spend(1)
+            simple, remaining = stack.pop()
+            if not remaining:
+                yield simple
+            elif choices := _split(remaining[0], for_array=for_array):
+                stack += [(simple, [*choice, *remaining[1:]]) for choice in choices]
+            else:
+                stack.append(([*simple, remaining[0]], remaining[1:]))
+
+
+def _split(condition: Condition, *, for_array: bool) -> list[Conditions]:
+    """Return the ways to meet a condition, or none if it is simple."""
+    pattern, holds = condition
+    is_conjunction, parts = True, _members(pattern, for_array=for_array)
+    if len(parts) < 2:
+        match None if for_array and names_fields(pattern) else pattern:
+            case {"$not": negated}:
+                return [[Condition(negated, not holds)]]
+            case {"$and": parts} | {"$or": parts}:
+                is_conjunction = "$and" in pattern
+            case _:
+                return []
+    conditions = [Condition(part, holds) for part in parts]
+    return [conditions] if is_conjunction is holds else [[each] for each in conditions]
+
+
+def _members(pattern: object, *, for_array: bool) -> list[Any]:
+    """Return the parts of a pattern, which must all match."""
+    if isinstance(pattern, list):
+        return [[item] for item in pattern]
+    if not isinstance(pattern, dict):
+        return [pattern]
+    if for_array and names_fields(pattern):
+        # Everything but the comparisons applies to one and the same element.
+        on_element = {key: member for key, member in pattern.items() if key not in OPERATORS}
+        return [on_element, *({key: member} for key, member in pattern.items() if key in OPERATORS)]
+    return [{key: member} for key, member in pattern.items()]
+
+
+def _lists_every_value(condition: Condition) -> bool:
+    """Return whether a string can meet the condition only by being one of its operands."""
+    is_equality = condition.operator in (None, "$eq", "$neq", "$in", "$nin") and not condition.is_containment
+    return is_equality and condition.is_positive
+
+
+def _exact_values(conditions: Conditions, kind: type) -> list[Any]:
+    operands = (each.operand for each in conditions if each.operator in ("$eq", "$neq") and each.is_positive)
+    return [each for each in operands if isinstance(each, kind)]
+
+
+def _has_shape(value: object, shape: Shape) -> bool:
+    if isinstance(shape, Record):
+        return (
+            isinstance(value, dict)
+            and value.keys() == shape.fields.keys()
+            and all(_has_shape(value[name], each) for name, each in shape.fields.items())
+        )
+    return isinstance(shape, AnyJson) or (isinstance(value, str) and shape.fits(value, True, True))
+
+
+def _numbers_to_try(conditions: Conditions) -> Iterator[float]:
+    """Yield the lowest number, and each numeric operand with the next higher number."""
+    yield -math.inf
+    for number in (value for each in conditions for value in each.operands if type(value) in (int, float)):
+        yield number
+        yield math.nextafter(number, math.inf) if abs(number) < _MAX_FRACTIONAL else int(number) + 1
+
+
+def _range_starts(texts: Iterable[str]) -> Iterator[str]:
+    """Yield the lowest string, and each text with the next higher string and the next that does not start with it."""
+    yield ""
+    for text in texts:
+        yield from (text, text + _UNIQUE)
+        if stem := text.rstrip(_LAST_CHARACTER):
+            yield stem[:-1] + chr(ord(stem[-1]) + 1)

@@ -1,0 +1,106 @@
+"""Warn about a valid filter that no event can match."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from functools import lru_cache, reduce
+from typing import Any
+
+from relay.domain.events.routing import ALL, MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
+from relay.domain.filters.event import WorkLimitExceeded
+from relay.domain.filters.satisfiability import AnyJson, Condition, Record, Solver, Text
+
+MAX_STEPS = 3000
+"""Work limit per filter. A filter that is too intricate to check gets no warning."""
+
+_TIME_FORM = "0000-00-00T00:00:00Z"
+
+
+def _fits_type(part: str, at_start: bool, at_end: bool) -> bool:
+    completed = f"{'' if at_start else 'a'}{part}{'' if at_end else 'a'}"
+    return len(part) <= MAX_EVENT_TYPE_LENGTH and re.fullmatch(TYPE_SYNTAX, completed) is not None
+
+
+def _fits_time(part: str, at_start: bool, at_end: bool) -> bool:
+    form = re.sub("[0-9]", "0", part)
+    return "\0" * at_start + form + "\0" * at_end in f"\0{_TIME_FORM}\0"
+
+
+def _fits_name(part: str, at_start: bool, at_end: bool) -> bool:
+    return bool(part) or not (at_start and at_end)
+
+
+def _fits_source(part: str, at_start: bool, at_end: bool) -> bool:
+    # Only the name of a key, which follows a colon, can contain an asterisk.
+    return not (at_start and ALL in part.partition(":")[0]) and _fits_name(part, at_start, at_end)
+
+
+_EVENT = Record(
+    {
+        "data": AnyJson(),
+        "id": Text(_fits_name),
+        "type": Text(_fits_type),
+        "time": Text(_fits_time),
+        "metadata": Record({"source": Text(_fits_source)}),
+    },
+    aliases={"topic": "type"},
+)
+
+_ANY_TIME = Condition({"time": {"$gte": "1970", "$lte": "9999-12-31T23:59:59Z"}})
+
+_ONE_STRING = 'is one string. Use {"$in": [...]} for a choice of values, and $startsWith or $endsWith instead of *.'
+_HINTS = {
+    "type": f"The event type {_ONE_STRING}",
+    "topic": f"The event type {_ONE_STRING}",
+    "id": f"The event ID {_ONE_STRING}",
+    "time": 'The time is a string such as "2026-11-30T09:05:00Z". Compare it with $gte, $lt or $startsWith.',
+    "metadata": f"The only metadata is source, which {_ONE_STRING}",
+}
+_CONFLICT = "All conditions in an object must hold at once. Use $or for alternatives."
+
+
+def filter_warnings(pattern: Mapping[str, Any] | None, event_types: Sequence[str]) -> list[str]:
+    """Return a warning if no event of the given types can match a valid filter."""
+    warning = _warning(json.dumps(pattern), tuple(event_types)) if pattern else None
+    return [warning] if warning else []
+
+
+@lru_cache(maxsize=1024)
+def _warning(text: str, event_types: tuple[str, ...]) -> str | None:
+    pattern, solver = json.loads(text), Solver(MAX_STEPS)
+
+    def can_match(*patterns: object) -> bool:
+        with suppress(WorkLimitExceeded):
+            return solver.can_match([*map(Condition, patterns), _ANY_TIME], _EVENT)
+        return True
+
+    if not can_match(pattern):
+        path = _impossible_field(pattern, (), can_match)
+        subject = f"value of {'.'.join(path)}" if path else "event"
+        hint = _HINTS.get(path[0], _CONFLICT) if path else _CONFLICT
+        return f"The filter can never match: no {subject} meets its conditions. {hint}"
+    if ALL not in event_types and not can_match(pattern, _subscription(event_types)):
+        return "The filter can never match: it excludes all of the endpoint's event types. Change one or the other."
+    return None
+
+
+def _impossible_field(pattern: object, path: tuple[str, ...], can_match: Callable[[object], bool]) -> tuple[str, ...]:
+    """Return the path to the deepest field whose conditions cannot match even on their own."""
+    for name, member in pattern.items() if isinstance(pattern, dict) else ():
+        alone = reduce(lambda inner, key: {key: inner}, reversed(path), {name: member})
+        if not name.startswith("$") and not can_match(alone):
+            return _impossible_field(member, (*path, name), can_match)
+    return path
+
+
+def _subscription(event_types: Sequence[str]) -> object:
+    """Return a filter that matches the event types."""
+    choices = [
+        {"$in": [each for each in event_types if ALL not in each]},
+        {"$startsWith": [each[:-1] for each in event_types if each.endswith(ALL)]},
+        {"$endsWith": [each[1:] for each in event_types if each.startswith(ALL)]},
+    ]
+    return {"type": {"$or": choices}}
