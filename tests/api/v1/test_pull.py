@@ -3,6 +3,7 @@
 import asyncio
 import json
 from base64 import b64decode
+from datetime import timedelta
 
 import pytest
 
@@ -204,6 +205,28 @@ async def test_a_batch_that_expires_once_stays_a_batch_and_keeps_its_nacks(harne
         assert (await consumer.settle("nack", *await consumer.receive()))["applied"] == 2
         await harness.sql("update deliveries set due_at = now()")
     assert len(await harness.pages("/v1/dead-letters")) == 2
+
+
+async def pass_time(harness, seconds):
+    await harness.sql(
+        "with attempts as (update delivery_attempts set at = at - $1::interval) update deliveries set "
+        "generation_started_at = generation_started_at - $1, claimed_at = claimed_at - $1, due_at = due_at - $1",
+        timedelta(seconds=seconds),
+    )
+
+
+@pytest.mark.parametrize(("leased", "down"), [(200, 0), (0, 200)])
+async def test_an_expired_batch_pauses_the_retry_window(harness, leased, down):
+    consumer = await Consumer.create(harness, retry={"base_seconds": 1, "window_seconds": 100})
+    await harness.post_batch(2)
+    await consumer.receive()
+    await pass_time(harness, leased)
+    await expire_leases(harness)
+    await pass_time(harness, down)
+    for dead_letters in (0, 0, 2):
+        assert (await consumer.settle("nack", *await consumer.receive()))["applied"] == 2
+        assert len(await harness.pages("/v1/dead-letters")) == dead_letters
+        await pass_time(harness, 51)
 
 
 async def test_a_single_delivery_gets_no_extra_attempt(harness):

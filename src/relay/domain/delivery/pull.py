@@ -5,7 +5,8 @@ expired lease makes the delivery available at once, and only the attempt limit a
 outlast the retry window.
 
 When a batch expires, any of its deliveries may have killed the consumer. That expiry therefore dead-letters none of
-them, and leaves them all their nacks. They are soon leased one at a time, so that only the cause expires again.
+them, and leaves them all their nacks and their retry window. They are soon leased one at a time, so that only the cause
+expires again.
 """
 
 from __future__ import annotations
@@ -74,6 +75,8 @@ class LeasedDelivery:
     is_in_batch: bool = False
     batch_expiries: int = 0
     """The number of this generation's earlier attempts that expired in a batch."""
+    batch_expiry_seconds: float = 0.0
+    """The total time from the start of each of those attempts to the start of the next attempt."""
 
     @property
     def lease(self) -> Lease:
@@ -114,7 +117,8 @@ def acked_attempt(leased: LeasedDelivery) -> AttemptRecord:
 def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> AttemptRecord:
     """Return the attempt for a nack. `draw` is a random number in [0, 1) for jitter."""
     failures = leased.generation_attempt - leased.batch_expiries
-    delay = next_retry_delay(policy, failed_attempt=failures, age=leased.generation_age, draw=draw)
+    age = leased.generation_age - leased.batch_expiry_seconds
+    delay = next_retry_delay(policy, failed_attempt=failures, age=age, draw=draw)
     return _failed_attempt(leased, delay, "the consumer rejected the delivery (nack)")
 
 

@@ -65,14 +65,20 @@ select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as cons
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
-       case when d.generation_attempts = 1 then 0 else (
-           select count(*) from delivery_attempts a
-           where a.delivery_id = d.id and a.at >= d.generation_started_at and a.generation = d.generation
-             and a.reason = $4 and not a.late
-       ) end as batch_expiries
+       b.batch_expiries, b.batch_expiry_seconds
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
+cross join lateral (
+    select count(*) as batch_expiries, coalesce(date_part('epoch', sum(a.until_next)), 0) as batch_expiry_seconds
+    from (
+        select a0.reason, lead(a0.at, 1, d.claimed_at) over (order by a0.at) - a0.at as until_next
+        from delivery_attempts a0
+        where d.generation_attempts > 1 and a0.delivery_id = d.id and a0.at >= d.generation_started_at
+          and a0.generation = d.generation and not a0.late
+    ) a
+    where a.reason = $4
+) b
 where d.lease_token = o.token and d.endpoint_id = $1;
 
 -- name: find_expired_leases
