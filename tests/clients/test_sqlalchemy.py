@@ -8,16 +8,20 @@ import textwrap
 
 import asyncpg
 import psycopg
+import pydantic
 import pytest
 import sqlalchemy as sa
+import sqlmodel
 from alembic.autogenerate import compare_metadata, produce_migrations, render_python_code
 from alembic.migration import MigrationContext
 from alembic.operations import Operations
 from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, async_sessionmaker, create_async_engine
+from sqlmodel.ext.asyncio.session import AsyncSession as ModelSession
 
 from relay_client import inbox, outbox
 from relay_client.sqlalchemy import inbox_table, outbox_table
+from relay_client.testing import read_outbox
 from tests.support.installation import eventually
 from tests.support.outbox import count_rows, drop_tables, released_tables
 from tests.support.releases import ROOT
@@ -34,6 +38,16 @@ class Order(Base):
     status: orm.Mapped[str]
 
 
+class OrderModel(sqlmodel.SQLModel, table=True):
+    __tablename__ = "orders"
+    id: int | None = sqlmodel.Field(default=None, primary_key=True)
+    status: str = "new"
+
+
+class Cart(pydantic.BaseModel):
+    orders: list[OrderModel]
+
+
 @pytest.fixture(scope="module")
 def shared_dsn(database_server):
     """A database without Relay's tables, which Alembic would inspect."""
@@ -46,7 +60,7 @@ def db(shared_dsn):
     with released_tables(shared_dsn) as connection:
         connection.execute("truncate relay_outbox; drop table if exists orders")
         connection.execute("create table orders (id serial primary key, status varchar not null)")
-        connection.execute("insert into orders values (1, 'new')")
+        connection.execute("insert into orders (status) values ('new')")
         yield connection
 
 
@@ -114,6 +128,35 @@ def test_a_session_listener_can_enqueue(db, engine, hook):
     assert count_rows(db) == 1
 
 
+@pytest.mark.parametrize("ordering_key", [None, "k"])
+@pytest.mark.parametrize("container", [dict, Cart])
+def test_a_new_row_is_sent_with_its_id(engine, ordering_key, container):
+    with orm.Session(engine, autoflush=False) as session:
+        session.add(order := OrderModel())
+        outbox.enqueue(session, "a", container(orders=[order]), ordering_key=ordering_key)
+        assert [each.json() for each in read_outbox(session)] == [{"orders": [{"id": 2, "status": "new"}]}]
+
+
+async def test_an_async_session_completes_new_and_expired_rows(async_engine):
+    async with AsyncSession(async_engine) as session:
+        session.add(order := OrderModel())
+        await outbox.enqueue(session, "a", order)
+        await session.commit()
+        await outbox.enqueue(session, "a", order)
+        assert [each.json() for each in await read_outbox(session)] == [{"id": order.id, "status": "new"}] * 2
+
+
+def test_a_listener_can_enqueue_a_new_row_only_after_the_flush(engine):
+    with orm.Session(engine) as session:
+        session.add(order := OrderModel())
+        for hook in ("before_flush", "after_flush"):
+            sa.event.listen(session, hook, lambda *_: outbox.enqueue(session, "a", order), once=True)
+        with pytest.raises(ValueError, match="OrderModel"):
+            session.flush()
+        session.flush()
+        assert [each.json()["id"] for each in read_outbox(session)] == [2]
+
+
 def test_binds_must_name_one_database(db, engine):
     with orm.Session(binds={Base: engine}) as session, session.begin():
         outbox.enqueue(session, "a", {})
@@ -124,8 +167,6 @@ def test_binds_must_name_one_database(db, engine):
 
 
 async def test_async_and_sqlmodel_sessions(async_engine):
-    from sqlmodel.ext.asyncio.session import AsyncSession as ModelSession  # noqa: PLC0415 - slow to import
-
     scoped = async_scoped_session(async_sessionmaker(async_engine), asyncio.current_task)
     for number, session in enumerate([AsyncSession(async_engine), ModelSession(async_engine), scoped]):
         for end in (session.rollback, session.commit):

@@ -64,6 +64,12 @@ def execute(connection: Any, query: Query, result: Callable[[list[tuple[Any, ...
     return run_async() if inspect.iscoroutinefunction(run) else finish(run(connection, query))
 
 
+def run_sync(connection: Any, function: Callable[[Any], object]) -> object:
+    """Call `function` with the connection, in a context in which SQLAlchemy's sync API works."""
+    connection = _unwrap(connection)
+    return connection.run_sync(function) if _runner(connection) is _run_async_sqlalchemy else function(connection)
+
+
 def _is_from(value: object, *modules: str) -> bool:
     """Return whether the value's class, or one of its bases, belongs to one of these modules or packages."""
     prefixes = tuple(f"{name}." for name in modules)

@@ -14,10 +14,11 @@ from datetime import datetime
 from typing import Any, overload
 
 from relay_client._client import Relay
-from relay_client._database import AsyncConnection, Query, execute
+from relay_client._database import AsyncConnection, Query, execute, run_sync
 from relay_client._event_rules import check_event
 from relay_client._json import Encoder
 from relay_client._models import Event, new_key
+from relay_client._orm_rows import find_rows, flush_row
 from relay_client._outbox_rows import insert_event
 from relay_client._payload import encode_payload
 
@@ -108,17 +109,25 @@ def enqueue(  # noqa: PLR0913 - the options of `Relay.send`
 
     `payload` is serialized as JSON, unless it is bytes that already are JSON. The options are those of `Relay.send`.
     An event that Relay would always reject raises `TypeError` or `ValueError`, which leaves the transaction usable.
-    With an `ordering_key`, a SQLAlchemy session is flushed first.
+    A SQLAlchemy session is flushed first if there is an `ordering_key`, or if the payload contains one of its rows.
     """
-    body = encode_payload(
-        type, payload, encoder=encoder, envelope=envelope, timestamp=timestamp, has_own_key=idempotency_key is not None
-    )
     key = new_key() if idempotency_key is None else idempotency_key
-    event = Event(
-        type, body, tenant=tenant, idempotency_key=key, ordering_key=ordering_key, subject=subject, schema=schema
-    )
-    check_event(event, body)
-    return insert_event(connection, event)
+    rows = find_rows(payload)
+
+    def insert(target: object) -> object:
+        for row in rows:
+            flush_row(row)
+        has_own_key = idempotency_key is not None
+        body = encode_payload(
+            type, payload, encoder=encoder, envelope=envelope, timestamp=timestamp, has_own_key=has_own_key
+        )
+        event = Event(
+            type, body, tenant=tenant, idempotency_key=key, ordering_key=ordering_key, subject=subject, schema=schema
+        )
+        check_event(event, body)
+        return insert_event(target, event)
+
+    return run_sync(connection, insert) if rows else insert(connection)
 
 
 def forward(

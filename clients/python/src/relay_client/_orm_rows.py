@@ -1,0 +1,47 @@
+"""Flush the SQLAlchemy and SQLModel rows in a payload, because a new row has no ID or defaults until then."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import deque
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+
+def find_rows(payload: object) -> list[Any]:
+    """Return the mapped objects in the payload, at any depth."""
+    seen: dict[int, object] = {}
+    rows, remaining = [], [payload]
+    while remaining:
+        value = remaining.pop()
+        if isinstance(value, str | int | float) or id(value) in seen:
+            continue
+        seen[id(value)] = value
+        if hasattr(type(value), "_sa_class_manager") and not isinstance(value, dict):
+            rows.append(value)
+        else:
+            remaining.extend(_members(value))
+    return rows
+
+
+def _members(value: Any) -> Iterable[object]:
+    if isinstance(value, Mapping):
+        return value.values()
+    if isinstance(value, list | tuple | set | frozenset | deque):
+        return value
+    if dataclasses.is_dataclass(value):
+        return [getattr(value, each.name, None) for each in dataclasses.fields(value)]
+    return getattr(value, "__dict__", {}).values() if hasattr(type(value), "model_dump") else ()
+
+
+def flush_row(row: Any) -> None:
+    """Flush the row's session. Raise `ValueError` if the row cannot get its ID yet."""
+    state = row._sa_instance_state
+    if state.session is None:
+        return
+    if not state.session._flushing:  # An event listener runs inside a flush, which cannot be nested.
+        state.session.flush()
+    if state.pending and None in state.mapper.primary_key_from_instance(row):
+        raise ValueError(
+            f"The new {type(row).__name__} has no ID yet. Enqueue it after the flush, as in `after_flush`."
+        )
