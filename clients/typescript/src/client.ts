@@ -2,6 +2,7 @@ import { type Bytes, toBase64, utf8 } from "./bytes.js";
 import { type ConsumeOptions, Consumer, type Message } from "./consumer.js";
 import { RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
+import { warnOfMisspellings } from "./misspellings.js";
 import type { BatchEvent, CallOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
 import { encodeBatch, encodeEvent } from "./payload.js";
 import { Customers, Endpoints, EventTypes, PortalSessions, Receipts } from "./resources.js";
@@ -15,13 +16,10 @@ export type BatchResult = Accepted | components["schemas"]["EventRefused"];
 type UntypedOptions = CallOptions & { path?: unknown; query?: unknown; body?: unknown };
 type EventHeaders = NonNullable<Operation<"POST", "/v1/events">["parameters"]["header"]>;
 
-const RESOURCES = {
-  customers: Customers,
-  endpoints: Endpoints,
-  eventTypes: EventTypes,
-  portalSessions: PortalSessions,
-  receipts: Receipts,
-};
+const CALL_OPTIONS = ["tenant", "signal"];
+const REQUEST_OPTIONS = [...CALL_OPTIONS, "path", "query", "body"];
+const EVENT_OPTIONS = ["tenant", "idempotencyKey", "orderingKey", "subject", "schema", "envelope", "timestamp"];
+const CONSUME_OPTIONS = [...CALL_OPTIONS, "max", "waitSeconds", "visibilitySeconds", "maxHandlerSeconds", "onError"];
 
 /** A client for one Relay installation. */
 export class Relay {
@@ -34,12 +32,24 @@ export class Relay {
   readonly #encoder?: Encoder | null;
 
   constructor(url: string, apiKey?: string, options?: Nullable<RelayOptions> | null) {
+    warnOfMisspellings(options, ["tenant", "timeoutSeconds", "maxRetries", "encoder"]);
     this.#transport = new Transport(url, apiKey, options ?? {});
     this.#encoder = options?.encoder;
     if (this.#encoder != null && typeof this.#encoder !== "function") throw new TypeError("`encoder` must be a function.");
-    for (const [name, Resource] of Object.entries(RESOURCES)) {
+    // Only the organization can manage customers. A default uid names a customer, but an ID may name the organization.
+    const isForCustomer = options?.tenant && !/^acct_/.test(options.tenant);
+    const { timeoutSeconds, maxRetries, encoder } = options ?? {};
+    const organization = isForCustomer ? new Relay(url, apiKey, { timeoutSeconds, maxRetries, encoder }) : this;
+    const resources = {
+      customers: new Customers(organization),
+      endpoints: new Endpoints(this),
+      eventTypes: new EventTypes(this),
+      portalSessions: new PortalSessions(organization),
+      receipts: new Receipts(this),
+    };
+    for (const [name, resource] of Object.entries(resources)) {
       // A class field would hide a subclass's method of the same name.
-      if (!(name in this)) Object.assign(this, { [name]: new Resource(this) });
+      if (!(name in this)) Object.assign(this, { [name]: resource });
     }
   }
 
@@ -50,6 +60,7 @@ export class Relay {
    * Every retry sends the same bytes with the same idempotency key, which is generated if you omit it.
    */
   async send(type: string, payload: unknown, options?: Nullable<SendOptions> | null): Promise<Accepted> {
+    warnOfMisspellings(options, [...EVENT_OPTIONS, "contentType", "signal"]);
     const given = { ...options }; // The caller may reuse the object while this call waits.
     const key = options?.idempotencyKey ?? crypto.randomUUID();
     const headers = {
@@ -71,6 +82,8 @@ export class Relay {
 
   /** Publish up to 1,000 JSON events, and return a result for each. Check them all: a failed event does not throw. */
   async sendBatch(events: readonly Nullable<BatchEvent>[], options?: CallOptions | null): Promise<BatchResult[]> {
+    warnOfMisspellings(options, CALL_OPTIONS);
+    events.forEach((event) => warnOfMisspellings(event, ["type", "payload", ...EVENT_OPTIONS]));
     const response = await this.#publish("/v1/events/batch", encodeBatch(events, this.#encoder), { ...options });
     return (response as { data: BatchResult[] }).data;
   }
@@ -90,6 +103,7 @@ export class Relay {
     options: RequestOptions<Operation<"GET", P>> = {},
   ): AsyncGenerator<Item<Operation<"GET", P>>> {
     type Page = { data: Item<Operation<"GET", P>>[]; next_cursor?: string | null };
+    warnOfMisspellings(options, REQUEST_OPTIONS);
     let query: object = { ...(options?.query as object) };
     while (true) {
       const page = (await this.#call("GET", route, { ...options, query })) as Page;
@@ -109,6 +123,7 @@ export class Relay {
     handler: (message: Message) => unknown,
     options?: Nullable<ConsumeOptions> | null,
   ): Promise<void> {
+    warnOfMisspellings(options, CONSUME_OPTIONS);
     const path = toTarget("/v1/endpoints/{id}", { id: endpointId }, {});
     await new Consumer(this.#transport, path, { ...options }).run(handler);
   }
@@ -119,7 +134,9 @@ export class Relay {
     return this.#transport.call({ ...options, method: "POST", target, headers, body, repeatable: true });
   }
 
-  #call(method: Method, route: string, { path, query, body, tenant, signal }: UntypedOptions): Promise<unknown> {
+  #call(method: Method, route: string, options: UntypedOptions): Promise<unknown> {
+    warnOfMisspellings(options, REQUEST_OPTIONS);
+    const { path, query, body, tenant, signal } = options;
     return this.#transport.call({
       method,
       target: toTarget(route, path, query),

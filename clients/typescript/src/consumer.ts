@@ -5,6 +5,7 @@
 // are released, which uses none of their attempts.
 import { utf8 } from "./bytes.js";
 import { APIError, RelayError } from "./errors.js";
+import { fromJson } from "./json.js";
 import type { CallOptions, Nullable } from "./options.js";
 import type { components } from "./schema.js";
 import { type Call, MAX_RETRY_AFTER_SECONDS, sleep, type Transport } from "./transport.js";
@@ -19,6 +20,7 @@ type Settings = Pick<Call, "repeatable" | "signal" | "waitSeconds">;
 /** A delivery that was leased from a pull endpoint. */
 export interface Message extends Omit<Delivery, "payload_base64"> {
   payload: Uint8Array;
+  /** Parse the payload. An integer outside the safe range becomes a BigInt. */
   json(): unknown;
 }
 
@@ -189,5 +191,5 @@ function stopwatch(): () => number {
 
 function toMessage({ payload_base64, ...fields }: Delivery): Message {
   const payload = Uint8Array.from(atob(payload_base64), (character) => character.charCodeAt(0));
-  return { ...fields, payload, json: () => JSON.parse(new TextDecoder().decode(payload)) };
+  return { ...fields, payload, json: () => fromJson(new TextDecoder().decode(payload)) };
 }

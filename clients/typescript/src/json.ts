@@ -11,6 +11,18 @@ export function toJson(value: unknown, name: string, encoder?: Encoder | null): 
   return new Writer(encoder).write(value, "", name) ?? reject(name, typeof value);
 }
 
+/** Parse JSON. An integer outside the safe range becomes a BigInt, or throws if the runtime does not give its digits. */
+export function fromJson(text: string): unknown {
+  if (!/\d{16}/.test(text)) return JSON.parse(text);
+  return JSON.parse(text, (_, value: unknown, context?: { source?: string }) => {
+    if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+    if (!context?.source) {
+      throw new RangeError("This runtime would round a large integer. Use Node.js 22, or parse `payload` yourself.");
+    }
+    return /^-?\d+$/.test(context.source) ? BigInt(context.source) : value;
+  });
+}
+
 /** Return the name of a built-in type. Unlike `instanceof`, this works across realms, as under Jest. */
 export function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);

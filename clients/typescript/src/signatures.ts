@@ -1,6 +1,7 @@
 // The rules for verifying a webhook. The caller computes the HMACs, with Node's crypto module or with Web Crypto.
 import { type Bytes, concat, copyBytes, fromBase64, toBase64, toHex, utf8 } from "./bytes.js";
 import { InvalidSignature } from "./errors.js";
+import { warnOfMisspellings } from "./misspellings.js";
 import type { Nullable } from "./options.js";
 
 type Profile = "relay" | "standard" | "svix" | "stripe" | "github";
@@ -36,6 +37,7 @@ export function findCandidates(
   secret: string | readonly string[],
   options?: Nullable<VerifyOptions> | null,
 ): Candidate[] {
+  warnOfMisspellings(options, ["tolerance", "profile"]);
   const given = [secret].flat();
   if (!given.length || !given.every((each) => typeof each === "string" && each.trim())) {
     throw new TypeError("`secret` must be a non-empty string, or an array of them.");

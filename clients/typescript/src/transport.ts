@@ -25,6 +25,9 @@ export class Transport {
 
   constructor(url: string, apiKey: string | undefined, options: Nullable<RelayOptions>) {
     if (!/^https?:\/\/[^/]/i.test(url)) throw new TypeError("`url` must start with http:// or https:// and a host.");
+    if (String(apiKey) === "[object Object]") {
+      throw new TypeError("`apiKey` must be a string. Call `new Relay(url, apiKey, options)`.");
+    }
     this.#url = new URL(url).href.replace(/\/+$/, "");
     this.#apiKey = apiKey;
     this.#options = options;

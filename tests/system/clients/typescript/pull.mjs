@@ -53,5 +53,16 @@ const block = (count, stop) => {
 };
 assert.deepEqual((await consume(block, { visibilitySeconds: 2 })).seen, ["0:1", "1:2", "2:2"]);
 
+// Large integers keep their digits, or fail on a runtime whose reviver gets no source text.
+const numbers = [9007199254740993n, -9007199254740993n, Number.MAX_SAFE_INTEGER, 1e21, 0.1, "9007199254740993"];
+await relay.send("pulled", numbers);
+const received = new AbortController();
+await relay.consume(id, (message) => received.abort(message), { signal: received.signal });
+assert.deepEqual(received.signal.reason.json(), numbers);
+const { parse } = JSON;
+JSON.parse = (text, reviver) => parse(text, (key, value) => reviver(key, value));
+assert.throws(received.signal.reason.json, RangeError);
+JSON.parse = parse;
+
 await relay.endpoints.delete(id);
 await assert.rejects(relay.consume(id, assert.fail), { status: 404 });

@@ -148,3 +148,31 @@ test("the typed calls do not hide a subclass's members", () => {
   const shop = new Shop(url);
   assert.deepEqual([shop.receipts, shop.endpoints(), typeof shop.customers.put], ["field", "method", "function"]);
 });
+
+test("a likely misspelling warns once, and other fields are silent", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  await relay.send("a", 1, { id: 1, created_at: 2, tenant, customer_id: 3 });
+  for (const _ of [1, 2]) {
+    await connect({ max_retries: 1 }).send("a", 1, { idempotency_key: "k", customer: "x" });
+    await relay.sendBatch([{ type: "a", payload: 1, orderngKey: "k", shcema: "a/v1" }]);
+    await relay.receipts.list({}, { tennant: "x" }).next();
+  }
+  const suggested = mock.calls.map((call) => call.arguments[0].split("`").at(-2));
+  assert.deepEqual(suggested, ["maxRetries", "idempotencyKey", "tenant", "orderingKey", "schema", "tenant"]);
+});
+
+test("options in place of the API key throw", () => {
+  assert.throws(() => new Relay(url, { apiKey: "key" }), TypeError);
+});
+
+test("only the typed calls that manage customers ignore a default uid", async (t) => {
+  const { mock } = t.mock.method(globalThis, "fetch", async () => Response.json({ data: [] }));
+  const client = connect({ tenant: "a" });
+  for (const method of ["put", "get", "delete"]) await client.customers[method]("b");
+  await client.customers.list().next();
+  await client.portalSessions.create("b");
+  await client.endpoints.list().next();
+  await client.request("GET", "/v1/tenants");
+  const tenants = mock.calls.map((call) => call.arguments[0].headers.get("Relay-Tenant"));
+  assert.deepEqual(tenants, [null, null, null, null, null, "a", "a"]);
+});
