@@ -39,6 +39,7 @@ RESOURCES = {
     "PortalSessions": {"create": "create_portal_session"},
     "Receipts": {"get": "get_receipt", "list": "list_receipts"},
 }
+_MANAGE_CUSTOMERS = {"Customers", "PortalSessions"}
 _FIXED_QUERIES = {"list_tenants": {"kind": "customer"}}
 _ARGUMENTS = {"tenants": "uid", "endpoints": "endpoint_id", "event-types": "event_type", "receipts": "receipt_id"}
 _SCALARS = {"string": "str", "integer": "int", "number": "float", "boolean": "bool", "null": "None"}
@@ -167,6 +168,8 @@ def generate(document: Schema) -> dict[Path, str]:
     for prefix in ("", "Async"):
         for resource, methods in RESOURCES.items():
             parts.append(f"class {prefix}{resource}({prefix}Resource):")
+            if resource in _MANAGE_CUSTOMERS:
+                parts.append("    _manages_customers = True")
             parts += [_method(types, name, *operations[each], is_async=bool(prefix)) for name, each in methods.items()]
     return {
         PACKAGE / "types.py": _formatted([_TYPES_HEAD, *types.declarations.values()]),

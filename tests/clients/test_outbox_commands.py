@@ -1,12 +1,17 @@
 """`relay-outbox status`, `retry` and `discard`, on a 0.2.0 table whose rejected row 1 blocks row 2."""
 
 import json
+import subprocess
 import sys
 
+import psycopg
 import pytest
 
+from relay_client import APIError
 from relay_client.__main__ import main
 from tests.support.outbox import released_tables
+from tests.support.releases import ROOT
+from tests.support.scripted_server import ScriptedServer
 
 
 @pytest.fixture
@@ -30,6 +35,27 @@ def test_status_lists_rejected_rows(run):
     [row] = json.loads(run("status --json"))["rejected_rows"]
     assert (row["id"], row["retrying"]) == (1, False)
     assert row["error"] in run("status")
+
+
+@pytest.mark.parametrize(("code", "retrying"), [("schema_violation", True), ("reserved_type", False)])
+def test_only_a_rejection_that_can_heal_is_retried(run, shared_dsn, code, retrying):
+    with psycopg.connect(shared_dsn) as db:
+        db.execute("update relay_outbox set error = %s where id = 1", [str(APIError(422, {"code": code}))])
+    assert json.loads(run("status --json"))["rejected_rows"][0]["retrying"] is retrying
+
+
+@pytest.mark.parametrize("key", ["", "key"])
+def test_the_forwarder_names_a_missing_key(run, monkeypatch, key):
+    def reject(peer):
+        while peer.read_request() is not None:
+            peer.respond(401, b"{}")
+
+    monkeypatch.setenv("RELAY_API_KEY", key)
+    monkeypatch.setenv("PYTHONPATH", str(ROOT / "clients/python/src"))
+    with ScriptedServer(reject) as server:
+        command = [sys.executable, "-m", "relay_client", "forward", "--once", "--url", server.url("")]
+        result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    assert (result.returncode, "RELAY_API_KEY" in result.stderr) == (1, not key)
 
 
 @pytest.mark.parametrize(

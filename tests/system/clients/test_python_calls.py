@@ -14,16 +14,22 @@ from tests.system.conftest import shared_installation
 
 
 @pytest.fixture(scope="module")
-def organization(request):
-    """The URL and an organization's admin key."""
+def operator(request):
+    """The URL and an operator's key."""
     for installation in shared_installation(request, {}):
         url = installation.gateway().url
         with Relay(url) as anonymous:
             key = anonymous.request("POST", "/v1/keys", json={"name": "ops", "scopes": ["operator"]})["secret"]
-        with Relay(url, key) as operator:
-            operator.request("POST", "/v1/tenants", json={"id": "acct_acme", "name": "Acme", "kind": "organization"})
-            admin = operator.request("POST", "/v1/keys", json={"name": "app", "scopes": ["admin"]}, tenant="acct_acme")
-        yield url, admin["secret"]
+        yield url, key
+
+
+@pytest.fixture(scope="module")
+def organization(operator):
+    """The URL and an organization's admin key."""
+    with Relay(*operator) as client:
+        client.request("POST", "/v1/tenants", json={"id": "acct_acme", "name": "Acme", "kind": "organization"})
+        admin = client.request("POST", "/v1/keys", json={"name": "app", "scopes": ["admin"]}, tenant="acct_acme")
+    return operator[0], admin["secret"]
 
 
 @pytest.fixture
@@ -80,11 +86,31 @@ async def test_a_customer_from_sign_up_to_deletion(client, receiver):
         await done(client.customers.get(uid))
 
 
-def test_a_client_for_one_customer_can_create_it(organization):
+def test_a_client_with_a_default_customer_manages_every_customer(organization):
     with Relay(*organization, tenant="cus_default") as relay:
-        assert relay.customers.put("cus_default")["uid"] == "cus_default"
-        assert relay.customers.get("cus_default") in relay.customers.list()
-        assert relay.portal_sessions.create("cus_default")["url"]
+        for uid in ("cus_default", "cus_other"):
+            assert relay.customers.put(uid)["uid"] == uid
+            assert relay.customers.get(uid) in relay.customers.list()
+            assert relay.portal_sessions.create(uid)["url"]
+        assert [each["uid"] for each in relay.paginate("/v1/tenants")] == ["cus_default"]
+        relay.customers.delete("cus_other")
+
+
+def test_an_operator_manages_the_customers_of_its_default_organization(operator, relay):
+    with Relay(*operator, tenant="acct_acme") as client:
+        assert client.customers.put("cus_ops") == client.customers.get("cus_ops") == relay.customers.get("cus_ops")
+
+
+@pytest.mark.parametrize("fields", [{"events": []}, {"events": [], "address": ""}])
+def test_an_error_names_each_field_once(relay, fields):
+    with pytest.raises(InvalidRequestError) as caught:
+        relay.endpoints.create(transport="pull", **fields)
+    assert [str(caught.value).count(f"/{name}") for name in fields] == [1] * len(fields)
+
+
+def test_a_batch_needs_event_objects(relay):
+    with pytest.raises(TypeError, match="Event"):
+        relay.send_batch([{"type": "a", "payload": 1}])
 
 
 async def test_an_event_type_may_contain_a_slash(client):
@@ -102,6 +128,7 @@ def test_a_producer_pins_its_schema(relay):
     pinned, latest = relay.send_batch(Event("bill.paid", {"amount": 1}, schema=each) for each in ("bill.paid/v1", None))
     assert pinned.receipt_id
     assert isinstance(latest, InvalidRequestError)
+    assert str(latest).count(latest.problem["errors"][0]["detail"]) == 1
 
 
 def test_the_guides_example(relay, receiver):

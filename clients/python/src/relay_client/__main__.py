@@ -14,7 +14,7 @@ from typing import NoReturn
 import httpx
 
 from relay_client import Relay, RelayError, inbox, outbox
-from relay_client._operations import log
+from relay_client._operations import counted, log
 
 
 class _Parser(argparse.ArgumentParser):
@@ -77,11 +77,13 @@ def _forward(args: argparse.Namespace) -> None:
     for number in (signal.SIGINT, signal.SIGTERM):
         # Setting the event in the handler itself could deadlock with a wait that the signal interrupted.
         signal.signal(number, lambda *_: threading.Thread(target=stop.set).start())
-    with Relay(args.url, os.environ.get("RELAY_API_KEY")) as relay:
+    if not (api_key := os.environ.get("RELAY_API_KEY")):
+        log.warning("RELAY_API_KEY is not set. If Relay returns 401, set it to a key with the `ingest` scope.")
+    with Relay(args.url, api_key) as relay:
         log.info("Forwarding the outbox.")
         options = {"once": args.once, "batch_size": args.batch_size, "poll_seconds": args.poll_seconds}
         count = outbox.forward(args.database_url, relay, stop=stop, **options)
-    log.info("Stopped after forwarding %d events.", count)
+    log.info("Stopped after forwarding %s.", counted(count, "event"))
 
 
 def _run(args: argparse.Namespace) -> None:

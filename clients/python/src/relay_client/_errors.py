@@ -44,8 +44,10 @@ class APIError(RelayError):
         self.retryable = status in (408, 429) or status >= 500 or self.code == "digest_mismatch"
 
     def __str__(self) -> str:
-        errors = "".join(f" {each.get('pointer')}: {each.get('detail')}" for each in self.problem.get("errors", ()))
-        return f"{self.status} {self.code or 'error'}: {self.detail}{errors}"
+        errors = [f"{each.get('pointer') or ''}: {each.get('detail')}" for each in self.problem.get("errors", ())]
+        details = [each.removeprefix(": ") for each in errors]
+        others = "".join(f"; {each}" for each in details if each not in str(self.detail))
+        return f"{self.status} {self.code or 'error'}: {self.detail}{others}"
 
 
 class InvalidRequestError(APIError):

@@ -24,7 +24,7 @@ from relay_client._client import Relay
 from relay_client._errors import APIError, NotFoundError, PermissionDeniedError, RateLimitError, RelayError
 from relay_client._forwarder_connection import ForwarderConnection
 from relay_client._models import Accepted, Event
-from relay_client._operations import MAX_RETRY_AFTER_SECONDS, backoff, log
+from relay_client._operations import MAX_RETRY_AFTER_SECONDS, backoff, counted, log
 from relay_client._outbox_rows import to_event
 from relay_client._payload import InvalidPayload
 
@@ -166,7 +166,7 @@ class Forwarder:
         self._db.commit()
         self._accepted += current.accepted
         if current.accepted:
-            log.info("Forwarded %d events.", current.accepted)
+            log.info("Forwarded %s.", counted(current.accepted, "event"))
         if failure:
             raise failure
         return current
@@ -223,7 +223,11 @@ class Forwarder:
             if not current.is_retry:
                 log.error("Outbox row %d was rejected: %s", row_id, errors[row_id])
         if current.is_retry:
-            log.warning("%d outbox rows were rejected again (see `relay-outbox status`): %s", len(errors), reasons[0])
+            log.warning(
+                "Relay rejected %s again (see `relay-outbox status`): %s",
+                counted(len(errors), "outbox row"),
+                reasons[0],
+            )
 
     def _pause(self, tenant: str, error: APIError) -> None:
         """Skip a tenant's rows for a while, so that its rate limit does not delay other tenants."""

@@ -40,6 +40,10 @@ _NOT_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 log = logging.getLogger("relay_client")
 
 
+def counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'' if count == 1 else 's'}"
+
+
 def backoff(failures: int) -> float:
     """Return a delay with jitter that doubles with each failure, up to 8 seconds."""
     return 0.25 * 2.0 ** min(failures, 5) * random.uniform(0.5, 1)  # noqa: S311 - jitter is not a secret
@@ -128,9 +132,6 @@ class Operations:
                 )
             )
         request = self._build(method, path, content, {"Relay-Tenant": tenant})
-        is_for_customer = tenant is None and self.tenant is not None and not self.tenant.startswith("acct_")
-        if is_for_customer and request.method == "PUT" and path.startswith("/v1/tenants/"):
-            del request.headers["Relay-Tenant"]  # The organization creates customers, including the default one.
         query = {
             name: value.isoformat() if isinstance(value, datetime) else value
             for name, value in (params or {}).items()
@@ -235,6 +236,8 @@ def _retry_after(header: str) -> float | None:
 
 
 def _batch_item(event: Event, encoder: Encoder | None) -> bytes:
+    if not hasattr(event, "payload"):
+        raise TypeError(f"A batch takes `Event` objects, not {type(event).__name__}. Use `Event(type, payload)`.")
     fields = {
         "type": event.type,
         "event_id": event.idempotency_key,

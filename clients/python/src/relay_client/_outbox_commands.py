@@ -13,6 +13,7 @@ from psycopg.rows import dict_row
 from relay_client import _outbox_sql as sql
 from relay_client import inbox, outbox
 from relay_client._database_url import connect
+from relay_client._operations import counted
 
 
 @contextmanager
@@ -38,7 +39,7 @@ def status(url: str, limit: int, *, as_json: bool) -> str:
         return json.dumps({"pending": pending, **counts, "rejected_rows": rows})
     lines = [f"{pending} pending, {counts['rejected']} rejected, {counts['blocked']} blocked by a rejected row."]
     if counts["total"]:
-        lines.append(f"The oldest row is {counts['oldest_seconds']} seconds old.")
+        lines.append(f"The oldest row is {counted(counts['oldest_seconds'], 'second')} old.")
     for row in rows:
         fields = " ".join(f"{name}={row[name]!r}" for name in ("type", "tenant", "ordering_key") if row[name])
         state = "retried automatically" if row["retrying"] else "needs `retry` or `discard`"

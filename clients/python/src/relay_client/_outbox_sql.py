@@ -22,9 +22,10 @@ _IS_BLOCKED = """(ordering_key is not null and exists (
 
 # A change in Relay can fix an unknown tenant, a key without access, a size limit and a schema violation. An upgrade
 # fixes the 400 that a 0.2.0 forwarder or server causes for a row with a schema. A 409 is never retried, because Relay
-# would accept the duplicate once its idempotency key expires.
+# would accept the duplicate once its idempotency key expires. Waiting does not fix a reserved type either.
 _CAN_HEAL = f"""coalesce(
-    error ~ '^(403|404|413|422) ' or (error ~ '^400 ' and strpos(type, '{SCHEMA_SEPARATOR}') > 0), false)"""
+    error ~ '^(403|404|413|422) (?!reserved_type:)'
+    or (error ~ '^400 ' and strpos(type, '{SCHEMA_SEPARATOR}') > 0), false)"""
 
 # Waiting for half of the row's age gives exponential backoff without a counter.
 _RETRY_DELAY = "least(greatest((rejected_at - created_at) / 2, interval '1 second'), interval '1 minute')"

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from copy import copy
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Self
 from urllib.parse import quote
 
@@ -13,11 +15,21 @@ class _Group:
     """A group of calls. Like a method, it binds to the client from which it is read."""
 
     _client: Any
+    _manages_customers = False
 
     def __get__(self, client: object, owner: type | None = None) -> Self:
         bound = type(self)()
-        bound._client = client
+        bound._client = _as_organization(client) if client is not None and self._manages_customers else client
         return bound
+
+
+def _as_organization(client: Any) -> Any:
+    """Return the client without its default tenant if that is a customer's uid. An ID may name the organization."""
+    tenant = client._operations.tenant
+    if tenant and not tenant.startswith("acct_"):
+        client = copy(client)
+        client._operations = replace(client._operations, tenant=None)
+    return client
 
 
 class Resource(_Group):

@@ -8,6 +8,8 @@ from relay_client._resource import AsyncResource, Resource, segment
 
 
 class Customers(Resource):
+    _manages_customers = True
+
     def put(self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.TenantChange]) -> types.TenantShown:
         """Create or update a customer by its uid."""
         return cast(
@@ -138,6 +140,8 @@ class EventTypes(Resource):
 
 
 class PortalSessions(Resource):
+    _manages_customers = True
+
     def create(
         self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.PortalSessionNew]
     ) -> types.PortalSessionCreated:
@@ -163,6 +167,8 @@ class Receipts(Resource):
 
 
 class AsyncCustomers(AsyncResource):
+    _manages_customers = True
+
     async def put(
         self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.TenantChange]
     ) -> types.TenantShown:
@@ -309,6 +315,8 @@ class AsyncEventTypes(AsyncResource):
 
 
 class AsyncPortalSessions(AsyncResource):
+    _manages_customers = True
+
     async def create(
         self, uid: str, /, *, tenant: str | None = None, **fields: Unpack[types.PortalSessionNew]
     ) -> types.PortalSessionCreated:
