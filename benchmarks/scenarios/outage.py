@@ -36,6 +36,7 @@ async def measure(relay: Deployment, *, failing: int) -> Figures:
     # The signals of a read that takes under 200 ms are cached for under 4 seconds.
     figures = await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
     figures |= await _time_page(relay, "overview", "/console/", session)
+    figures |= await _search(relay, session)
     figures |= await _export(relay, key["secret"])
     return figures
 
@@ -47,6 +48,29 @@ async def _fill(relay: Deployment, failing: int) -> None:
     blocked = [row["id"] for row in await relay.sql.fetch(_OPEN_BREAKERS, customer_id(1), customer_id(failing))]
     await history.events(relay.sql, history.days_ago(1), 2 * failing, endpoints=blocked, pending=True)
     await history.finish(relay.monitor)
+
+
+async def _search(relay: Deployment, session: Mapping[str, str]) -> Figures:
+    """Time the search box until it redirects to the only match, and the lists that span customers."""
+    receipt, delivery = await relay.sql.fetchrow("select receipt_id, id from deliveries order by id limit 1")
+    texts = {
+        "receipt ID": f"rcp_{receipt.hex}",
+        "delivery ID": str(delivery),
+        "sender's event ID": f"evt_{relay.count(1_000_000)}",
+        "customer uid": "customer-1",
+    }
+    figures: Figures = {}
+    for name, text in texts.items():
+        durations = []
+        for _ in range(relay.count(20)):
+            response = await relay.http.get(f"{relay.url}/console/search", params={"q": text}, headers=session)
+            if "tenant=" not in response.headers.get("location", ""):
+                raise RuntimeError(f"the search for a {name} did not find exactly one match")
+            durations.append(response.elapsed.total_seconds())
+        figures |= percentiles(f"search for a {name}", durations, (50, 95))
+    for page in ("events", "customers"):
+        figures |= await _time_page(relay, f"list of {page}", f"/console/{page}", session)
+    return figures
 
 
 async def _time_page(relay: Deployment, name: str, path: str, session: Mapping[str, str], pause: float = 0) -> Figures:

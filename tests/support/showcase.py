@@ -87,13 +87,19 @@ class Showcase:
         assert response.is_success, f"{method} {path}: {response.text}"
         return response.json() if response.content else None
 
-    def new_tenant(self) -> Showcase:
+    def new_tenant(self, **fields: Any) -> Showcase:
         """Create a tenant on the same processes, and return its empty showcase."""
-        tenant = self._as_operator("/v1/tenants", {"name": "Another tenant"})["id"]
+        tenant = self._as_operator("/v1/tenants", {"name": "Another tenant", **fields})["id"]
         key = self._as_operator("/v1/keys", {"name": "operations", "scopes": ["admin"], "tenant": tenant})
         return Showcase(
             self.installation, self.gateway, key["secret"], operator=self.operator, unused_url=self.unused_url
         )
+
+    def new_customer(self, name: str, uid: str) -> Showcase:
+        """Create a customer of this organization, and return its empty showcase."""
+        tenant = self.call("POST", "/v1/tenants", {"name": name, "uid": uid})["id"]
+        key = self.call("POST", "/v1/keys", {"name": "operations", "scopes": ["admin"], "tenant": tenant})
+        return Showcase(self.installation, self.gateway, key["secret"], unused_url=self.unused_url)
 
     def _as_operator(self, path: str, body: Any) -> Any:
         return replace(self, admin=self.operator).call("POST", path, body)

@@ -27,6 +27,7 @@ from relay.console.pages.receipts import actions as receipt_actions
 from relay.console.pages.receipts import routes as receipts
 from relay.console.pages.recoveries import routes as recoveries
 from relay.console.pages.replays import routes as replays
+from relay.console.pages.search import routes as search
 from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
@@ -43,6 +44,7 @@ _ANY = f"{PREFIX}/{{rest:path}}"
 PAGE_MODULES = (
     signing_in,
     overview,
+    search,
     events,
     dead_letters,
     bulk,

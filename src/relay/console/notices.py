@@ -29,6 +29,7 @@ NOTICES: Mapping[str, str] = {
     "source_removed": "Source removed, along with its keys. Its requests are now rejected.",
     "source_changed": "Source updated. The change takes effect with its next request.",
     "tenant_made": "Tenant created. To create keys for it, switch to it and open Keys.",
+    "customer_made": "Customer created.",
     "tenant_changed": "Tenant updated.",
     "tenant_removed": "Tenant removed. A customer's data is deleted now. Other tenants' events expire as usual.",
     "event_type_put": "Event type saved.",

@@ -16,7 +16,7 @@ NAVIGATION_GROUPS = {
     "Deliver": (
         ("/console/endpoints", "Endpoints"),
         ("/console/dead-letters", "Dead letters"),
-        ("/console/customers", "Customer health"),
+        ("/console/customers", "Customers"),
     ),
     "Catalog": (("/console/settings/event-types", "Event types"), ("/console/settings/schemas", "Schemas")),
     "Manage": (
@@ -36,6 +36,8 @@ def current_section(path: str) -> str:
     """Return the navigation link that a page belongs to."""
     if path.startswith(("/console/receipts", "/console/erasures", "/console/export")):
         return "/console/events"
+    if path == "/console/customers/dead-letters":
+        return "/console/dead-letters"
     return max((href for href, _ in NAVIGATION if path == href or path.startswith(f"{href}/")), key=len, default="")
 
 

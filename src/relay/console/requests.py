@@ -37,7 +37,8 @@ from relay.domain.auth.credentials import Scope, hash_secret
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import Client
-from relay.services.parsing import parse_id
+from relay.services.parsing import bad_filter, parse_id
+from relay.services.search import locate
 from relay.store.auth.signed_requests import SignedRequest
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope, tenant_gone
@@ -52,6 +53,7 @@ T = TypeVar("T")
 logger = logging.getLogger(__name__)
 
 SIGN_IN = "/console/sign-in"
+SCOPE = "scope"
 
 FORM_BYTES = 256 * 1024
 """Maximum size of a submitted form. It is large because a form may contain a JSON Schema."""
@@ -131,6 +133,18 @@ class PageVisit:
         """Return a client in the key's own tenant, even on a customer's page. An operator stays where it is."""
         assert self.visitor.caller is not None, "the user is signed in"
         return self.client if self.is_operator else Client(self.client.deps, self.visitor.caller)
+
+    @property
+    def spans_customers(self) -> bool:
+        """Return whether a list includes the organization's customers, as it does unless the URL has `scope=own`."""
+        if self.query(SCOPE) not in {None, "own"}:
+            raise bad_filter(SCOPE, "Use `own`, or omit the parameter.")
+        return self.caller.is_organization and self.query(SCOPE) is None
+
+    @property
+    def organization_client(self) -> Client:
+        """Return a client for which `tenant=*` means the current organization, even if the user is an operator."""
+        return Client(self.client.deps, self.caller, self.caller.tenant)
 
     def query(self, name: str) -> str | None:
         """Return a query parameter, or None if it is missing or empty."""
@@ -234,6 +248,8 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "tenant": None if caller is None else caller.tenant,
         "tenant_name": None if visit is None else visit.tenant_name,
         "has_customers": visit is not None and visit.own_client.caller.is_organization,
+        "in_organization": caller is not None and caller.is_organization,
+        "in_customer": caller is not None and caller.customer is not None,
         "is_operator": visit is not None and visit.is_operator,
         "home": None if caller is None else caller.home,
     }
@@ -291,7 +307,9 @@ def page_endpoint(
                 _require_form_scope(visit, form_scope)
             return _keep_tenant_in_redirect(await handler(visit), visit)
         except ProblemError as rejection:
-            return _problem_page(request, visit, rejection.problem)
+            return await _redirect_to_owner(visit, rejection.problem) or _problem_page(
+                request, visit, rejection.problem
+            )
         except (*ERROR_HANDLERS, Disconnected):
             raise
         except Exception:
@@ -314,6 +332,17 @@ async def _open_visit(request: Request, visitor: Visitor, caller: Caller) -> Pag
         raise ProblemError(tenant_gone(caller))
     client = Client(deps.services, caller)
     return PageVisit(request, deps, visitor, caller, client, Form({}), tenant.config.name, selected)
+
+
+async def _redirect_to_owner(visit: PageVisit, problem: Problem) -> Response | None:
+    """Redirect an organization's link to a receipt or endpoint that belongs to one of its customers."""
+    request = visit.request
+    if problem.code is not ErrorCode.NOT_FOUND or request.method != "GET" or not visit.caller.is_organization:
+        return None
+    found = await locate(visit.organization_client, request.path_params.get("id", ""))
+    if found is None or found.tenant == visit.caller.tenant:
+        return None
+    return _redirect(request, tenant_url(_relative_url(request), found.tenant))
 
 
 def _keep_tenant_in_redirect(response: Response, visit: PageVisit) -> Response:

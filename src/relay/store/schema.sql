@@ -1371,6 +1371,8 @@ CREATE INDEX endpoint_state_failing ON public.endpoint_state USING btree (endpoi
 
 CREATE INDEX endpoint_state_failing_since ON public.endpoint_state USING btree (failing_since, endpoint_id) WHERE (failing_since > '-infinity'::timestamp with time zone);
 
+CREATE INDEX endpoint_state_unhealthy ON public.endpoint_state USING btree (LEAST(first_failed_at, failing_since), endpoint_id) WHERE (LEAST(first_failed_at, failing_since) > '-infinity'::timestamp with time zone);
+
 CREATE INDEX endpoints_config_secret ON public.endpoints USING btree (config_secret_id) WHERE (config_secret_id IS NOT NULL);
 
 CREATE INDEX endpoints_credential ON public.endpoints USING btree (credential) WHERE ((credential IS NOT NULL) AND (removed_at IS NULL));

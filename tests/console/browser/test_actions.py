@@ -449,6 +449,8 @@ TESTED_ELSEWHERE = {
     "/console/dead-letters/jobs/{id}/cancel": "../pages/test_bulk.py",
     "/console/recoveries": "../pages/test_recoveries.py",
     "/console/recoveries/{id}/cancel": "../pages/test_recoveries.py",
+    "/console/customers/{id}/portal": "test_organization.py",
+    f"{SETTINGS}/tenants/{{id}}/branding": "test_organization.py",
     "/console/sign-in": "test_frame.py",
     "/console/sign-out": "test_frame.py",
     "/console/dead-letters/redrive": "test_dead_letters.py",

@@ -142,10 +142,10 @@ async def test_tab_order_starts_at_skip_link_and_follows_navigation(visitor: Vis
     _, page = await visitor.signed_in()
     links = [href for href, _ in NAVIGATION if href != "/console/customers"]  # This tenant has no customers.
     reached = []
-    for _ in range(len(links) + 3):
+    for _ in range(len(links) + 4):
         await page.keyboard.press("Tab")
         reached.append(await page.evaluate(TARGET_OF_FOCUS))
-    assert reached == ["#content", "/console/", *links, "/console/sign-out"]
+    assert reached == ["#content", "/console/", "/console/search", *links, "/console/sign-out"]
 
 
 @pytest.mark.slow

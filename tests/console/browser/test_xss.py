@@ -183,6 +183,25 @@ async def test_hostile_text_is_inert_on_the_pages_that_show_it(visitor: Visitor,
 
 
 @pytest.mark.slow
+async def test_customers_names_are_inert_on_an_organizations_pages(visitor: Visitor, relay: Showcase) -> None:
+    organization = relay.new_tenant(kind="organization", name=hostile("organization", 100))
+    uids = (f"\"'><{MARK}>&tenant=*#", "W" * 256)
+    for uid in uids:
+        customer = organization.new_customer(hostile("customer", 100), uid)
+        customer.endpoint(
+            hostile("consumer", 100), relay.unused_url.replace("/ok/nowhere", "/status/422"), retry={"max_attempts": 1}
+        )
+        receipt = customer.send("order.paid")
+        await customer.until(receipt, lambda each: each[hostile("consumer", 100)]["status"] == "dead", "a dead letter")
+    _, page = await visitor.signed_in(PHONE, key=organization.admin)
+    lists = ("events", "dead-letters", "customers", "customers/endpoints", f"search?q={MARK}")
+    for path in (*lists, f"receipts/{receipt}", f"events?tenant={quote(uids[0])}"):
+        await page.goto(f"/console/{path}")
+        assert f"<{MARK}>customer" in await assert_inert(page), path
+        await assert_fits_viewport(page)
+
+
+@pytest.mark.slow
 async def test_untrusted_text_is_escaped_on_every_page(visitor: Visitor, showcase: Showcase) -> None:
     read = ""
     async for page in visit_every_page(visitor, showcase):

@@ -174,8 +174,7 @@ async def test_failing_customers_are_listed_first_and_once(harness, browser, mon
         return (await browser.get(path)).texts('class="below mono quiet"')
 
     assert await listed("/console/customers/failing") == ["cyd", "bob"]
-    everyone = await listed("/console/customers")
-    assert (everyone[:2], sorted(everyone[2:4]), everyone[4:]) == (["cyd", "bob"], ["bob", "cyd"], ["ada"])
+    assert await listed("/console/customers") == ["cyd", "bob", "ada"]
     assert await listed("/console/customers?search=CY") == ["cyd"]
     assert (await browser.get("/console/customers?search=%00")).status == 400
     assert (await browser.get("/console/customers/failing?from=x")).status == 400

@@ -32,6 +32,8 @@ class CustomerHealth:
     failing: int
     disabled: int
     failing_since: datetime | None
+    last_error: str | None
+    """The cause at the endpoint that has failed for longest."""
     attempts: int
     failed: int
 

@@ -2,10 +2,10 @@
 
 -- name: failing_customers
 -- parameters: organization or null, before timestamptz, before endpoint uuid, limit
--- index: endpoint_state_failing_since, endpoints_pkey, tenants_pkey
+-- index: endpoint_state_unhealthy, endpoints_pkey, tenants_pkey
 -- List each customer once, at the endpoint that started to fail most recently. The scan stops when the page is full.
 select t.id as tenant, s.failing_since, s.endpoint_id
-from endpoint_state s
+from (select s0.endpoint_id, least(s0.first_failed_at, s0.failing_since) as failing_since from endpoint_state s0) s
 cross join lateral (
     select e0.tenant from endpoints e0 where e0.id = s.endpoint_id and e0.removed_at is null offset 0
 ) e
@@ -17,7 +17,7 @@ where s.failing_since > '-infinity'
   and (s.failing_since, s.endpoint_id) < (coalesce($2::timestamptz, 'infinity'), $3::uuid)
   and not exists (
       select from endpoints other
-      cross join lateral (select o0.failing_since from endpoint_state o0 where o0.endpoint_id = other.id offset 0) o
+      cross join lateral (select least(o0.first_failed_at, o0.failing_since) as failing_since from state_of(other.id) o0) o
       where other.tenant = t.id and other.removed_at is null
         and (o.failing_since, other.id) > (s.failing_since, s.endpoint_id)
       offset 0)
@@ -32,7 +32,7 @@ select c.tenant, latest.failing_since, latest.endpoint_id
 from unnest($1::text[]) as c (tenant)
 cross join lateral (
     select s.failing_since, e.id as endpoint_id from endpoints e
-    cross join lateral (select s0.failing_since from endpoint_state s0 where s0.endpoint_id = e.id offset 0) s
+    cross join lateral (select least(s0.first_failed_at, s0.failing_since) as failing_since from state_of(e.id) s0) s
     where e.tenant = c.tenant and e.removed_at is null and s.failing_since is not null
     order by s.failing_since desc, e.id desc limit 1
 ) latest
@@ -44,14 +44,15 @@ limit $4;
 -- parameters: tenants text[]
 -- index: tenants_pkey, endpoints_page or endpoints_name or endpoints_every_name, attempt_stats_pkey, recent_attempts_shard
 -- The attempts are those that a customer's 24-hour chart shows.
-select c.tenant, t.name, t.uid, e.endpoints, e.failing, e.disabled, e.failing_since, a.attempts, a.failed
+select c.tenant, t.name, t.uid, e.endpoints, e.failing, e.disabled, e.failing_since, e.last_error, a.attempts, a.failed
 from unnest($1::text[]) with ordinality as c (tenant, ordinal)
 cross join lateral (select t0.name, t0.uid from tenants t0 where t0.id = c.tenant offset 0) t
 cross join lateral (
-    select count(*) as endpoints, count(s.failing_since) as failing, max(s.failing_since) as failing_since,
+    select count(*) as endpoints, count(s.failing_since) as failing, min(s.failing_since) as failing_since,
+           (array_agg(s.last_error order by s.failing_since))[1] as last_error,
            count(*) filter (where e0.status = 'disabled') as disabled
     from endpoints e0
-    cross join lateral (select s0.failing_since from endpoint_state s0 where s0.endpoint_id = e0.id offset 0) s
+    cross join lateral (select unhealthy_since(s0) as failing_since, s0.last_error from state_of(e0.id) s0) s
     where e0.tenant = c.tenant and e0.removed_at is null
 ) e
 cross join lateral (

@@ -1,51 +1,54 @@
-"""List the health, endpoints and dead letters of all customers. Each row has a button that switches to its tenant."""
+"""List the customers with their health, and the endpoints of all customers. Open a customer's portal."""
 
 from __future__ import annotations
 
-from starlette.responses import Response
+from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.lists import FROM, ListRequest, filter_errors
+from relay.console.pages.endpoints.view import endpoint_status, redacted_url
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.services.credentials.tenant_models import TenantQuery
-from relay.services.dead_letters.models import DeadLetterQuery
-from relay.services.dead_letters.service import list_dead_letters
 from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import PageQuery
-from relay.services.signals.customers import list_customers, list_failing_customers
+from relay.services.parsing import parse_tenant_id
+from relay.services.portal.models import PortalSessionNew
+from relay.services.portal.sessions import create_portal_session
+from relay.services.search import label_tenants
+from relay.services.signals.customers import CustomerPage, list_customers, list_failing_customers
+from relay.web.auth.origin import request_origin
 from relay.web.problems import ProblemError
 
 PATH = "/console/customers"
 FAILING = "/console/customers/failing"
 ENDPOINTS = "/console/customers/endpoints"
-DEAD_LETTERS = "/console/customers/dead-letters"
 
 PAGE_SIZE = 50
-FAILING_PREVIEW_SIZE = 10
+FAILING_PREVIEW_SIZE = 25
 
 
-async def show_customers(visit: PageVisit) -> Response:
-    """Show a page of customers. The first page starts with the failing ones."""
+async def show_customers(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    """Show a page of customers. The first page starts with the failing ones. `errors` are those of a submitted form."""
     listing = ListRequest.read(PATH, visit.request.query_params, ("search",))
-    failing, customers, links, error = None, None, PageLinks(), ""
+    failing = customers = CustomerPage((), None)
+    status = 422 if errors else 200
     try:
         customers = await list_customers(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
     except ProblemError as rejection:
-        error = " ".join(filter_errors(rejection, ("search",)).values())
-    else:
-        links = listing.links(customers.next_cursor)
-        if customers.data and not listing.given and not listing.cursors:
-            failing = await list_failing_customers(visit.own_client, PageQuery(limit=FAILING_PREVIEW_SIZE))
+        status, errors = 400, {"": " ".join(filter_errors(rejection, ("search",)).values())}
+    if customers.data and not listing.given and not listing.cursors:
+        failing = await list_failing_customers(visit.own_client, PageQuery(limit=FAILING_PREVIEW_SIZE))
     return visit.page(
         "customers/health.html",
-        status=400 if error else 200,
-        title="Customer health",
+        status=status,
+        title="Customers",
         listing=listing,
-        errors={"": error},
-        failing=failing,
-        customers=customers,
-        links=links,
+        form=visit.form,
+        errors=errors or {},
+        rows={each.tenant: each for each in (*failing.data, *customers.data)}.values(),
+        more_failing=failing.next_cursor and customers.next_cursor,
+        links=listing.links(customers.next_cursor),
     )
 
 
@@ -57,8 +60,8 @@ async def show_failing(visit: PageVisit) -> Response:
         title="Failing customers",
         listing=listing,
         errors={},
-        failing=failing,
-        customers=None,
+        rows=failing.data,
+        more_failing=False,
         links=listing.links(failing.next_cursor),
     )
 
@@ -68,26 +71,31 @@ async def show_endpoints(visit: PageVisit) -> Response:
     result = await list_endpoints(
         visit.own_client, listing.params(EndpointListQuery, limit=PAGE_SIZE, tenant=ALL_TENANTS)
     )
-    links = listing.links(result.next_cursor)
     return visit.page(
-        "customers/endpoints.html", title="Endpoints of all customers", rows=result.data, links=links, url=listing.url()
+        "customers/endpoints.html",
+        title="Endpoints of all customers",
+        rows=[(each, endpoint_status(each), redacted_url(each)) for each in result.data],
+        labels=await label_tenants(visit.own_client, {each.tenant for each in result.data}),
+        links=listing.links(result.next_cursor),
+        url=listing.url(),
     )
 
 
-async def show_dead_letters(visit: PageVisit) -> Response:
-    listing = ListRequest.read(DEAD_LETTERS, visit.request.query_params, ())
-    result = await list_dead_letters(
-        visit.own_client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, tenant=ALL_TENANTS)
-    )
-    links = listing.links(result.next_cursor)
-    return visit.page(
-        "customers/dead_letters.html", title="Dead letters of all customers", rows=result.data, links=links
-    )
+async def open_portal(visit: PageVisit) -> Response:
+    """Create a read-only portal session, and send the browser to it."""
+    request = visit.request
+    origin = request_origin(request.url.scheme, request.url.netloc, request.headers.get("x-forwarded-proto"))
+    customer = parse_tenant_id(request.path_params["id"])
+    session = await create_portal_session(visit.own_client, customer, PortalSessionNew(read_only=True), origin)
+    if session.url.startswith(f"{origin}/"):
+        return RedirectResponse(session.url.removeprefix(origin), 303)
+    # The Content Security Policy does not let a form redirect to another origin.
+    return visit.page("customers/portal.html", title="Customer portal", url=session.url)
 
 
 routes = [
     Route(PATH, page_endpoint(show_customers, "search", FROM), methods=["GET"]),
     Route(FAILING, page_endpoint(show_failing, FROM), methods=["GET"]),
     Route(ENDPOINTS, page_endpoint(show_endpoints, "state", FROM), methods=["GET"]),
-    Route(DEAD_LETTERS, page_endpoint(show_dead_letters, FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/portal", page_endpoint(open_portal), methods=["POST"]),
 ]

@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.catalog import event_type_names
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
-from relay.console.requests import PageVisit, page_endpoint
+from relay.console.requests import SCOPE, PageVisit, page_endpoint
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.services.dead_letters.models import DeadGroupShown, DeadLetterQuery, DeadLetterShown
+from relay.services.dead_letters.models import DeadGroupShown, DeadLetterPage, DeadLetterQuery, DeadLetterShown
 from relay.services.dead_letters.service import group_dead_letters, list_dead_letters
 from relay.services.fields import PageQuery
+from relay.services.search import label_tenants
 from relay.web.problems import ProblemError
 
 PATH = "/console/dead-letters"
+ALL_CUSTOMERS = "/console/customers/dead-letters"
 REDRIVE = f"{PATH}/redrive"
 DISCARD = f"{PATH}/discard"
 FIELDS = ("consumer", "reason", "type", "since", "until", "receipt_id")
@@ -40,6 +43,7 @@ REASONS: Mapping[str, str] = {
     DeadReason.INTERNAL_ERROR: "a lasting error in Relay or on its host prevented delivery",
 }
 
+_REASON_CHOICES = (("", "any"), *((reason.value, reason.value) for reason in DeadReason))
 _GROUPS = "groups"
 _MAX_CURSOR_CHARACTERS = 300
 
@@ -100,9 +104,15 @@ def dead_letter_row(letter: DeadLetterShown) -> DeadLetterRow:
 
 
 async def show_dead_letters(visit: PageVisit) -> Response:
-    """Show the list of dead letters. If no filter is set, show their counts by endpoint and reason first."""
+    """Show the tenant's dead letters. If no filter is set, show their counts by endpoint and reason first.
+
+    An organization starts with those of all customers. A filter selects its own, as it does for a bulk action.
+    """
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     group_cursor = (visit.query(_GROUPS) or "")[:_MAX_CURSOR_CHARACTERS]
+    if visit.spans_customers and not (listing.given or listing.cursors or group_cursor):
+        return await show_all_customers(visit)
+    pages = replace(listing, fields={**listing.fields, SCOPE: "own" if visit.caller.is_organization else ""})
     groups: list[DeadLetterGroup] = []
     next_cursor, letters, links = None, [], PageLinks()
     errors: dict[str, str] = {}
@@ -114,23 +124,52 @@ async def show_dead_letters(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         errors = filter_errors(rejection, FIELDS)
     else:
-        letters, links = [dead_letter_row(each) for each in result.data], listing.links(result.next_cursor)
+        letters, links = [dead_letter_row(each) for each in result.data], pages.links(result.next_cursor)
     return visit.page(
         "dead_letters/list.html",
         status=400 if errors else 200,
         title="Dead letters",
         listing=listing,
         errors=errors,
+        refresh=pages.url(pages.cursors),
         groups=groups,
         more_groups=None if next_cursor is None else listing.url(**{_GROUPS: next_cursor}),
-        first_groups=listing.url() if group_cursor else None,
+        first_groups=pages.url() if group_cursor else None,
         letters=letters,
         links=links,
-        reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
+        reasons=_REASON_CHOICES,
         event_types=await event_type_names(visit),
         redrive=REDRIVE,
         discard=DISCARD,
     )
 
 
-routes = [Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _GROUPS, FROM), methods=["GET"])]
+async def show_all_customers(visit: PageVisit) -> Response:
+    """Show the dead letters of an organization and its customers. Each row's actions lead to its tenant."""
+    listing = ListRequest.read(ALL_CUSTOMERS, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    client = visit.organization_client if visit.caller.is_organization else visit.own_client
+    result, errors = DeadLetterPage(data=[], next_cursor=None), {}
+    try:
+        result = await list_dead_letters(client, listing.params(DeadLetterQuery, limit=PAGE_SIZE, tenant=ALL_TENANTS))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
+    return visit.page(
+        "dead_letters/all_customers.html",
+        status=400 if errors else 200,
+        title="Dead letters",
+        listing=listing,
+        errors=errors,
+        letters=[dead_letter_row(each) for each in result.data],
+        labels=await label_tenants(client, {each.tenant for each in result.data}),
+        links=listing.links(result.next_cursor),
+        reasons=_REASON_CHOICES,
+        event_types=await event_type_names(visit),
+        redrive=REDRIVE,
+        discard=DISCARD,
+    )
+
+
+routes = [
+    Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _GROUPS, SCOPE, FROM), methods=["GET"]),
+    Route(ALL_CUSTOMERS, page_endpoint(show_all_customers, *FIELDS, FROM), methods=["GET"]),
+]

@@ -10,20 +10,21 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from relay.console.catalog import event_type_names
+from relay.console.links import tenant_url
 from relay.console.lists import FROM, ListRequest, filter_errors
-from relay.console.requests import PageVisit, if_found, page_endpoint
+from relay.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.domain import ids
-from relay.services.context import Client
-from relay.services.parsing import parse_delivery_id, parse_id
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.services.receipts.models import ReceiptPage, ReceiptShown
-from relay.services.receipts.service import SEARCH_RANGE, ReceiptQuery, get_delivery, get_receipt, list_receipts
+from relay.services.receipts.service import SEARCH_RANGE, ReceiptQuery, list_receipts
+from relay.services.search import label_tenants, locate
 from relay.store.journal.tail import EventStatus
 from relay.ui.rendering import as_json
-from relay.web.problems import ErrorCode, ProblemError
+from relay.web.problems import ProblemError
 from relay.web.story.limits import DISABLED, LIMIT_DESCRIPTIONS, PAUSED, wait_reason
 
 PATH = "/console/events"
-FIELDS = ("q", "state", "type", "event_id", "consumer", "since", "until")
+FIELDS = ("q", "state", "type", "event_id", "consumer", "since", "until", SCOPE)
 TIME_FIELDS = ("since", "until")
 
 PAGE_SIZE = 50
@@ -85,7 +86,14 @@ def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Col
 
 
 async def _rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
-    tail, tenant = visit.deps.tail, visit.caller.tenant
+    rows: list[EventRow] = []
+    for tenant in {each.tenant for each in receipts}:
+        rows += await _tenant_rows(visit, tenant, [each for each in receipts if each.tenant == tenant])
+    return sorted(rows, key=lambda row: row.receipt.receipt_id, reverse=True)
+
+
+async def _tenant_rows(visit: PageVisit, tenant: str, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
+    tail = visit.deps.tail
     listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
     # The database aggregates the statuses, because the events on a page can have thousands of deliveries.
     statuses = await tail.statuses(tenant, listed)
@@ -111,9 +119,10 @@ def _row(receipt: ReceiptShown, statuses: EventStatus, limits: Collection[str]) 
 async def show_events(visit: PageVisit) -> Response:
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     text = listing.fields["q"]
-    if listing.given.keys() == {"q"} and not listing.cursors and (found := await find(visit.client, text)):
+    filters = listing.given.keys() - {SCOPE}
+    if filters == {"q"} and not listing.cursors and (found := await _find(visit, listing)):
         return visit.with_cookie(RedirectResponse(found, 303))
-    result, errors = await _list(visit.client, listing)
+    result, errors = await _list(visit, listing)
     if text.startswith(ids.RECEIPT) and not (result.data or errors):
         errors = {"q": f"No receipt has the id {text}. Its event may be past the retention period."}
     return visit.page(
@@ -122,6 +131,9 @@ async def show_events(visit: PageVisit) -> Response:
         title="Events",
         listing=listing,
         errors=errors,
+        filters=filters,
+        spans_customers=visit.spans_customers,
+        labels=await label_tenants(visit.client, {each.tenant for each in result.data}),
         rows=await _rows(visit, result.data),
         links=listing.links(result.next_cursor),
         searched_to=result.searched_to,
@@ -130,43 +142,36 @@ async def show_events(visit: PageVisit) -> Response:
     )
 
 
-async def _list(client: Client, listing: ListRequest) -> tuple[ReceiptPage, dict[str, str]]:
+async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) -> tuple[ReceiptPage, dict[str, str]]:
     """Return a page of events, or an empty page and the filter's errors. The API's `search` is the form's `q`."""
-    fields = {"search" if name == "q" else name: text for name, text in listing.fields.items()}
+    fields = {"search" if name == "q" else name: text for name, text in listing.fields.items() if name != SCOPE}
+    tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
     try:
-        params = replace(listing, fields=fields).params(ReceiptQuery, limit=PAGE_SIZE, deliveries=0)
-        return await list_receipts(client, params), {}
+        params = replace(listing, fields=fields).params(ReceiptQuery, limit=limit, deliveries=0, tenant=tenant)
+        return await list_receipts(visit.organization_client, params), {}
     except ProblemError as rejection:
         errors = {"q" if name == "search" else name: text for name, text in filter_errors(rejection, fields).items()}
         return ReceiptPage(data=[], next_cursor=None, searched_to=None), errors
 
 
-async def find(client: Client, search_text: str) -> str | None:
-    """Return the URL of the matching receipt or of the list of matches, or None if nothing matches."""
-    return (
-        await if_found(_find_by_id(client, search_text))
-        or await _find_in_list(client, {"event_id": search_text})
-        or await _find_in_list(client, {"type": search_text})
-    )
+async def _find(visit: PageVisit, search: ListRequest) -> str | None:
+    """Return the URL of the receipt or the list of events that the text names, or None to search in payloads."""
+    text = search.fields["q"]
+    found = await locate(visit.organization_client, text)
+    if found and found.kind == "receipt" and (found.tenant == visit.caller.tenant or visit.caller.is_organization):
+        return _url_in_tenant(visit, ids.write(ids.RECEIPT, found.id), found.tenant)
+    for name in ("event_id", "type"):
+        listing = ListRequest(PATH, {name: text, SCOPE: search.fields[SCOPE]})
+        page, _ = await _list(visit, listing, limit=2)
+        if name == "event_id" and len(page.data) == 1 and page.next_cursor is None:
+            return _url_in_tenant(visit, page.data[0].receipt_id, page.data[0].tenant)
+        if page.data or ("*" in text and page.next_cursor is not None):
+            return listing.url()
+    return None
 
 
-async def _find_by_id(client: Client, text: str) -> str:
-    if text.startswith(ids.RECEIPT):
-        return receipt_url((await get_receipt(client, parse_id(ids.RECEIPT, text))).receipt_id)
-    return receipt_url((await get_delivery(client, parse_delivery_id(text))).receipt_id)
-
-
-async def _find_in_list(client: Client, fields: dict[str, str]) -> str | None:
-    listing = ListRequest(PATH, fields)
-    try:
-        found = await list_receipts(client, listing.params(ReceiptQuery, limit=2, deliveries=0))
-    except ProblemError as rejection:
-        if rejection.problem.code is not ErrorCode.BAD_FILTER:
-            raise
-        return None
-    if "event_id" in fields and len(found.data) == 1 and found.next_cursor is None:
-        return receipt_url(found.data[0].receipt_id)
-    return listing.url() if found.data or found.next_cursor is not None else None
+def _url_in_tenant(visit: PageVisit, receipt_id: str, tenant: str) -> str:
+    return tenant_url(receipt_url(receipt_id), None if tenant == visit.caller.tenant else tenant)
 
 
 def receipt_url(receipt_id: str) -> str:

@@ -12,6 +12,7 @@ from starlette.routing import Route
 
 from relay.console.links import tenant_url
 from relay.console.lists import FROM, ListRequest, form_errors
+from relay.console.pages.customers import routes as customers
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import select_tenant
@@ -27,19 +28,29 @@ TENANTS = f"{PATH}/tenants"
 
 PAGE_SIZE = 50
 
+_BRANDING = ("name", "color", "logo")
 _LIMITS = ("events_per_second", "max_endpoints")
 _NUMBERS = (*_LIMITS, "notify_after_seconds")
 _TEXT_FIELDS = ("name", "kind", "uid", "unrouted")
-_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", "restrict_customer_keys", *_NUMBERS)
+_JSON_FIELDS = (
+    "metadata",
+    "endpoint_defaults",
+    "operational_events",
+    "restrict_customer_keys",
+    "strict_schemas",
+    *_NUMBERS,
+)
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    if _list_url(visit) == customers.PATH:
+        return await customers.show_customers(visit, errors)
     listing = ListRequest.read(TENANTS, visit.request.query_params, ("search",))
     result = await tenants.list_tenants(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
     return visit.page(
         "settings/tenants.html",
         status=422 if errors else 200,
-        title="Customers" if visit.own_client.caller.is_organization and not visit.is_operator else "Tenants",
+        title="Tenants",
         tenants=result.data,
         search=listing.fields["search"],
         links=listing.links(result.next_cursor),
@@ -51,7 +62,7 @@ async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -
 
 async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
-    values = _form_values(tenant)
+    values = _form_values(tenant) | _branding_values(tenant)
     if errors:
         values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
     view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
@@ -70,6 +81,12 @@ async def save_tenant(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
     return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+
+
+def _list_url(visit: PageVisit) -> str:
+    """Return the list that a tenant's forms lead back to."""
+    is_organization = visit.own_client.caller.is_organization and not visit.is_operator
+    return customers.PATH if is_organization or visit.form.text("kind") == "customer" else TENANTS
 
 
 def _permissions(visit: PageVisit) -> dict[str, bool]:
@@ -103,19 +120,39 @@ def _parse_field(name: str, text: str) -> object:
         raise invalid_field(name, "Enter a number." if name in _NUMBERS else "Enter valid JSON.") from None
 
 
+async def save_branding(visit: PageVisit) -> Response:
+    portal: dict[str, object] = {name: visit.form.text(f"portal_{name}") or None for name in _BRANDING}
+    portal["frame_ancestors"] = visit.form.text("portal_frame_ancestors").split()
+    reference = parse_tenant_id(visit.request.path_params["id"])
+    try:
+        tenant = await tenants.change_tenant(visit.own_client, reference, parse_body(TenantChange, {"portal": portal}))
+    except ProblemError as rejection:
+        errors = form_errors(rejection, portal, nested=("/portal/",))
+        return await show_tenant(visit, {name and f"portal_{name}": text for name, text in errors.items()})
+    return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+
+
+def _branding_values(tenant: TenantShown) -> dict[str, str]:
+    if tenant.portal is None:
+        return {}
+    values = {f"portal_{name}": getattr(tenant.portal, name) or "" for name in _BRANDING}
+    return values | {"portal_frame_ancestors": "\n".join(tenant.portal.frame_ancestors)}
+
+
 async def create_tenant(visit: PageVisit) -> Response:
     fields = ("id", "name", "kind", "uid")
     try:
         await tenants.create_tenant(visit.own_client, parse_body(TenantNew, visit.form.filled(*fields)))
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, fields))
-    return visit.redirect_with_notice(TENANTS, "tenant_made")
+    back = _list_url(visit)
+    return visit.redirect_with_notice(back, "tenant_made" if back == TENANTS else "customer_made")
 
 
 async def change_tenant(visit: PageVisit) -> Response:
     change = TenantChange(strict_schemas=visit.form.text("strict") == "yes")
     await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
-    return visit.redirect_with_notice(TENANTS, "tenant_changed")
+    return visit.redirect_with_notice(_list_url(visit), "tenant_changed")
 
 
 async def remove_tenant(visit: PageVisit) -> Response:
@@ -123,7 +160,9 @@ async def remove_tenant(visit: PageVisit) -> Response:
         await tenants.remove_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, ()))
-    return visit.redirect_with_notice(tenant_url(TENANTS, ALL_TENANTS if visit.caller.home else None), "tenant_removed")
+    return visit.redirect_with_notice(
+        tenant_url(_list_url(visit), ALL_TENANTS if visit.caller.home else None), "tenant_removed"
+    )
 
 
 async def switch_tenant(visit: PageVisit) -> Response:
@@ -143,6 +182,7 @@ routes = [
     Route(f"{TENANTS}/look", page_endpoint(switch_tenant, form_scope=Scope.READ), methods=["POST"]),
     Route(f"{TENANTS}/{{id}}/settings", page_endpoint(show_tenant), methods=["GET"]),
     Route(f"{TENANTS}/{{id}}/settings", page_endpoint(save_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/branding", page_endpoint(save_branding), methods=["POST"]),
     Route(f"{TENANTS}/{{id}}/change", page_endpoint(change_tenant), methods=["POST"]),
     Route(f"{TENANTS}/{{id}}/remove", page_endpoint(remove_tenant), methods=["POST"]),
 ]

@@ -1,0 +1,55 @@
+"""Test an organization's support work in a real browser."""
+
+import re
+
+import pytest
+from playwright.async_api import expect
+
+from tests.support.browser import assert_accessible
+
+
+@pytest.fixture
+def organization(relay):
+    return relay.new_tenant(kind="organization", name="Acme")
+
+
+async def test_search_opens_a_customers_receipt_and_stays_in_the_customer(visitor, organization):
+    customer = organization.new_customer("Globex", "cus_1")
+    endpoint = customer.endpoint(
+        "ledger", organization.unused_url.replace("/ok/nowhere", "/status/422"), retry={"max_attempts": 1}
+    )
+    customer.call("POST", f"/v1/endpoints/{endpoint}/pause")
+    customer.send("order.paid", idempotency_key="order-7")
+    _, page = await visitor.open_page("/console/customers", key=organization.admin)
+    await page.locator("#menu [name=q]").fill("order-7")
+    await page.keyboard.press("Enter")
+    await expect(page.locator(".live-part")).to_have_attribute("data-state", "live")
+
+    customer.call("POST", f"/v1/endpoints/{endpoint}/resume")
+    # Only a live update can add this link.
+    await expect(page.locator("[data-key=discard]")).to_have_attribute("href", re.compile("tenant=acct_"))
+    await page.locator('#menu a[href^="/console/events"]').click()
+    async with page.expect_navigation():
+        await page.locator("main form button").last.click()
+    await expect(page.locator(".tenant")).to_contain_text("Globex")
+
+
+@pytest.mark.slow
+async def test_organization_brands_and_opens_a_customers_portal(visitor, organization, axe_script):
+    for uid in ("cus_1", "cus_2"):
+        customer = organization.new_customer("Globex", uid)
+        customer.endpoint(
+            "ledger", organization.unused_url.replace("/ok/nowhere", "/status/422"), retry={"max_attempts": 1}
+        )
+        await customer.until(customer.send("a.b"), lambda each: each["ledger"]["status"] == "dead", "a dead letter")
+    _, page = await visitor.open_page("/console/customers", key=organization.admin)
+    await page.locator('#menu a[href^="/console/settings/tenants/"]').click()
+    await page.locator("[name=portal_name]").fill("Acme Hooks")
+    async with page.expect_navigation():
+        await page.keyboard.press("Enter")
+    for url in (page.url, "/console/events", "/console/dead-letters", "/console/search?q=globex", "/console/customers"):
+        await page.goto(url)
+        await assert_accessible(page, axe_script)
+    await page.locator('form[action$="/portal"] button').first.click()
+    await expect(page.locator("body")).to_contain_text("Acme Hooks")
+    await expect(page.locator("body")).to_contain_text("ledger")
