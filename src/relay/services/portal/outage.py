@@ -8,5 +8,5 @@ from relay.services.context import Context, query
 @query(portal=True)
 async def is_outage(ctx: Context) -> bool:
     """Return whether the caller's organization has a widespread failure. Its counts stay private."""
-    activity = await ctx.deps.signals.attempts.customer_activity(ctx.caller.organization or ctx.tenant)
-    return activity.is_widespread
+    customers = (await ctx.deps.signals_cache.get(ctx.caller.organization or ctx.tenant)).customers
+    return customers is not None and customers.activity.is_widespread

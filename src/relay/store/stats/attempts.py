@@ -14,10 +14,8 @@ from itertools import zip_longest
 from uuid import UUID
 
 from relay.domain.telemetry.attempt_stats import AttemptCounts, AttemptKind, Period
-from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.stats.activity import read_customer_activity
 
 TOTALS = UUID(int=0)
 """The endpoint id of the rows that sum up a top-level tenant and its customers."""
@@ -55,10 +53,6 @@ class AttemptStatsStore:
             at: AttemptCounts() if latencies is None else AttemptCounts(failed, [each or 0 for each in latencies])
             for at, failed, latencies in rows
         }
-
-    async def customer_activity(self, organization: str) -> CustomerActivity:
-        async with self._database.connection() as connection:
-            return await read_customer_activity(connection, organization)
 
 
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
