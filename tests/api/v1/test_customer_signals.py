@@ -9,6 +9,7 @@ from relay.store.auth.small_organizations import MAX_CUSTOMERS
 from relay.store.history.customer_totals import save_customer_totals
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES
+from relay.store.stats.activity import read_customer_activity
 from tests.api.harness import ENDPOINTS
 from tests.support.failing import exhaust, fail_for, succeed
 from tests.support.organizations import UIDS, create_organization
@@ -106,6 +107,8 @@ async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harne
     assert await report(harness) == 1
     await succeed(harness)
     stored = await totals(harness, organization)
+    async with harness.database.connection() as connection:
+        assert await read_customer_activity(connection, organization.id) == live.activity
     for each in (before_first_report, stored):
         assert (each.activity, each.workload.depth) == (live.activity, live.workload.depth)
         assert each.workload.new_dead_letters == {DeadReason.EXHAUSTED: 3}

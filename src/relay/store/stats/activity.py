@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+import msgspec
+
 from relay.domain.telemetry.customers import (
     WINDOW_SECONDS,
     CustomerActivity,
@@ -17,7 +19,12 @@ from relay.store.db.database import Connection
 
 
 async def read_customer_activity(connection: Connection, organization: str) -> CustomerActivity:
-    """Return the organization's counts. Their `is_widespread` says whether it has a widespread failure."""
+    """Return the organization's counts. Their `is_widespread` says whether it has a widespread failure.
+
+    A large organization's counts are those that `save_customer_totals` last stored.
+    """
+    if stored := await connection.fetchval(statements.text("stored_customer_activity"), organization):
+        return msgspec.json.decode(stored, type=CustomerActivity)
     return customer_activity((await _groups(connection, [organization]))[organization])
 
 

@@ -30,3 +30,8 @@ cross join lateral (
     order by is_failing desc, w.windows_passed limit 1
 ) c
 group by 1, 2, 3, 4;
+
+-- name: stored_customer_activity
+-- parameters: organization
+-- index: customer_totals_pkey
+select c.totals ->> 'activity' from customer_totals c where c.organization = $1;
