@@ -6,6 +6,7 @@ Each failing customer has two pending deliveries behind an open circuit breaker.
 import asyncio
 import time
 from collections.abc import Mapping
+from datetime import datetime
 
 from benchmarks.deployment import Deployment
 from benchmarks.meter import Figures, memory_mib, percentiles
@@ -37,6 +38,7 @@ async def measure(relay: Deployment, *, failing: int) -> Figures:
     figures = await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
     figures |= await _time_page(relay, "overview", "/console/", session)
     figures |= await _search(relay, session)
+    figures |= await _age_of_totals(relay, relay.count(failing))
     figures |= await _export(relay, key["secret"])
     return figures
 
@@ -71,6 +73,20 @@ async def _search(relay: Deployment, session: Mapping[str, str]) -> Figures:
     for page in ("events", "customers"):
         figures |= await _time_page(relay, f"list of {page}", f"/console/{page}", session)
     return figures
+
+
+async def _age_of_totals(relay: Deployment, failing: int) -> Figures:
+    """Sample how far the customers' totals lag. Versions before 0.3.0 have none."""
+    ages = []
+    for _ in range(relay.count(30)):
+        signals = await relay.call("GET", "/v1/signals")
+        if (customers := signals.get("customers")) is None:
+            return {}
+        if customers["failing"] != failing:
+            raise RuntimeError(f"{failing} customers are failing, but the signals report {customers['failing']}")
+        ages.append(time.time() - datetime.fromisoformat(customers["at"]).timestamp())
+        await asyncio.sleep(1)
+    return {"maximum age of the totals, s": max(ages)}
 
 
 async def _time_page(relay: Deployment, name: str, path: str, session: Mapping[str, str], pause: float = 0) -> Figures:

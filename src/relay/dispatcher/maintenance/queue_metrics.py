@@ -20,7 +20,7 @@ from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryD
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
 """Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""
 
-TOTALS_INTERVAL_SECONDS = 15.0
+TOTALS_INTERVAL_SECONDS = 10.0
 """The maximum interval while an organization's overview depends on the stored totals."""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
