@@ -45,13 +45,21 @@ async def test_retry_countdown_runs_despite_wrong_browser_clock(visitor: Visitor
     await tenant.until(receipt, lambda each: each["forecast"]["waiting_for"] == "retry", "a retry")
     _, page = await visitor.signed_in(key=tenant.admin)
     await page.clock.install(time="2001-01-01T00:00:00Z")
-    await page.route("**/live?*", lambda _: None)  # Block live updates.
+    await page.route("**/live*", lambda _: None)  # Block live updates.
     await page.goto(f"/console/receipts/{receipt}")
     minutes = re.compile(r"\d\.\d min")
 
     await expect(page.locator("p.why")).to_contain_text(minutes)
     await page.clock.fast_forward("02:00:00")
     await expect(page.locator("p.why")).not_to_contain_text(minutes)
+
+
+@pytest.mark.slow
+async def test_failed_response_is_on_a_phones_first_screen(visitor: Visitor) -> None:
+    _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}")
+    await page.set_viewport_size({"width": 390, "height": 844})
+    await expect(page.locator(".failed-response pre")).to_contain_text("422")
+    await expect(page.locator(".failed-response pre")).to_be_in_viewport(ratio=1)
 
 
 @pytest.mark.slow

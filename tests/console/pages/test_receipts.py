@@ -129,7 +129,7 @@ async def test_retrying_receipt_shows_next_attempt_time(harness: ConsoleHarness,
     assert f"{delivery['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
     assert 'class="sign failed"' in diagram(page)
     assert 'class="sign next"' in diagram(page)
-    assert live_url(page).startswith(f"{path(accepted)}/live?")
+    assert live_url(page) == f"{path(accepted)}/live"
 
 
 @pytest.mark.parametrize(

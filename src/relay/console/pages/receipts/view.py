@@ -112,6 +112,7 @@ class StoryView:
     url: str
     state: StatusBadge
     code: DiagnosisCode
+    verdict: str
     why: tuple[tuple[str, str | None], ...]
     tone: str
     failure: FailedResponse | None
@@ -156,12 +157,14 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
     total = len(selection.matching(receipt))
     moments = list(_timeline_rows(receipt, {each.consumer for each in chosen}))
     url = receipt_url(receipt.receipt_id)
+    verdict, period, details = escape_controls(receipt.diagnosis.text).partition(". ")
     due_times = (each.next_attempt_at for each in receipt.deliveries)
     return StoryView(
         url=url,
         state=_SKIPPED if receipt.diagnosis.code is DiagnosisCode.SKIPPED_WHILE_DISABLED else receipt_status(receipt),
         code=receipt.diagnosis.code,
-        why=tuple(with_countdowns(escape_controls(receipt.diagnosis.text), due_times, now)),
+        verdict=verdict + period,
+        why=tuple(with_countdowns(details, due_times, now)),
         tone=_tone(receipt),
         failure=failed_response(drawn, snapshot),
         is_open=receipt.state == "open",
