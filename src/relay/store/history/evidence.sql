@@ -1,7 +1,7 @@
 -- The facts that a diagnosis needs beyond a receipt and its deliveries.
 
 -- name: delivery_evidence
--- parameters: tenant, deliveries uuid[], awaited deliveries uuid[], attempts not before, heartbeat seconds
+-- parameters: tenant, deliveries uuid[], awaited deliveries uuid[], not before, heartbeat seconds
 -- index: deliveries_pkey, endpoints_pkey, endpoint_state_pkey, delivery_attempts_pkey, past_generations_pkey
 select d.id, e.transport::text = 'pull' as is_pull, e.status_reason as state_reason, e.when_disabled = 'skip' as skips,
        s.breaker::text as breaker, d.due_at <= now() or d.due_at = parked_at() as is_due,
