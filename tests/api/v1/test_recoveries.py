@@ -220,12 +220,22 @@ async def test_tenant_parameter_selects_customers(harness, organization):
     assert (await harness.send("POST", f"{PATH}?tenant=*", SINCE)).status == 403
 
 
+async def test_search_waits_for_a_full_batch_of_tasks(harness, organization):
+    await outages(harness, organization)
+    await start(harness, "?tenant=*")
+    at_once = set()
+    while await step(harness):
+        at_once.add(await harness.count("recovery_tasks"))
+    assert max(at_once) == TINY.tenants
+
+
 async def test_stuck_customer_is_given_up_while_the_other_recovers(harness, organization):
     await outages(harness, organization)
+    for uid in ("ada", "bob"):
+        organization.act_in(uid)
+        await act(harness, *await harness.pages(ENDPOINTS), "resume")
+    organization.act_in(None)
     path = await start(harness, "?tenant=*")
-    while await harness.count("endpoints where status = 'disabled'"):
-        await step(harness)
-        await harness.sql("update recovery_tasks set next_step_at = 'infinity' where phase = 'list'")
     errors = set()
     holder = await asyncpg.connect(harness.dsn)
     try:
@@ -249,6 +259,14 @@ async def test_customer_that_is_deleted_meanwhile_gets_nothing(harness, organiza
         await step(harness)
     await CustomerDeletions(harness.database).start(started[0]["tenant"])
     assert (await finish(harness, path))["count"] == 2
+
+
+async def test_dead_letter_of_a_pull_endpoint_is_queued_again(harness):
+    created = await harness.send("POST", ENDPOINTS, {"name": "laptop", "transport": "pull"})
+    posted = await harness.post_event()
+    await harness.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()")
+    await recover(harness)
+    assert (await pending(harness, created.json())).keys() == {posted["receipt_id"]}
 
 
 async def test_bad_input_and_too_many_recoveries_are_rejected(harness):

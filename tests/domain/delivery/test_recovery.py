@@ -8,5 +8,5 @@ def test_only_naming_an_endpoint_overrides_its_410():
 
 
 def test_progress_counts_endpoints_and_events():
-    counts = RecoveryCounts(found=2, recovered=1, listed=8, examined=4, redriven=1, replayed=2)
-    assert (RecoveryCounts().progress, counts.progress, counts.queued) == (0, 0.5, 3)
+    counts = RecoveryCounts(tenants=4, searched=2, found=2, recovered=1, listed=8, examined=4, redriven=1, replayed=2)
+    assert (RecoveryCounts().progress, counts.progress, counts.queued) == (0, 0.25, 3)

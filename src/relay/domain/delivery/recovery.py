@@ -20,14 +20,19 @@ class RecoveryScope(StrEnum):
 
 @dataclass(slots=True)
 class RecoveryCounts:
-    """The work of a recovery, or of one of its steps. The first six fields count endpoints, and the rest events."""
+    """The work of a recovery, or of one of its steps."""
 
+    # Tenants
+    tenants: int = 0
+    searched: int = 0
+    # Endpoints
     found: int = 0
     recovered: int = 0
     left_alone: int = 0
     incomplete: int = 0
     enabled: int = 0
     probed: int = 0
+    # Events
     listed: int = 0
     examined: int = 0
     redriven: int = 0
@@ -39,9 +44,10 @@ class RecoveryCounts:
 
     @property
     def progress(self) -> float:
-        """The finished share of the work that is known so far."""
+        """An estimate of the finished share of the work, from 0 to 1."""
         finished = self.recovered + self.left_alone + self.incomplete + self.examined
-        return finished / max(self.found + self.listed, 1)
+        searched = min(self.searched / max(self.tenants, 1), 1.0)
+        return searched * (finished / (self.found + self.listed) if self.found else 1.0)
 
 
 @dataclass(frozen=True, slots=True)

@@ -52,6 +52,19 @@ update recoveries c set status = 'canceled', finished_at = now()
 where c.tenant = $1 and c.id = $2 and c.status = 'running'
 returning true;
 
+-- name: has_enough_tasks
+-- parameters: recovery, number
+-- index: recovery_tasks_of_recovery
+-- Failing tasks do not count, and a tenant's tasks count once, so that neither can hold up the search.
+select count(distinct t.tenant || '') >= $2 from recovery_tasks t where t.recovery_id = $1 and t.failures = 0;
+
+-- name: count_tenants_to_recover
+-- parameters: tenant, scope
+-- index:
+select case $2::text when 'installation' then (select count(*) from tenants)
+                     when 'organization' then (select count(*) + 1 from tenants t where t.parent <> '' and t.parent = $1)
+                     else 1 end;
+
 -- name: tenants_to_recover
 -- parameters: tenant, scope, after tenant, limit
 -- index: tenants_of_parent or tenants_pkey
@@ -84,12 +97,12 @@ with added as (
 select count(*) from added;
 
 -- name: advance_recovery
--- parameters: id, last searched tenant or null, seconds between checks of its tasks
+-- parameters: id, last searched tenant or null, seconds until the next step
 -- index: recoveries_pkey, recovery_tasks_of_recovery
 update recoveries c
 set search_after = $2, status = case when r.is_done then 'done' else c.status end,
     finished_at = case when r.is_done then now() end,
-    next_step_at = now() + case when $2::text is null then $3 * interval '1 second' else interval '0' end
+    next_step_at = now() + $3 * interval '1 second'
 from (select $2::text is null and (select max(t.failures) from recovery_tasks t where t.recovery_id = $1) is null
           as is_done) r
 where c.id = $1;

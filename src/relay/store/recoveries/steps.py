@@ -1,7 +1,8 @@
 """Carry out recoveries in short steps.
 
 A recovery searches its tenants for endpoints that need it, adds a task for each, and is done when no task is left.
-Tasks are jobs of their own, so tenants take turns and a stuck one holds up no other.
+Tasks are jobs of their own, so tenants take turns and a stuck one holds up no other. The search pauses while a full
+batch of tasks is at work, so that a large recovery neither holds ordered endpoints for long nor crowds out small ones.
 """
 
 from __future__ import annotations
@@ -33,26 +34,35 @@ class RecoverySteps:
 
     async def advance_recovery(self) -> int | None:
         """Search the next recovery's next tenants, or check whether it is done. Return the number of new tasks."""
-        return await self._recoveries.take_step(self._search)
+        return await self._recoveries.take_step(self._supervise)
 
     async def advance_task(self) -> int | None:
         """Take a step for the next endpoint, and return the number of deliveries that it queued."""
         return await self._tasks.take_step(self._step)
 
-    async def _search(self, connection: Connection, job: asyncpg.Record) -> int:
-        after, size, counts = job["search_after"], self._limits.tenants, RecoveryCounts()
-        if after is not None:
-            rows = await connection.fetch(
-                statements.text("tenants_to_recover"), job["tenant"], job["scope"], after, size
-            )
-            tenants = [row["id"] for row in rows]
-            counts.found = await connection.fetchval(
-                statements.text("add_recovery_tasks"), job["id"], tenants, job["endpoint_id"], job["since"]
-            )
-            await _add_counts(connection, job["id"], counts)
-            after = tenants[-1] if len(tenants) == size else None
-        await connection.execute(statements.text("advance_recovery"), job["id"], after, self._limits.poll_seconds)
-        return counts.found
+    async def _supervise(self, connection: Connection, job: asyncpg.Record) -> int:
+        after, found, wait = job["search_after"], 0, self._limits.poll_seconds
+        if after is not None and not await connection.fetchval(
+            statements.text("has_enough_tasks"), job["id"], self._limits.tenants
+        ):
+            after, found = await self._search(connection, job)
+            wait = 0.0
+        await connection.execute(statements.text("advance_recovery"), job["id"], after, wait)
+        return found
+
+    async def _search(self, connection: Connection, job: asyncpg.Record) -> tuple[str | None, int]:
+        """Add the next tenants' tasks. Return the last tenant, or None at the end, and the number of tasks."""
+        scope, size = (job["tenant"], job["scope"]), self._limits.tenants
+        rows = await connection.fetch(statements.text("tenants_to_recover"), *scope, job["search_after"], size)
+        tenants = [row["id"] for row in rows]
+        counts = RecoveryCounts(searched=len(tenants))
+        if not job["search_after"]:
+            counts.tenants = await connection.fetchval(statements.text("count_tenants_to_recover"), *scope)
+        counts.found = await connection.fetchval(
+            statements.text("add_recovery_tasks"), job["id"], tenants, job["endpoint_id"], job["since"]
+        )
+        await _add_counts(connection, job["id"], counts)
+        return tenants[-1] if len(tenants) == size else None, counts.found
 
     async def _step(self, connection: Connection, job: asyncpg.Record) -> int:
         (task,) = await connection.fetch(statements.text("read_recovery_task"), job["id"])
