@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from tests.cli.conftest import Shell
+from tests.cli.conftest import Shell, run_on_terminal
 from tests.support.doc_blocks import all_blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation
 
@@ -17,7 +17,17 @@ WAIT_FOR_RECEIPTS = """
 for id in $(relay receipt --tenant cus_42 | jq -r '.[].receipt_id'); do
   curl -fsS "$RELAY_URL/v1/receipts/$id/wait" -H "Authorization: Bearer $RELAY_API_KEY" -H 'Relay-Tenant: cus_42'
 done | jq -s 'map(.outcome)' > outcomes.json
+printf %s "$RELAY_API_KEY" > key
 """
+
+
+def assert_finds_the_customers_receipt(shell):
+    receipt = shell.run_json("receipt", "--tenant", "cus_42")[0]
+    for reference in (receipt["receipt_id"], receipt["event_id"]):
+        assert shell.run_json("receipt", reference, "--watch")["receipt_id"] == receipt["receipt_id"]
+    assert shell.run_json("deliveries", receipt["deliveries"][0]["id"])["tenant"] == receipt["tenant"]
+    for command in (["receipt"], ["endpoints", "list"]):
+        assert {"cus_42", receipt["tenant"]} <= set(run_on_terminal(shell, *command).split())
 
 
 def test_guide_delivers_to_a_customer(tmp_path, receiver):
@@ -34,6 +44,8 @@ def test_guide_delivers_to_a_customer(tmp_path, receiver):
         }
         command = ["bash", "-euo", "pipefail", "-c", script + WAIT_FOR_RECEIPTS]
         subprocess.run(command, env=environment, cwd=tmp_path, timeout=3 * START_SECONDS, check=True)
+        organization = Shell(RELAY_URL=relay.url, RELAY_API_KEY=(tmp_path / "key").read_text(), RELAY_TENANT="*")
+        assert_finds_the_customers_receipt(organization)
     finally:
         installation.close()
     assert json.loads((tmp_path / "outcomes.json").read_text()) == ["delivered", "delivered"]
