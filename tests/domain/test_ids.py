@@ -52,6 +52,7 @@ def test_adjacent_receipts_ranges_do_not_overlap() -> None:
     receipt = ids.uuid7(1, bytes(10))
     next_one = UUID(int=receipt.int + 2**32)
     assert ids.delivery_range(receipt)[1].int + 1 == ids.delivery_range(next_one)[0].int
+    assert ids.last_delivery_before(next_one) == ids.delivery_range(receipt)[1]
 
 
 def test_sibling_ids_differ_only_in_random_suffix() -> None:

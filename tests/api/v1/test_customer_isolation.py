@@ -109,15 +109,16 @@ def attempts(operation, victim, names, headers):
     path = path_of(operation, resource)
     yield path, headers, body, resource is not None
     has_filter = any((each["in"], each["name"]) == ("query", "tenant") for each in operation["parameters"])
+    filtered = f"{path}{'&' if '?' in path else '?'}tenant="
     if has_filter:
-        yield f"{path}?tenant=*", headers, body, False
+        yield f"{filtered}*", headers, body, False
     for name in names:
         if len(headers) == 1:
             yield path, [*headers, ("Relay-Tenant", name)], body, True
         if resource == victim.tenant:
             yield path_of(operation, name), headers, body, True
         if has_filter:
-            yield f"{path}?tenant={name}", headers, body, True
+            yield filtered + name, headers, body, True
         if isinstance(body, dict):
             yield path, headers, {**body, "tenant": name}, False
         if isinstance(body, list) and len(headers) == 1:
