@@ -9,8 +9,8 @@ from relay.cli.output.blocked import next_commands
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
-from relay.domain.events.diagnosis import DiagnosisCode
 from relay.portal.wording import has_failed
+from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.receipts.models import DeliveryShown
 from relay.store.queue.acks import AckStore
 from relay.web.story.durations import format_timestamp

@@ -14,7 +14,7 @@ from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.domain.events.diagnosis import DiagnosisCode
+from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.web.story.limits import DISABLED, PAUSED, blocked_note
 from relay.web.story.stages import has_no_endpoint, is_outstanding
 

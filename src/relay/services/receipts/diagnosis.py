@@ -15,8 +15,8 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import EndpointState
-from relay.domain.events.diagnosis import DiagnosisCode as Code
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.services.receipts.diagnosis_codes import DiagnosisCode as Code
 from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import next_attempt_at
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint

@@ -8,7 +8,6 @@ from pydantic import BaseModel, Field, field_validator, model_validator
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.events.diagnosis import DiagnosisCode
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
 from relay.services.fields import (
     CONSUMER_HELP,
@@ -21,6 +20,7 @@ from relay.services.fields import (
     reject_null,
     request_config,
 )
+from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.request_model import RequestModel
 
 Status = Literal["pending", "in_flight", "delivered", "dead"]

@@ -21,7 +21,7 @@ from relay.console.pages.receipts.attempts import (
     failed_response,
 )
 from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
-from relay.domain.events.diagnosis import DiagnosisCode
+from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptDetail, ReceiptShown
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
