@@ -92,6 +92,13 @@ async def test_endpoint_that_a_person_stopped_does_not_count(harness, organizati
     assert await counts(harness, organization) == (2, 2, False)
 
 
+async def test_disabling_an_endpoint_after_relay_did_ends_the_page(harness, organization):
+    path = await fail_all(harness, organization)
+    await fail_for(harness, 200)
+    await harness.send("POST", f"{path}/disable")
+    assert await counts(harness, organization) == (2, 2, False)
+
+
 async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harness, organization):
     await fail_all(harness, organization)
     await harness.post_event()

@@ -9,7 +9,7 @@ select array(
 
 -- name: customer_groups
 -- parameters: organizations text[], window seconds integer[] in ascending order
--- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
+-- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, disabled_periods_open or disabled_periods_pkey
 -- A customer is represented by the endpoint that began to fail last, or else by the one that responded last. Endpoints
 -- that a person has stopped do not count.
 select o.id, ($2::integer[])[c.windows_passed + 1] as window_seconds, c.is_failing, c.last_error, count(*) as customers
@@ -26,7 +26,9 @@ cross join lateral (
                             $2::integer[]) as windows_passed
     ) w
     where e.tenant = t.id and e.removed_at is null and w.windows_passed < cardinality($2::integer[])
-      and (e.status = 'active' or e.status = 'disabled' and disabling_cause(e.status_reason) <> 'manual')
+      and (e.status = 'active' or e.status = 'disabled' and (
+          select p.cause <> 'manual' and not p.is_confirmed from disabled_periods p
+          where p.endpoint_id = e.id and p.enabled_at is null))
     order by is_failing desc, w.windows_passed limit 1
 ) c
 group by 1, 2, 3, 4;
