@@ -119,13 +119,22 @@ async def test_widespread_failure_leaves_no_stale_email(scene):
     assert await scene.emails() == ["cyd failing"]
 
 
-@pytest.mark.parametrize(("others", "expected"), [(("x", "y"), []), (("x", "y", "z"), ["ada failing"])])
-async def test_hold_spans_organizations_only_if_none_explains_the_failure(harness, scene, others, expected):
+async def test_customers_that_stay_dead_are_told_after_a_day(scene):
+    for uid in ("ada", "bob", "cyd"):
+        await scene.add_failing(uid)
+    assert await scene.emails(23 * HOUR) == []
+    for uid in ("ada", "bob", "cyd"):
+        await scene.attempt(uid, exhaust)
+    assert await scene.emails(HOUR) == ["ada failing", "bob failing", "cyd failing"]
+
+
+@pytest.mark.parametrize("others", [("x", "y"), ("x", "y", "z")])
+async def test_another_organizations_outage_holds_nothing(harness, scene, others):
     await scene.add_failing("ada")
     scene.organization = await create_organization(harness, "acct_other", others)
     for uid in others:
         await scene.add_failing(uid)
-    assert await scene.emails() == expected
+    assert "ada failing" in await scene.emails()
 
 
 async def test_mail_outage_is_visible_and_retried(harness, organization):

@@ -38,7 +38,7 @@ def test_widespread_failure(groups, expected):
 
 def test_common_error_is_the_one_that_most_customers_have():
     groups = [failing(3, error="http_500"), failing(2), failing(2, DAY), failing(9, error=None)]
-    assert customer_activity(groups) == CustomerActivity(16, 16, "tls_certificate", WEEK)
+    assert customer_activity(groups) == CustomerActivity(16, 16, "tls_certificate", WEEK, is_outage=True)
 
 
 @pytest.mark.parametrize(("count", "verdict"), [(0, "normal"), (1, "warn"), (35, "page")])
@@ -57,3 +57,7 @@ def test_verdict(count, verdict):
 )
 def test_organizations_count_alone_and_together(first, second, expected):
     assert installation_activity({"first": [first], "second": [second]}).widespread_failures == expected
+
+
+def test_customers_that_died_on_different_days_are_no_outage():
+    assert not customer_activity([failing(2, WEEK), failing(1), working(2)]).is_outage

@@ -42,7 +42,7 @@ class Notifier:
         """Send the emails that are due, and return whether to check again at once."""
         await self._store.prune()
         watched = await self._store.watched_tenants()
-        held = set(await self._store.hold_widespread() if watched else ())
+        held = {owner for owner in watched if await self._store.hold_if_outage(owner)}
         try:
             tried = sum([await self._take_turn(tenants) for owner, tenants in watched.items() if owner not in held])
         except MailServerUnavailable:

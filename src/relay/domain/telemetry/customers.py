@@ -7,18 +7,22 @@ widespread if, in any window, at least half of the active customers are failing,
 The short windows detect an outage before most customers have had an event. The long ones keep counting the customers
 that are blocked or disabled, and so get no attempts. An endpoint that has failed for longer than the longest window is
 considered abandoned.
+
+A failure that is widespread in a window of a day or less is an outage, for which customers are not blamed. After that,
+they are told, because their own servers may be at fault and Relay may soon disable their endpoints.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from relay.domain.telemetry.signals import SignalVerdict
 
 WINDOW_SECONDS = (600, 3_600, 6 * 3_600, 86_400, 7 * 86_400)
+MAX_OUTAGE_SECONDS = 86_400
 
 WIDESPREAD_SHARE = 0.5
 MIN_FAILING = 3
@@ -41,6 +45,7 @@ class CustomerActivity:
     failing: int
     common_error: str | None
     window_seconds: int
+    is_outage: bool = False
 
     @property
     def is_widespread(self) -> bool:
@@ -76,7 +81,10 @@ def installation_activity(groups: Mapping[str, Sequence[CustomerGroup]]) -> Inst
 def customer_activity(groups: Sequence[CustomerGroup]) -> CustomerActivity:
     """Count the customers in the longest window with a widespread failure, or else in the longest window."""
     windows = [_count(groups, seconds) for seconds in reversed(WINDOW_SECONDS)]
-    return next((window for window in windows if window.is_widespread), windows[0])
+    widespread = [window for window in windows if window.is_widespread]
+    if not widespread:
+        return windows[0]
+    return replace(widespread[0], is_outage=widespread[-1].window_seconds <= MAX_OUTAGE_SECONDS)
 
 
 def _count(groups: Sequence[CustomerGroup], window_seconds: int) -> CustomerActivity:

@@ -7,6 +7,6 @@ from relay.services.context import Context, query
 
 @query(portal=True)
 async def is_outage(ctx: Context) -> bool:
-    """Return whether the caller's organization has a widespread failure. Its counts stay private."""
+    """Return whether the caller's organization has an outage. Its counts stay private."""
     customers = (await ctx.deps.signals_cache.get(ctx.caller.organization or ctx.tenant)).customers
-    return customers is not None and customers.activity.is_widespread
+    return customers is not None and customers.activity.is_outage

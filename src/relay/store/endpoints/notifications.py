@@ -14,7 +14,7 @@ import msgspec
 from relay.domain.email.notices import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.stats.activity import read_installation_activity
+from relay.store.stats.activity import read_customer_activity
 
 _PRUNE_BATCH = 1_000
 
@@ -62,16 +62,13 @@ class NotificationStore:
         """Return the tenants that may be due an email, by top-level tenant."""
         return {row["owner"]: row["tenants"] for row in await self._fetch("watched_tenants")}
 
-    async def hold_widespread(self) -> list[str]:
-        """Return the organizations that a widespread failure affects, and record the time for them."""
+    async def hold_if_outage(self, organization: str) -> bool:
+        """Return whether the organization has an outage, and record the time if so."""
         async with self._database.connection() as connection:
-            activity = await read_installation_activity(connection)
-        if not activity.widespread_failures:
-            return []
-        # A failure that shows only in the installation's total affects every organization.
-        held = [name for name, own in activity.organizations.items() if own.is_widespread] or [*activity.organizations]
-        await self._fetch("hold_emails", held)
-        return held
+            activity = await read_customer_activity(connection, organization)
+        if activity.is_outage:
+            await self._fetch("hold_emails", organization)
+        return activity.is_outage
 
     async def available_recipients(self, tenants: Sequence[str]) -> list[Recipient]:
         rows = await self._fetch("available_recipients", tenants, DEFAULT_NOTIFY_AFTER_SECONDS)

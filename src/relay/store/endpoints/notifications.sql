@@ -21,10 +21,9 @@ where t.notification_emails <> '{}' and t.removed_at is null
 group by 1;
 
 -- name: hold_emails
--- parameters: organizations text[]
+-- parameters: organization
 -- index:
-insert into email_holds (tenant, held_at) select unnest($1::text[]), now() order by 1
-on conflict (tenant) do update set held_at = now();
+insert into email_holds (tenant, held_at) values ($1, now()) on conflict (tenant) do update set held_at = now();
 
 -- name: available_recipients
 -- parameters: tenants text[], default notify_after_seconds
