@@ -17,6 +17,7 @@ from starlette.types import Receive, Scope, Send
 
 from relay.store.db.errors import StoreUnavailable
 from relay.web.bodies import ABORT_RESPONSE
+from relay.web.problems import ProblemError
 
 logger = logging.getLogger(__name__)
 
@@ -76,7 +77,7 @@ class DownloadResponse(Response):
                 if disconnected.done():
                     return False
                 await self._write(send, chunk)
-        except StoreUnavailable as error:
+        except (StoreUnavailable, ProblemError) as error:
             _log_failure(str(error))
             await self._write(send, INCOMPLETE)
             return False

@@ -5,9 +5,13 @@ import csv
 import io
 import json
 
+import pytest
+
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.services.export.slots import MAX_PER_TENANT
+from relay.services.export.slots import MAX_PER_ORGANIZATION, MAX_PER_TENANT
+from relay.web.bodies import ABORT_RESPONSE
+from relay.web.downloads import INCOMPLETE
 from tests.api.v1.test_portal_rights import portal_headers
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -113,3 +117,53 @@ async def test_slow_clients_hold_a_slot_but_no_transaction(harness):
         for client in clients:
             client.cancel()
     assert len(await exported(harness)) == 4
+
+
+@pytest.mark.parametrize("credential", ["key", "portal"])
+async def test_revocation_ends_a_running_export(harness, organization, credential):
+    organization.act_in("ada")
+    await harness.create()
+    await deliver(harness, failures=3)
+    if credential == "key":
+        key = (await harness.send("POST", "/v1/keys", {"name": "own", "scopes": ["read"]})).json()
+        headers, revocation = [bearer(key["secret"])], f"/v1/keys/{key['id']}"
+    else:
+        headers, revocation = await portal_headers(harness, organization, "ada"), "/v1/tenants/ada/portal-sessions"
+    after_revocation = []
+
+    async def with_revocation(scope, receive, send):
+        async def forward(message):
+            if after_revocation:
+                after_revocation.append(message.get("body", message["type"]))
+            elif b"thanks" in message.get("body", b""):
+                after_revocation.append((await harness.send("DELETE", revocation)).status)
+                await send({**message, "more_body": False})
+            else:
+                await send(message)
+
+        await harness.app(scope, receive, forward)
+
+    await call(with_revocation, "GET", EXPORT, headers=headers)
+    assert after_revocation == [204, INCOMPLETE, ABORT_RESPONSE]
+
+
+async def test_one_organizations_customers_cannot_take_every_slot(harness):
+    crowded = await create_organization(harness, uids=tuple(f"c{n}" for n in range(MAX_PER_ORGANIZATION + 1)))
+    callers = [await portal_headers(harness, crowded, uid) for uid in crowded.customers]
+    callers.append((await create_organization(harness, "acct_other", ())).headers())
+    started, clients, statuses = asyncio.Queue(), [], []
+
+    async def with_slow_client(scope, receive, _send):
+        async def stall(message):
+            started.put_nowait(message["status"])
+            await asyncio.Event().wait()
+
+        await harness.app(scope, receive, stall)
+
+    async with asyncio.timeout(60), asyncio.TaskGroup() as group:
+        for headers in callers:
+            clients.append(group.create_task(call(with_slow_client, "GET", EXPORT, headers=headers)))
+            statuses.append(await started.get())
+        for client in clients:
+            client.cancel()
+    assert statuses == [200] * MAX_PER_ORGANIZATION + [429, 200]

@@ -96,8 +96,9 @@ async def _encode(ctx: Context, pages: AsyncIterator[list[ExportedAttempt]], *, 
     """Take a slot, then yield the file's header and a chunk for each page."""
     columns = _PORTAL_COLUMNS if ctx.is_restricted else COLUMNS
     encoder = msgspec.json.Encoder()
-    with ctx.deps.export_slots.hold(ctx.caller.actors_tenant):
+    with ctx.deps.export_slots.hold(ctx.caller.actors_tenant, ctx.caller.organization or ctx.tenant):
         yield csv_lines([columns]).encode() if is_csv else b""
         async for page in pages:
+            await ctx.deps.authenticator.reauthenticate(ctx.caller)
             rows = [{name: read(attempt) for name, read in columns.items()} for attempt in page]
             yield csv_lines(row.values() for row in rows).encode() if is_csv else encoder.encode_lines(rows)

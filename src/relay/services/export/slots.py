@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 MAX_EXPORTS = 16
+MAX_PER_ORGANIZATION = 8
 MAX_PER_TENANT = 2
 
 _BUSY = Problem(
@@ -18,18 +19,25 @@ _BUSY = Problem(
 
 
 class ExportSlots:
-    """The running exports, by the tenant that asked for them."""
+    """The running exports, by the tenant that asked for them and by its organization."""
 
     def __init__(self) -> None:
         self._tenants: list[str] = []
+        self._organizations: list[str] = []
 
     @contextmanager
-    def hold(self, tenant: str) -> Iterator[None]:
+    def hold(self, tenant: str, organization: str) -> Iterator[None]:
         """Hold a slot during the block. Raise `ProblemError` (`rate_limited`) if none is free."""
-        if len(self._tenants) >= MAX_EXPORTS or self._tenants.count(tenant) >= MAX_PER_TENANT:
+        if (
+            len(self._tenants) >= MAX_EXPORTS
+            or self._organizations.count(organization) >= MAX_PER_ORGANIZATION
+            or self._tenants.count(tenant) >= MAX_PER_TENANT
+        ):
             raise ProblemError(_BUSY)
         self._tenants.append(tenant)
+        self._organizations.append(organization)
         try:
             yield
         finally:
             self._tenants.remove(tenant)
+            self._organizations.remove(organization)

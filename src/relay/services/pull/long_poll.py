@@ -10,7 +10,7 @@ from relay.services.context import Context
 from relay.services.waiting import POLL_SECONDS, K, Watcher
 from relay.store.replication.barrier import Barrier
 from relay.web.bodies import Disconnected
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import ErrorCode, Problem
 
 NOT_REPLICATED = Problem(
     ErrorCode.JOURNAL_QUORUM, "Too few database replicas have confirmed these events. Try again shortly."
@@ -62,7 +62,5 @@ class LongPoll:
             raise Disconnected
         if self.is_abandoned or not is_ready or deps.is_draining():
             return False
-        credentials = deps.authenticator.credential_cache
-        if problem := credentials.recheck(await credentials.latest(), self._ctx.caller):
-            raise ProblemError(problem)
+        await deps.authenticator.reauthenticate(self._ctx.caller)
         return True

@@ -149,7 +149,15 @@ class Authenticator:
             raise ProblemError(REVOKED)
         if tenant not in (None, session.tenant, session.uid):
             raise ProblemError(WRONG_TENANT)
-        return portal_caller(session, (await self.credential_cache.cached()).version)
+        return portal_caller(session, token_sha256, (await self.credential_cache.cached()).version)
+
+    async def reauthenticate(self, caller: Caller) -> None:
+        """Raise `ProblemError` if the caller's credential was revoked or has expired during a long request."""
+        if caller.portal is not None:
+            assert caller.presented.bearer is not None, "a portal session has a token"
+            await self.authenticate_portal(caller.presented.bearer)
+        elif problem := self.credential_cache.recheck(await self.credential_cache.latest(), caller):
+            raise ProblemError(problem)
 
     async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
         """Switch a caller from its own tenant to each of `tenants`, given as ids or uids. Raises `StoreUnavailable`.

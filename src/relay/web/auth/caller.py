@@ -284,12 +284,13 @@ def is_portal_token(authorization: bytes) -> bool:
     return authorization.split()[-1].startswith(TOKEN_PREFIX.encode())
 
 
-def portal_caller(session: PortalSession, version: int) -> Caller:
+def portal_caller(session: PortalSession, token_sha256: bytes, version: int) -> Caller:
     return Caller(
         session.tenant,
         TEST_SOURCE,
         session.actor,
         session.scopes,
+        PresentedCredentials(token_sha256),
         version=version,
         organization=session.organization,
         customer=Customer(session.tenant, session.organization),
