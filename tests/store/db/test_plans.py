@@ -74,7 +74,7 @@ WHOLE_TABLES = {
     "bump_credentials",
 }
 
-# These read all pending and in-flight rows by scanning the smallest index.
+# These read all unfinished deliveries or unrouted events by scanning the smallest index.
 COUNTS = {"count_backlog", "measure_queue", "busy_customers"}
 
 # These values make partition pruning keep one day. With null, it would keep none.
