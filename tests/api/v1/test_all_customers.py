@@ -119,3 +119,25 @@ async def test_operator_reaches_every_tenant(harness):
     harness.default_headers[:] = [bearer((await harness.credentials.key("operator")).secret)]
     assert len(await harness.pages(f"{ALL}&event_id=shared-id")) == 4
     assert {(await harness.get(f"{path}?tenant=*")).status for path in paths} == {200}
+
+
+@pytest.mark.parametrize(
+    ("path", "body"),
+    [
+        ("/v1/endpoints", {"url": "https://example.com/hook"}),
+        ("/v1/keys", {"name": "new", "scopes": ["read"]}),
+        ("/v1/events", {"type": "a"}),
+        ("/v1/events/batch", [{"type": "a", "payload": {}}]),
+    ],
+)
+async def test_write_does_not_ignore_the_tenant_parameter(harness, organization, path, body):
+    for selected in (None, "bob"):
+        organization.act_in(selected)
+        reply = await harness.send("POST", f"{path}?tenant=ada", body)
+        assert (reply.status, reply.json().get("code")) == (400, "bad_filter")
+    assert (await harness.send("POST", f"{path}?tenant=bob&other=1", body)).status < 300
+
+
+async def test_sender_with_one_tenant_can_have_any_parameters(harness):
+    harness.default_headers[:] = [bearer((await harness.credentials.key("admin")).secret)]
+    assert (await harness.send("POST", "/v1/events?tenant=shop-7", {"type": "a"})).status == 202

@@ -180,7 +180,8 @@ async def test_disconnect_during_body_stores_nothing(harness: Harness) -> None:
         raise AssertionError("no response may be sent after a disconnect")
 
     headers = [(b"content-type", b"application/json"), (b"content-length", b"10")]
-    await harness.gateway.routes["/v1/events"]({"type": "http", "method": "POST", "headers": headers}, receive, send)
+    scope = {"type": "http", "method": "POST", "headers": headers, "query_string": b""}
+    await harness.gateway.routes["/v1/events"](scope, receive, send)
     assert await harness.stored_nothing()
 
 
