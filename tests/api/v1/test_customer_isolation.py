@@ -160,6 +160,11 @@ async def test_key_reveals_and_changes_nothing_outside_its_scope(harness, organi
         assert id_pattern(operation) is None or victim.resource_for(operation), f"the victim has nothing for {name}"
         for path, sent, body, must_be_rejected in attempts(operation, victim, names, headers):
             reply = await send(harness, operation, path, sent, body)
+            if (attacker, name, path) == ("other organization", "put_customer", "/v1/tenants/ada"):
+                # Each organization has its own uids, so this creates an unrelated customer.
+                assert (reply.status, reply.json()["parent"]) == (201, other.id)
+                await call(harness.app, "DELETE", path, headers=sent)
+                continue
             assert reply.status in ((400, 403, 404, 422) if must_be_rejected else range(200, 500)), (name, path, reply)
             assert [each for each in hidden if each in reply.body.decode()] == [], (name, path)
     assert await victim.rows() == before
