@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import json
-import re
 from typing import Any
 from urllib.parse import quote
 
 import click
-import msgspec
 
+from relay.cli.api import exact_json
 from relay.cli.api.client import connect
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.errors import CommandFailed
@@ -20,7 +19,6 @@ from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
-from relay.domain.events.exact_json import decode_exact
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
 
@@ -40,10 +38,10 @@ def command() -> None:
 @click.pass_obj
 def list_all(streams: Streams, limit: int | None) -> None:
     """List the event types that have a catalog entry or a schema."""
-    with connect(read_settings(), decode=decode_exact) as relay:
+    with connect(read_settings(), decode=exact_json.loads) as relay:
         types = fetch_list(relay, PATH, {}, limit, streams)
     if streams.json:
-        streams.line(_document(types))
+        streams.line(exact_json.dumps(types, indent=2))
     elif not types:
         streams.line("No event types yet. Add one with `relay event-types put TYPE --description TEXT`.")
     else:
@@ -71,7 +69,7 @@ def put(streams: Streams, name: str, description: str, file: str | None, archive
             body = b'%b, "example": %b}' % (body[:-1], decode_json(read_bytes(file, streams)))
         except InvalidFile as error:
             raise CommandFailed(error.describe(display_name(file))) from error
-    with connect(read_settings(), decode=decode_exact) as relay, errors_as_options(_FIELD_FLAGS):
+    with connect(read_settings(), decode=exact_json.loads) as relay, errors_as_options(_FIELD_FLAGS):
         saved = relay.call("PUT", _path(name), body=body)
     streams.mark_done("the event type was saved")
     _show(streams, saved)
@@ -83,7 +81,7 @@ def put(streams: Streams, name: str, description: str, file: str | None, archive
 @click.pass_obj
 def show_one(streams: Streams, name: str) -> None:
     """Show an event type with its example and schema versions."""
-    with connect(read_settings(), decode=decode_exact) as relay:
+    with connect(read_settings(), decode=exact_json.loads) as relay:
         _show(streams, relay.call("GET", _path(name)))
 
 
@@ -95,7 +93,7 @@ def show_one(streams: Streams, name: str) -> None:
 def remove(streams: Streams, name: str, yes: bool) -> None:
     """Remove an event type from the catalog. Its schemas, events and subscriptions remain."""
     require_terminal_unless(yes)
-    with connect(read_settings(), decode=decode_exact) as relay:
+    with connect(read_settings(), decode=exact_json.loads) as relay:
         if not (yes or confirm(f"Remove {name} from the catalog?")):
             raise CommandFailed("Canceled. The event type was not removed.")
         relay.call("DELETE", _path(name))
@@ -105,19 +103,10 @@ def remove(streams: Streams, name: str, yes: bool) -> None:
 
 def _show(streams: Streams, event_type: dict[str, Any]) -> None:
     if streams.json:
-        streams.line(_document(event_type))
+        streams.line(exact_json.dumps(event_type, indent=2))
         return
-    payload = None if event_type["example"] is None else _format(event_type["example"], indent=0)
+    payload = None if event_type["example"] is None else exact_json.dumps(event_type["example"], ensure_ascii=False)
     show(streams, key_values({**event_type, "versions": ", ".join(event_type["versions"]), "example": payload}.items()))
-
-
-def _document(value: object) -> str:
-    """Format like `Streams.document`, in ASCII, but keep the digits of examples."""
-    return re.sub(r"[^\n -~]", lambda match: json.dumps(match[0])[1:-1], _format(value, indent=2))
-
-
-def _format(value: object, indent: int) -> str:
-    return msgspec.json.format(msgspec.json.encode(value), indent=indent).decode()
 
 
 def _path(name: str) -> str:
