@@ -38,7 +38,7 @@ def bash_completions(*words: str) -> list[str]:
 
 @pytest.mark.requires_tool("bash")
 def test_bash_registers_completion() -> None:
-    assert bash_completions("relay", "rec") == ["complete -o nosort -F _relay_completion relay", "receipt"]
+    assert bash_completions("relay", "rece") == ["complete -o nosort -F _relay_completion relay", "receipt"]
 
 
 @pytest.mark.parametrize(
@@ -67,8 +67,8 @@ def test_each_shell_gets_a_completion_script(offline: Shell, shell_name: str) ->
 @pytest.mark.parametrize(
     ("shell_name", "environment", "completions"),
     [
-        ("zsh", {"COMP_WORDS": "relay rec", "COMP_CWORD": "1"}, ["plain", "receipt", COMMANDS["receipt"].summary]),
-        ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rec"}, [f"plain,receipt\t{COMMANDS['receipt'].summary}"]),
+        ("zsh", {"COMP_WORDS": "relay rece", "COMP_CWORD": "1"}, ["plain", "receipt", COMMANDS["receipt"].summary]),
+        ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rece"}, [f"plain,receipt\t{COMMANDS['receipt'].summary}"]),
     ],
     ids=["zsh", "fish"],
 )

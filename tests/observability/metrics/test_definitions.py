@@ -45,6 +45,9 @@ DISPATCHER = {
     "relay_broker_entries_dropped_total",
     "relay_broker_strangers_total",
     "relay_unaccounted_deliveries",
+    "relay_customers_active",
+    "relay_customers_failing",
+    "relay_widespread_failures",
     "dlq_depth{consumer}",
     "receipts_open_age_seconds{stat}",
 }

@@ -267,7 +267,7 @@ async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, h
     assert full is not None
     assert len(listed.deliveries) == MAX_DELIVERIES
     assert listed.expected == full.expected == len(full.deliveries) == MAX_DELIVERIES + 5
-    assert replace(full, deliveries=full.deliveries[:MAX_DELIVERIES]) == listed
+    assert replace(full, deliveries=full.deliveries[:MAX_DELIVERIES], evidence=None) == listed
 
 
 @own_database
@@ -275,7 +275,9 @@ async def test_listed_receipt_matches_detail_view(
     harness: Harness, history: History, many_receipts: list[UUID]
 ) -> None:
     page = await history.receipts(TENANT, ReceiptFilter(), limit=20)
-    assert list(page.items) == [await harness.receipts.get(TENANT, each.id) for each in page.items]
+    assert list(page.items) == [
+        replace(await harness.receipts.get(TENANT, each.id), evidence=None) for each in page.items
+    ]
 
 
 async def test_scan_limit_returns_short_page_with_cursor() -> None:
