@@ -11,13 +11,14 @@ from relay.store.maintenance.jobs import StepFailed
 from relay.store.recoveries.jobs import MAX_RUNNING
 from relay.store.recoveries.steps import RecoverySteps
 from relay.store.recoveries.task import RecoveryLimits
-from tests.api.harness import ENDPOINTS
+from tests.api.harness import ENDPOINTS, new_id
 from tests.api.v1.test_disabled_periods import act, disable
 from tests.api.v1.test_ordering import claim as claim_ordered
 from tests.api.v1.test_ordering import drain
 from tests.api.v1.test_replays import pending
+from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
-from tests.support.failing import exhaust, fail, fail_for, gone, succeed
+from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
 
 PATH = "/v1/recoveries"
 SINCE = {"since": "2020-01-01"}
@@ -137,6 +138,29 @@ async def test_past_period_is_recovered_unless_a_person_began_it(harness, cause,
     assert (await recover(harness))["count"] == count
 
 
+async def test_events_skipped_before_a_person_also_disabled_the_endpoint_are_recovered(harness):
+    endpoint, missed = await outage(harness)
+    for _ in range(2):
+        await act(harness, endpoint, "disable")
+        await harness.post_event()
+    await act(harness, endpoint, "resume")
+    await recover(harness)
+    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+
+
+@pytest.mark.parametrize("narrow", [{"event_types": ["invoice.*"]}, {"filter": {"type": "invoice.paid"}}])
+async def test_event_must_match_the_subscription_of_its_time_and_the_current_one(harness, narrow):
+    endpoint, missed = await outage(harness, **narrow)
+    path = f"{ENDPOINTS}/{endpoint['id']}"
+    await harness.post_event("order.paid")
+    await harness.send("PATCH", path, {"event_types": ["*"], "filter": None})
+    missed.append(await harness.post_event("order.paid"))
+    await harness.post_event("order.voided")
+    await harness.send("PATCH", path, {"event_types": ["*.paid"]})
+    await recover(harness)
+    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+
+
 async def test_endpoint_that_returned_410_must_be_named(harness):
     endpoint, _ = await outage(harness, cause="gone")
     assert (await recover(harness))["endpoints"]["left_alone"] == 1
@@ -167,17 +191,62 @@ async def test_dead_letter_goes_ahead_of_the_delivery_that_has_the_turn(harness)
     assert await drain(harness) == [each["event_id"] for each in events]
 
 
-@pytest.mark.parametrize("action", ["cancel", "pause"])
-async def test_stopping_halfway_queues_no_more_and_releases_the_order(harness, action):
-    endpoint, events = await ordered_outage(harness)
+async def start_queueing(harness, endpoint):
     path = await start(harness)
     while not await pending(harness, endpoint):
         assert await step(harness)
-    await (harness.send("DELETE", path) if action == "cancel" else act(harness, endpoint, action))
+    return path
 
-    assert (await finish(harness, path))["status"] == {"cancel": "canceled", "pause": "done"}[action]
-    await act(harness, endpoint, "resume")
+
+async def test_cancel_releases_the_order_and_the_next_recovery_sends_the_rest(harness):
+    endpoint, events = await ordered_outage(harness)
+    path = await start_queueing(harness, endpoint)
+    await harness.send("DELETE", path)
+
+    assert (await finish(harness, path))["status"] == "canceled"
     assert await drain(harness) == [each["event_id"] for each in events[:2]]
+    await recover(harness)
+    assert await drain(harness) == [each["event_id"] for each in events[2:]]
+
+
+async def test_pause_halfway_keeps_the_order(harness):
+    endpoint, events = await ordered_outage(harness)
+    path = await start_queueing(harness, endpoint)
+    await act(harness, endpoint, "pause")
+    events.append(await harness.post_event())
+
+    await finish(harness, path)
+    assert await drain(harness) == []
+    await act(harness, endpoint, "resume")
+    assert await drain(harness) == [each["event_id"] for each in events]
+
+
+async def test_pause_halfway_queues_no_more_for_an_unordered_endpoint(harness):
+    endpoint, _ = await outage(harness, 4)
+    path = await start_queueing(harness, endpoint)
+    await act(harness, endpoint, "pause")
+    assert (await finish(harness, path))["count"] == TINY.page
+
+
+async def test_erasure_applies_to_listed_events_and_maximum_age_does_not(harness):
+    endpoint, missed = await outage(harness, 4, max_age_seconds=600)
+    path = await start_queueing(harness, endpoint)
+    await harness.send("DELETE", f"/v1/receipts/{missed.pop()['receipt_id']}/payload")
+    await finish(harness, path)
+    await age_deliveries(harness)
+    await harness.sql("update deliveries set redriven_at = now() - interval '1 hour'")
+    await sweep(harness)
+    assert await harness.count("deliveries where status = 'pending'") == len(missed)
+
+
+async def test_ordered_endpoint_is_probed_when_its_hold_ends(harness):
+    await harness.create(ordering="endpoint")
+    events = await harness.post_batch(3)
+    await fail(harness, *(await claim_ordered(harness)).values())
+    await harness.sql("update endpoint_state set breaker = 'open', opened_at = now(), cooldown_until = now() + '1h'")
+    await recover(harness)
+    assert not (await claim_due(harness.queue, batch=1, token=new_id(), lease_seconds=60)).deliveries
+    assert list(await claim_ordered(harness)) == [events[0]["event_id"]]
 
 
 async def test_endpoint_that_is_disabled_again_ends_its_part(harness):

@@ -220,8 +220,8 @@ class EndpointStore:
                 await append_endpoint_event(connection, OperationalType.ENDPOINT_DELETED, endpoint_id)
         return removed is not None
 
-    async def request_probe(self, tenant: str, endpoint_id: UUID, delivery_id: UUID) -> None:
-        """Send a delivery ahead of a failing endpoint's backlog, even if its circuit breaker is open."""
+    async def request_probe(self, tenant: str, endpoint_id: UUID, delivery_id: UUID | None = None) -> None:
+        """Probe a failing endpoint even if its circuit breaker is open. A given delivery goes ahead of the backlog."""
         async with self._database.connection() as connection:
             await request_probes(connection, tenant, {endpoint_id: delivery_id})
 
@@ -242,7 +242,9 @@ class EndpointStore:
             old = EndpointState(row["status"])
             if state is not EndpointState.ACTIVE and old in (state, EndpointState.DISABLED):
                 # The endpoint is already stopped, so keep the original reason.
-                await connection.execute(statements.text("confirm_disabled"), tenant, endpoint_id)
+                if old is EndpointState.DISABLED:
+                    await connection.execute(statements.text("bump_rules"), endpoint_id)
+                    await connection.execute(statements.text("confirm_disabled"), tenant, endpoint_id)
                 return await self._read_one(connection, row)
             return await self._read_one(connection, await change_state(connection, row, state, reason, self._author))
 

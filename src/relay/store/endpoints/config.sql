@@ -180,7 +180,9 @@ returning e.*, e.block_reason, e.block_ends_at, e.health;
 -- name: confirm_disabled
 -- parameters: tenant, id
 -- index: disabled_periods_open or disabled_periods_pkey
-update disabled_periods p set is_confirmed = true
+-- Requires bump_rules, which separates the events that were skipped before this from later ones.
+update disabled_periods p
+set is_confirmed = true, rules_versions = p.rules_versions * int8range(null, (select v.rules from versions v))
 where p.endpoint_id = $2 and p.enabled_at is null and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: rotate_secret

@@ -5,18 +5,24 @@ create or replace function record_skipped_subscription() returns trigger languag
 declare
     version bigint := (select v.rules from versions v);
     skips boolean := new.status = 'disabled' and new.when_disabled = 'skip' and new.removed_at is null;
+    last_id uuid;
 begin
     update skipped_subscriptions k set until_version = version
     where k.endpoint_id = new.id and k.until_version is null
       and (not skips or (k.event_types, k.filter, k.channels) is distinct from (new.event_types, new.filter, new.channels));
     if found then
-        -- Receipts are only roughly in the order of their versions, and a re-drive can raise one.
+        -- Receipts are only roughly in the order of their versions, and a re-drive can raise one. So read the oldest
+        -- receipts, up to the 100th that was routed on arrival.
+        last_id := (select r.id from receipts r
+                    where r.tenant <= new.tenant and r.tenant >= new.tenant and r.routed_at is null and r.void_at is null
+                    order by r.tenant, r.id offset 99 limit 1);
         delete from skipped_subscriptions k
         where k.endpoint_id = new.id and k.until_version <= greatest(k.from_version, (
             select min(oldest.rules_version)
             from (select r.rules_version from receipts r
-                  where r.tenant <= new.tenant and r.tenant >= new.tenant and r.routed_at is null and r.void_at is null
-                  order by r.tenant, r.id limit 100) oldest));
+                  where r.tenant >= new.tenant and r.void_at is null
+                    and (r.tenant, r.id) <= (new.tenant, coalesce(last_id, 'ffffffff-ffff-ffff-ffff-ffffffffffff'))
+                  order by r.tenant, r.id) oldest));
     end if;
     if skips and not exists (select from skipped_subscriptions k where k.endpoint_id = new.id and k.until_version is null) then
         insert into skipped_subscriptions (endpoint_id, tenant, from_version, event_types, filter, channels, reason)

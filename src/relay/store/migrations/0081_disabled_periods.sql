@@ -14,7 +14,7 @@ create table disabled_periods (
     reason text,
     -- Whether `when_disabled` was `skip` at any time in the period.
     skips boolean not null,
-    -- Whether a person asked to pause or disable the endpoint when it was already disabled.
+    -- Whether a person asked to pause or disable the endpoint when it was already disabled. That ends `rules_versions`.
     is_confirmed boolean not null default false,
     -- An event was routed in the period if this contains its receipt's `rules_version`. If the period skips, this is
     -- exact, unlike a comparison of the gateway's clock with the database's.

@@ -6,9 +6,11 @@ nothing from the first step to the last, so live events cannot overtake older on
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from enum import StrEnum
+from uuid import UUID
 
 import asyncpg
 
@@ -69,12 +71,14 @@ class TaskStep:
         # A dry run enables nothing, so its endpoint is still disabled in the later phases.
         can_enable = (phase is Phase.START or task["dry_run"]) and may_enable(task["cause"], is_named=task["is_named"])
         is_disabled_again = phase is not Phase.START and task["cause"] in ("failing", "gone") and not can_enable
+        # A paused endpoint sends nothing. If its task ended, live events would overtake the rest after the resume.
+        can_queue = task["is_active"] or (task["is_paused"] and task["holds_order"])
         if phase is Phase.CLEAN_UP or task["is_canceled"]:
             await self._end()
         elif failures >= self._limits.max_failures or is_disabled_again:
             self._counts.incomplete = 1
             await self._end()
-        elif not task["is_in_scope"] or not (task["is_active"] or can_enable):
+        elif not task["is_in_scope"] or not (can_queue or can_enable):
             self._counts.left_alone = 1
             await self._end()
         else:
@@ -141,12 +145,13 @@ class TaskStep:
         connection, task, counts = self._connection, self._task, self._counts
         sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
         page = await connection.fetch(statements.text("next_replay_events"), *self._list_key, self._limits.page, None)
-        subscribed, counts.examined = await sender.match(page, lambda kind: kind != TEST_EVENT_TYPE)
+        skipped, examined = await self._match_skipped(page)
+        subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
         selected = await connection.fetch(
             statements.text("select_recoverable"),
             [row["id"] for row in locked if row["id"]],
-            list({row["receipt_id"] for row in locked if not row["id"]}.intersection(subscribed)),
+            list({row["receipt_id"] for row in locked if not row["id"]}.intersection(skipped, subscribed)),
             task["since"],
             task["created_at"],
         )
@@ -158,6 +163,21 @@ class TaskStep:
             await self._end()
         else:
             await self._continue(Phase.SEND)
+
+    async def _match_skipped(self, page: Sequence[asyncpg.Record]) -> tuple[set[UUID], int]:
+        """Return the receipts that the endpoint subscribed to when they skipped it, and the number examined.
+
+        A step stops where the subscription changed.
+        """
+        subscriptions = await self._connection.fetch(
+            statements.text("subscriptions_when_skipped"), self._task["endpoint_id"], [receipt for receipt, _ in page]
+        )
+        if not subscriptions:
+            return set(), len(page)
+        first, *later = subscriptions
+        matcher = EventSender(self._connection, endpoint_rule(first), self._entropy, dry_run=True)
+        matched, examined = await matcher.match(page[: later[0]["starts_at"]] if later else page, _is_replayable)
+        return set(matched).intersection(first["receipts"]), examined
 
     async def _end(self) -> None:
         """Let ordered deliveries go, and delete the task as soon as its list is gone."""
@@ -173,3 +193,7 @@ class TaskStep:
 
     async def _continue(self, phase: Phase, wait_seconds: float = 0.0) -> None:
         await self._connection.execute(statements.text("advance_recovery_task"), self._task["id"], phase, wait_seconds)
+
+
+def _is_replayable(event_type: str) -> bool:
+    return event_type != TEST_EVENT_TYPE
