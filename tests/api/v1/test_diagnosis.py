@@ -18,6 +18,7 @@ from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
 from tests.api.v1.test_probes import Outage
 from tests.api.v1.test_pull import expire_leases
+from tests.api.v1.test_recoveries import ordered_outage, recover, start_queueing
 from tests.api.v1.test_replays import replay
 from tests.support.failing import exhaust, fail, gone, succeed, sweep
 from tests.support.pull import Consumer
@@ -164,7 +165,37 @@ async def test_skip_outlasts_a_replay_to_another_endpoint(harness, case):
     await case.act("resume")
     await replay(harness, await harness.create(name="mail"))
     await succeed(harness)
-    await case.expect("skipped_while_disabled", "ledger")
+    skipped = await case.expect("skipped_while_disabled", "ledger")
+    await case.post()
+    for action in ("disable", "resume"):
+        await case.act(action)
+    await case.expect("skipped_while_disabled", "ledger", event=skipped)
+
+
+async def test_skip_names_only_a_remedy_that_works(harness, case):
+    await case.start(when_disabled="skip")
+    await gone(harness)
+    await case.post()
+    await case.call("POST", "/v1/dead-letters/discard", {})
+    await case.expect("discarded", without=["Recover"])
+    early = await case.post()
+    await case.expect("skipped_while_disabled", "Recover", without=["Resume"])
+    await case.act("disable")
+    await case.expect("skipped_while_disabled", "Resume", without=["Recover"])
+    await case.post()
+    await case.act("resume")
+    await case.expect("skipped_while_disabled", "Replay", without=["Recover"])
+    await case.expect("skipped_while_disabled", "Recover", event=early)
+    await recover(harness)
+    await case.expect("queued", event=early)
+    await case.edit(event_types=["order.*"])
+    await case.expect("skipped_while_disabled", without=["Recover", "Replay"])
+
+
+async def test_delivery_that_waits_for_the_rest_of_a_recovery(harness, case):
+    endpoint, events = await ordered_outage(harness)
+    await start_queueing(harness, endpoint)
+    await case.expect("order", "recovery", event=events[0])
 
 
 async def test_test_events_and_other_tenants_skip_nothing(harness, organization, case):

@@ -40,14 +40,9 @@ _DEAD_LETTER_CAUSES = {
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed",
 }
 
-_REPLACE_LAST_ERROR = (DeadReason.TOO_OLD, DeadReason.ENDPOINT_DISABLED, DeadReason.ENDPOINT_REMOVED)
+_GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
 
-_AFTER_A_SKIP = {
-    "active": "It is active again. Replay missed events to send it.",
-    "paused": "Resume the endpoint, then replay missed events.",
-    "disabled": "Resume the endpoint, then replay missed events.",
-    "removed": "It has since been removed.",
-}
+_REPLACE_LAST_ERROR = (DeadReason.TOO_OLD, DeadReason.ENDPOINT_DISABLED, DeadReason.ENDPOINT_REMOVED)
 
 
 class _Finding(NamedTuple):
@@ -59,7 +54,7 @@ class _Finding(NamedTuple):
 
 
 def diagnose(receipt: ReceiptView, evidence: Evidence) -> Diagnosis:
-    skipped = _describe_skipped(evidence.skipped)
+    skipped = _describe_skipped(receipt, evidence.skipped)
     if evidence.deliveries:
         code, text = _unacknowledged(receipt, evidence)
         return _diagnosis(code, text, skipped)
@@ -92,7 +87,7 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
     unsubscribed = f"Not sent: no enabled endpoint subscribed to {receipt.type} when the event arrived."
     if receipt.erased_at:
         return _diagnosis(Code.ERASED, "The event was not sent to any endpoint, and its payload was erased.")
-    if receipt.outcome in (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE):
+    if receipt.outcome in _GIVEN_UP:
         return _diagnosis(*_given_up(receipt, skipped or unsubscribed))
     if skipped:
         return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped)
@@ -107,15 +102,28 @@ def _given_up(receipt: ReceiptView, cause: str) -> _Finding:
     return _Finding(Code.DISCARDED, cause, "The dead letter was discarded.")
 
 
-def _describe_skipped(skipped: Sequence[SkippedEndpoint]) -> str:
+def _describe_skipped(receipt: ReceiptView, skipped: Sequence[SkippedEndpoint]) -> str:
     if not skipped:
         return ""
     first, *others = skipped
     return _join(
         f"Not sent to {first.name}: the endpoint was disabled at the time{_aside(first.reason)}.",
-        _AFTER_A_SKIP[first.state],
+        _remedy_for_skip(receipt, first),
         f"The event skipped {len(skipped)} disabled endpoints in all." if others else "",
     )
+
+
+def _remedy_for_skip(receipt: ReceiptView, endpoint: SkippedEndpoint) -> str:
+    """Prefer a recovery, because live events overtake the missed ones between a resume and a replay."""
+    if endpoint.state == "removed":
+        return "It has since been removed."
+    if not endpoint.is_subscribed:
+        return "It no longer subscribes to this event."
+    if endpoint.is_recoverable and (receipt.deliveries or receipt.outcome not in _GIVEN_UP):
+        return "Recover this endpoint to send the events that it missed."
+    if endpoint.state == EndpointState.ACTIVE:
+        return "It is active again. Replay missed events to send it."
+    return "Resume the endpoint, then replay missed events."
 
 
 def _unacknowledged(receipt: ReceiptView, evidence: Evidence) -> tuple[Code, str]:
@@ -208,6 +216,8 @@ def _stopped_endpoint(delivery: DeliveryView, facts: DeliveryEvidence) -> _Findi
 
 
 def _out_of_turn(delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding | None:
+    if facts.awaits_recovery and facts.has_dispatcher:
+        return _Finding(Code.ORDER, "the endpoint receives events in order, and a recovery is queuing its missed ones")
     if delivery.awaited is None:
         return None
     event = f"event {_shorten(delivery.awaited.event_id)} ({ids.write(ids.RECEIPT, delivery.awaited.receipt_id)})"

@@ -10,11 +10,11 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_patterns
-from relay.domain.filters.pattern import Filter
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, matching_patterns
 from relay.store.db import statements
 from relay.store.db.database import Connection
 from relay.store.journal.matching import read_events
+from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.health import PRESENT_SECONDS
 
 MAX_SKIPPED = 1000
@@ -43,6 +43,7 @@ class DeliveryEvidence:
         skips: Whether the endpoint's `when_disabled` is `skip`.
         failed_internally: Whether the latest try failed inside Relay, which may leave no attempt on record.
         awaits_dead_letter: Whether a dead letter has the turn on the delivery's ordering key.
+        awaits_recovery: Whether a recovery holds the endpoint's ordered deliveries.
     """
 
     is_pull: bool
@@ -53,16 +54,25 @@ class DeliveryEvidence:
     is_lease_expired: bool
     failed_internally: bool
     awaits_dead_letter: bool
+    awaits_recovery: bool
     has_dispatcher: bool
     last_attempt: LastAttempt | None
 
 
 class SkippedEndpoint(NamedTuple):
-    """An endpoint that an event matched, but skipped because it was disabled. `state` is its current state."""
+    """An endpoint that an event matched, but skipped because it was disabled.
+
+    Attributes:
+        state: Its current state.
+        is_subscribed: Whether the event also matches its current subscription.
+        is_recoverable: Whether Relay had disabled it, and no person keeps it stopped now.
+    """
 
     name: str
     reason: str | None
     state: str
+    is_subscribed: bool
+    is_recoverable: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,11 +124,14 @@ async def read_skipped(
     event = events.get(receipt)
     if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX):
         return ()
+
+    def matches(row: asyncpg.Record, prefix: str = "") -> bool:
+        types, pattern, channels = (row[prefix + column] for column in ("event_types", "filter", "channels"))
+        rule = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), pattern, channels)
+        return not set(patterns).isdisjoint(types) and rule.accepts(event)
+
     return tuple(
-        SkippedEndpoint(row["name"], row["reason"], row["state"]) for row in rows if _rule(tenant, row).accepts(event)
+        SkippedEndpoint(row["name"], row["reason"], row["state"], matches(row, "current_"), row["is_recoverable"])
+        for row in rows
+        if matches(row)
     )
-
-
-def _rule(tenant: str, row: asyncpg.Record) -> Rule:
-    pattern, channels = row["filter"] and Filter(row["filter"]), frozenset(row["channels"]) or None
-    return Rule(row["endpoint_id"], row["name"], tenant, tuple(row["event_types"]), pattern, channels)

@@ -7,6 +7,8 @@ select d.id, e.transport::text = 'pull' as is_pull, e.status_reason as state_rea
        s.breaker::text as breaker, d.due_at <= now() or d.due_at = parked_at() as is_due,
        (d.lease_until < now()) is true as is_lease_expired, d.internal_failures is not null as failed_internally,
        (select f.status = 'dead' from deliveries f where f.id = w.awaited) is true as awaits_dead_letter,
+       d.due_at = parked_at() and exists (
+           select from recovery_tasks t where t.endpoint_id = e.id and t.holds_order offset 0) as awaits_recovery,
        exists (select from heartbeats h
                where h.kind = 'dispatcher' and h.reported_at > now() - $5 * interval '1 second') as has_dispatcher,
        (select (a.attempt, a.generation, a.outcome_class = 'success', a.late, a.status_code, a.error_class, a.reason,
@@ -25,8 +27,14 @@ where d.tenant = $1;
 -- name: skipped_subscriptions
 -- parameters: tenant, rules version, patterns text[], endpoints to omit uuid[], limit
 -- index: skipped_subscriptions_tenant, endpoints_pkey
-select k.endpoint_id, k.event_types, k.filter::text, k.channels, k.reason, e.name,
-       case when e.removed_at is null then e.status::text else 'removed' end as state
+select k.endpoint_id, k.filter::text, k.channels, k.event_types, k.reason, e.name,
+       e.filter::text as current_filter, e.channels as current_channels, e.event_types as current_event_types,
+       case when e.removed_at is null then e.status::text else 'removed' end as state,
+       exists (select from periods_to_recover(e.id, '-infinity') p where p.rules_versions @> $2::bigint offset 0)
+           and e.status <> 'paused'
+           and not exists (select from disabled_periods p
+                           where p.endpoint_id = e.id and p.enabled_at is null and (p.cause = 'manual' or p.is_confirmed)
+                           offset 0) as is_recoverable
 from skipped_subscriptions k
 cross join lateral (select * from endpoints e0 where e0.id = k.endpoint_id offset 0) e
 where k.tenant = $1 and k.from_version <= $2 and (k.until_version is null or k.until_version > $2)
