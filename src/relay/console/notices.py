@@ -20,7 +20,7 @@ NOTICES: Mapping[str, str] = {
     "endpoint_still_disabled": "The endpoint is disabled, so nothing is sent to it. It remains disabled.",
     "endpoint_disabled": "Endpoint disabled. Nothing is sent to it until you resume it.",
     "endpoint_resumed": "Endpoint resumed. Relay is sending its pending deliveries.",
-    "endpoint_tried": "The wait has ended. Relay sends the next delivery as soon as it is due.",
+    "endpoint_tried": "Relay is about to try one delivery. If it succeeds, the others follow.",
     "endpoint_not_tried": "Nothing was sent, because the endpoint is paused or disabled. Resume it instead.",
     "endpoint_token_changed": "Token updated. Relay will use it for the next message.",
     "endpoint_removed": "Endpoint removed. Its pending deliveries become dead letters (endpoint_removed).",

@@ -175,13 +175,20 @@ async def test_try_now_ends_a_cooldown_but_not_a_pause(harness: ConsoleHarness, 
     url, api = f"{PATH}/{endpoint['id']}", f"/v1/endpoints/{endpoint['id']}"
     await harness.relay.post_event()
     assert f"{url}/try-now" not in (await browser.get(url)).markup
+    await harness.relay.sql("update endpoint_state set held_until = now() + interval '1 hour'")
+    assert f"{url}/resume" in (await browser.get(url)).markup
+    await browser.get(f"{url}/resume")
+    await browser.post(f"{url}/resume")
     await harness.relay.sql(
         "update endpoint_state set breaker = 'open', opened_at = now(), cooldown_until = now() + interval '1 hour'"
     )
     page = await browser.get(url)
     assert f"{url}/try-now" in page.values("action")
     assert f"{url}/resume" not in page.markup
+    await harness.relay.sql("update endpoint_state set failing_since = now()")
     await browser.post(f"{url}/try-now")
+    assert await harness.relay.count("endpoint_state where failing_since is not null")
+    assert await harness.relay.count("audit where action = 'endpoint.resume'") == 1
     assert await harness.relay.claim()
 
     await harness.relay.send("POST", f"{api}/pause")

@@ -234,6 +234,12 @@ async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[Endpoint
     return _versioned(ctx, resumed)
 
 
+@command()
+async def probe_endpoint(ctx: Context, endpoint_id: UUID) -> None:
+    await ctx.endpoints.request_probe(ctx.tenant, endpoint_id)
+    ctx.deps.wake()
+
+
 @command(portal=True)
 async def rotate_secret(
     ctx: Context,

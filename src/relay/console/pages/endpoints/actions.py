@@ -26,6 +26,7 @@ from relay.services.endpoints.service import (
     disable_endpoint,
     get_endpoint,
     pause_endpoint,
+    probe_endpoint,
     remove_endpoint,
     resume_endpoint,
     rotate_secret,
@@ -118,10 +119,10 @@ async def resume(visit: PageVisit) -> Response:
 
 
 async def try_now(visit: PageVisit) -> Response:
-    """End the wait after a 429 or an open circuit breaker, unless someone has stopped the endpoint meanwhile."""
+    """Probe an endpoint before its circuit breaker's cooldown ends, unless someone has stopped it meanwhile."""
     if (await current_endpoint(visit)).value.state != "active":
         return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_not_tried")
-    await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    await probe_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
     return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_tried")
 
 
