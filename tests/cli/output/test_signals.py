@@ -19,16 +19,20 @@ from tests.support.messages import numbers
 EXAMPLE: Any = response_example("read_signals")
 
 
-def poll(*responses: httpx.Response) -> list[SignalsView]:
+def poll(*responses: httpx.Response, totals=None) -> list[SignalsView]:
     """Poll once for each scripted response."""
     remaining = iter(responses)
-    with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(lambda _: next(remaining))) as http:
+
+    def respond(request):
+        return httpx.Response(200, json=totals) if request.url.query else next(remaining)
+
+    with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(respond)) as http:
         return list(islice(follow_signals(ApiClient(http)), len(responses)))
 
 
-def lines(body: object) -> list[str]:
+def lines(body: object, totals=None) -> list[str]:
     """Render this response at 80 columns and collapse the whitespace."""
-    (signals,) = poll(httpx.Response(200, json=body))
+    (signals,) = poll(httpx.Response(200, json=body), totals=totals)
     out = StringIO()
     Console(file=out, width=80, color_system=None).print(Group(*signals.render()))
     return [" ".join(line.split()) for line in out.getvalue().splitlines() if line]
@@ -72,3 +76,18 @@ def test_non_relay_response_suggests_relay_url(payload: object) -> None:
 def test_polling_continues_unless_key_is_rejected(status: int, again: bool) -> None:
     _, second = poll(httpx.Response(status), httpx.Response(200, json=EXAMPLE))
     assert (second.values is not None) is again
+
+
+def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
+    customers = {"active": 35, "failing": 35, "common_error": None, "verdict": "page", "new_dead_letters": {}}
+    own = EXAMPLE | {"customers": customers}
+    totals = own | {
+        "depth": EXAMPLE["depth"] | {"pending": 458, "dead": 38},
+        "open_breaker_count": 32,
+        "oldest_open_receipt": EXAMPLE["oldest_open_receipt"] | {"seconds": 55},
+    }
+    shown = lines(own, totals)
+    assert numbers(shown[1]) == [458, 38, 32]
+    assert [numbers(line)[0] for line in shown if line.startswith(OLDEST)] == [55]
+    (view,) = poll(httpx.Response(200, json=own), totals=totals)
+    assert view.document()["signals"]["oldest_open_receipt"] == EXAMPLE["oldest_open_receipt"]

@@ -125,7 +125,7 @@ def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
 
 def _no_endpoints(endpoint: str | None) -> Finding:
     if endpoint is None:
-        return ok("endpoints", "No active endpoints")
+        return ok("endpoints", "No endpoints to probe. A customer's endpoint is probed only with --endpoint ID.")
     return failure("endpoints", f"No endpoint is named {endpoint!r}. See `relay endpoints list`.")
 
 

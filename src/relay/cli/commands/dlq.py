@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, TypeVar
 import click
 
 from relay.cli.api.client import ApiClient, connect
-from relay.cli.api.customers import TENANT_COLUMNS, with_customers
+from relay.cli.api.customers import TENANT_COLUMNS, note_omitted_customers, with_customers
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
@@ -119,6 +119,8 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
         letters = fetch_list(relay, PATH, {**filters, "tenant": ALL_TENANTS if everywhere else None}, limit, streams)
         if everywhere and not streams.json:
             letters = with_customers(relay, letters)
+        elif not streams.json:
+            note_omitted_customers(relay, streams)
     if streams.json:
         streams.document(letters)
         return

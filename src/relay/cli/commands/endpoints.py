@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from relay.cli.api.client import connect
-from relay.cli.api.customers import TENANT_COLUMNS, with_customers
+from relay.cli.api.customers import TENANT_COLUMNS, note_omitted_customers, with_customers
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.rotation import check_overlap
 from relay.cli.errors import CommandFailed
@@ -54,6 +54,8 @@ def list_all(streams: Streams) -> None:
         endpoints = list(relay.pages(PATH, {"tenant": ALL_TENANTS if everywhere else None}))
         if everywhere and not streams.json:
             endpoints = with_customers(relay, endpoints)
+        elif not streams.json:
+            note_omitted_customers(relay, streams)
     if streams.json:
         streams.document(endpoints)
     elif not endpoints:

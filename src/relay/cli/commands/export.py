@@ -10,6 +10,7 @@ import click
 import httpx
 
 from relay.cli.api.client import TIMEOUT, connect
+from relay.cli.api.customers import note_omitted_customers
 from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
 from relay.cli.input.options import example
@@ -48,6 +49,8 @@ def command(streams: Streams, /, output: Path | None, **filters: str | None) -> 
         raise click.UsageError("--output must name a regular file. Redirect stdout instead.")
     settings = read_settings()
     with connect(settings, _TIMEOUT, tenant_header=False) as relay:
+        if filters["endpoint"] is None:
+            note_omitted_customers(relay, streams)
         chunks = relay.download("/v1/attempts/export", {**filters, "tenant": settings.tenant})
         with ProgressBar(streams, "Exporting (kB)", None, threshold=0) as bar:
             if output is None:

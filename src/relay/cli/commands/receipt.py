@@ -15,7 +15,7 @@ from urllib.parse import quote, urlencode
 import click
 
 from relay.cli.api.client import ApiClient, ApiError, connect
-from relay.cli.api.customers import TENANT_COLUMNS, with_customers
+from relay.cli.api.customers import TENANT_COLUMNS, note_omitted_customers, with_customers
 from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import FiniteFloat, example, json_option, text_option
@@ -118,6 +118,8 @@ def _find(relay: ApiClient, reference: str, streams: Streams, scope: dict[str, s
         streams.note("Several events have this ID. This is the newest. List them with `relay receipt --event-id`.")
     if not found and "/" in reference:  # Even when encoded, a slash would select a different route.
         raise click.UsageError("No event has this ID, and a receipt ID cannot contain a slash. Pass only the ID.")
+    if not found:
+        note_omitted_customers(relay, streams)
     # Without a match, the API reports that the receipt was not found.
     return dict(relay.call("GET", f"{PATH}/{quote(found[0]['receipt_id'] if found else reference, safe='')}{suffix}"))
 
@@ -128,7 +130,9 @@ def _list(
     receipts = fetch_list(relay, PATH, {**filters, **scope}, limit, streams)
     if streams.json:
         streams.document(receipts)
-    elif not receipts:
+        return
+    note_omitted_customers(relay, streams)
+    if not receipts:
         streams.line(
             "No matching receipts."
             if any(filters.values())

@@ -72,7 +72,8 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
 
     Health: commit latency, age of the oldest open receipt, and new dead letters, each with its status, normal range and
     thresholds. These come from GET /v1/signals at RELAY_URL, using RELAY_API_KEY. If that request fails, the overview
-    shows the error in their place. An organization also sees how many of its customers are failing.
+    shows the error in their place. An organization also sees how many of its customers are failing, and totals
+    that include them.
 
     Throughput: events accepted and delivered per second, queue lag and depth, postponed deliveries, open circuit
     breakers, dead letters per endpoint, and p99 ingest and delivery latency. These come from each process's /metrics.

@@ -209,13 +209,18 @@ def render_overview(snapshot: Overview) -> Iterator[RenderableType]:
             ("ingest p99", _seconds(snapshot.ingest_p99_seconds)),
             ("delivery p99", _seconds(snapshot.delivery_p99_seconds)),
             ("queue lag", _seconds(snapshot.late_seconds)),
-            ("oldest open, all tenants", _seconds(snapshot.oldest_open_receipt_seconds)),
             ("deliveries", depth),
             ("deferred", _deferred(snapshot.deferred_per_second)),
-            ("open circuit breakers", _format_consumers(snapshot.open_breakers)),
         ]
     )
     yield Text("")
+    yield escaped_text("Excluding customers (see relay endpoints list --tenant '*')", "bold")
+    yield key_values(
+        [
+            ("oldest open receipt", _seconds(snapshot.oldest_open_receipt_seconds)),
+            ("open circuit breakers", _format_consumers(snapshot.open_breakers)),
+        ]
+    )
     yield from _dead_letter_table(snapshot.dead_letters)
 
 
@@ -246,7 +251,7 @@ def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[Rende
     if dead is None:
         yield escaped_text("dead letters  -")
     elif not dead:
-        yield escaped_text("No endpoint has dead letters. To see events that matched no endpoint, run: relay dlq list")
+        yield escaped_text("These have no dead letters. For unrouted events, run: relay dlq list")
     else:
         # No gauge reports the number of unrouted events.
         rows = [

@@ -7,7 +7,7 @@ are unavailable, the reason is shown and the command continues.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import repeat
 
 from rich.console import RenderableType
@@ -29,10 +29,14 @@ _INFLOW = "Dead letters, 15 min"
 
 @dataclass(frozen=True)
 class SignalsView:
-    """The signals returned by the API, or the reason that they are unavailable."""
+    """The signals returned by the API, or the reason that they are unavailable.
+
+    `totals` is an organization's response with its customers included. The JSON output has only its own `values`.
+    """
 
     values: Json | None = None
     missing: str | None = None
+    totals: Json | None = None
 
     def document(self) -> dict[str, object]:
         return {"signals": self.values, "signals_missing": self.missing}
@@ -43,7 +47,9 @@ class SignalsView:
         else:
             if customers := self.values.get("customers"):
                 yield _customers(customers)
-            yield from _table(*(self.values[name] for name in _SIGNAL_NAMES))
+            if self.totals:
+                yield _backlog(self.totals)
+            yield from _table(*((self.totals or self.values)[name] for name in _SIGNAL_NAMES))
         yield escaped_text("")
 
 
@@ -54,7 +60,10 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
     """
     while True:
         try:
-            yield _parse_signals(api.call("GET", "/v1/signals"))
+            view = _parse_signals(api.call("GET", "/v1/signals"))
+            if view.values and "customers" in view.values:
+                view = replace(view, totals=api.call("GET", "/v1/signals?include_customers=true"))
+            yield view
         except CommandFailed as error:
             unavailable = SignalsView(missing=str(error))
             yield from (
@@ -72,6 +81,16 @@ def _customers(customers: Json) -> RenderableType:
     verdict = customers["verdict"]
     summary = story.describe_customers(customers["active"], customers["failing"], customers["common_error"])
     return escaped_text(f"{story.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
+
+
+def _backlog(totals: Json) -> RenderableType:
+    depth = totals["depth"]
+    pending, dead = (f"{depth[name]:,}{'+' * (depth[name] >= depth['counted_up_to'])}" for name in ("pending", "dead"))
+    new = sum(totals["customers"]["new_dead_letters"].values())
+    return escaped_text(
+        f"Including customers: {pending} pending, {dead} dead, {totals['open_breaker_count']:,} open circuit breakers\n"
+        f"Customers' dead letters in 15 min, not counted below: {new:,}"
+    )
 
 
 def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:

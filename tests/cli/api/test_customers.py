@@ -1,0 +1,22 @@
+"""Commands tell an organization when they omit its customers."""
+
+import pytest
+
+from tests.cli.conftest import Shell, run_on_terminal
+from tests.cli.scripted_api import scripted
+
+
+@pytest.mark.parametrize("command", ["endpoints list", "dlq list", "receipt", f"receipt rcp_{0:032}", "export -o out"])
+@pytest.mark.parametrize(
+    ("customers", "options", "is_noted"), [({}, "", True), ({}, "--tenant ada", False), (None, "", False)]
+)
+def test_omitted_customers_are_noted(command, customers, options, is_noted, tmp_path, monkeypatch):
+    def respond(call):
+        if call.path == "/v1/signals":
+            return 200, {"customers": customers}
+        return (404, {}) if "/rcp_" in call.path else (200, {"data": [], "next_cursor": None})
+
+    monkeypatch.chdir(tmp_path)
+    with scripted(respond) as api:
+        output = run_on_terminal(Shell(RELAY_URL=api.url), *command.split(), *options.split())
+    assert ("--tenant '*'" in output) is is_noted
