@@ -282,3 +282,24 @@ async def test_customer_downloads_an_export_inside_another_site(relay, browser, 
         _, row = csv.reader((await download.path()).read_text().splitlines())
         assert download.suggested_filename.endswith(".csv")
         assert receipt in row
+
+
+async def test_phone_folds_the_filters_and_marks_a_reversed_export_period(relay, browser):
+    portal = Portal.create(relay)
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.set_viewport_size({"width": 390, "height": 844})
+        await page.goto(portal.link())
+        await page.get_by_role("link", name="Deliveries").click()
+        await expect(page.locator(".more-filters")).to_have_js_property("open", False)
+        await page.locator(".more-filters summary").click()
+        since, until = page.locator("#since"), page.locator("#until")
+        assert (await since.bounding_box())["width"] == (await until.bounding_box())["width"]
+
+        await page.get_by_role("link", name="Export").click()
+        await expect(page.locator("[data-download]")).to_be_visible()
+        await since.fill("2020-01-02T00:00")
+        await until.fill("2020-01-01T00:00")
+        with monitor.expecting("422"):
+            await page.get_by_role("button", name="Download").click()
+            await expect(until).to_have_attribute("aria-invalid", "true")

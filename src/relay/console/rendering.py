@@ -10,6 +10,7 @@ from jinja2 import PackageLoader
 from relay.console.links import tenant_url
 from relay.ui.assets import Assets
 from relay.ui.rendering import Renderer
+from relay.web.story.stages import STAGE_NAMES
 
 NAVIGATION_GROUPS = {
     "Monitor": (("/console/", "Overview"), ("/console/events", "Events"), ("/console/tail", "Live tail")),
@@ -48,6 +49,7 @@ _RENDERER = Renderer(
     PackageLoader("relay.console", "pages"),
     navigation=NAVIGATION_GROUPS,
     current_section=current_section,
+    stage_names=STAGE_NAMES,
     tenant_url=tenant_url,
 )
 render = _RENDERER.render

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from tests.api.v1.test_customer_signals import fail_all
 from tests.support.organizations import create_organization
 
 TENANTS = "/console/settings/tenants"
@@ -47,3 +48,15 @@ async def test_customers_key_sees_no_sibling(harness):
     assert (await browser.post(f"{TENANTS}/look", {"tenant": bob})).status == 403
     assert (await browser.get(f"{TENANTS}/{bob}/settings")).status == 404
     assert (await browser.get("/console/customers/endpoints")).status == 403
+
+
+async def test_pages_lead_an_organization_to_its_failing_customers(harness):
+    organization = await create_organization(harness.relay)
+    await fail_all(harness.relay, organization)
+    browser = harness.browser()
+    await browser.sign_in(organization.secret)
+    for path in ("/console/endpoints", "/console/tail"):
+        assert 'id="own-only"' in (await browser.get(path)).markup
+        assert 'id="own-only"' not in (await browser.get(f"{path}?tenant=ada")).markup
+    assert 'id="remedy"' in (await browser.get("/console/")).markup
+    assert "B3 Route" in (await browser.get("/console/dead-letters")).text

@@ -69,3 +69,8 @@ def test_domain_is_lowercased():
 def test_invalid_address_is_rejected(text):
     with pytest.raises(ValueError, match="address"):
         check_address(text)
+
+
+@pytest.mark.parametrize("change", [Change.DISABLED, Change.RECOVERED])
+def test_email_names_the_button_that_sends_missed_events(change):
+    assert "Catch up" in compose("Acme", "Ada", [Notice(change, replace(failing(60), disabled_at=ago(1)))]).text

@@ -67,11 +67,6 @@ document.addEventListener("htmx:sseMessage", ({ target }) => {
   if (target.matches("[data-live]")) showState(target.closest(".live-part"), target.textContent);
 });
 
-// On a phone, unused filters would push the list off the screen.
-if (matchMedia("(max-width: 40rem)").matches) {
-  for (const each of document.querySelectorAll("[data-closed-on-phone]")) each.open = false;
-}
-
 // The server sends a receipt only when it changes, so count down to the next attempt here. Measure the time elapsed
 // since the server's timestamp, because the local clock may be wrong.
 const UNITS = [[86400, "d"], [3600, "h"], [60, "min"]];

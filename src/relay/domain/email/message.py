@@ -17,9 +17,12 @@ _HEADLINES = {
     Change.RECOVERED: ("A webhook endpoint has recovered", "webhook endpoints have recovered"),
 }
 _ADVICE = {
-    Change.DISABLED: "A disabled endpoint receives no events. Fix the cause, then re-enable it.",
+    Change.DISABLED: (
+        "A disabled endpoint receives no events. Fix the cause, then choose Catch up in your webhook settings "
+        "to re-enable it and get the events that it missed."
+    ),
     Change.FAILING: "Check that your server is reachable and responds with a 2xx status.",
-    Change.RECOVERED: "Deliveries succeed again. Check for missed events that you want to resend.",
+    Change.RECOVERED: "Deliveries succeed again. To get missed events, choose Catch up in your webhook settings.",
 }
 
 

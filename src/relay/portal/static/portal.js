@@ -161,6 +161,7 @@
     try {
       const response = await fetch(url, { headers: { authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS) });
       if (response.status === 401) return end("session");
+      if (response.status === 422) return show(parse(await response.text()), true);
       if (!response.ok) return fail(parse(await response.text()).querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
       let size = 0;
       const progress = new TransformStream({

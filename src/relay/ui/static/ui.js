@@ -132,7 +132,10 @@
     check();
   };
 
-  const ENHANCERS = { "time[data-show]": showTime, "input[data-utc]": useLocalTime, "[data-picks]": pickEventTypes };
+  // On a phone, unused filters would push the list off the screen.
+  const closeOnPhone = (details) => { details.open = !matchMedia("(max-width: 40rem)").matches; };
+
+  const ENHANCERS = { "time[data-show]": showTime, "input[data-utc]": useLocalTime, "[data-picks]": pickEventTypes, "[data-closed-on-phone]": closeOnPhone };
   const enhanced = new WeakSet();
   const enhance = () => {
     for (const [selector, enhancer] of Object.entries(ENHANCERS)) {

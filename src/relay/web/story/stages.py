@@ -15,6 +15,8 @@ Json = Mapping[str, Any]
 MAX_TIMELINES = 12
 """Maximum number of deliveries for which a timeline is drawn."""
 
+STAGE_NAMES = {"B1": "Accept", "B2": "Durable", "B3": "Route", "B4": "Prove"}
+
 _RANK = {"dead": 0, "pending": 1, "in_flight": 2}
 
 
@@ -34,18 +36,21 @@ class Stage:
     """
 
     code: str
-    name: str
     passage: StageStatus
     summary: str
     at_ms: float | None
+
+    @property
+    def name(self) -> str:
+        return STAGE_NAMES[self.code]
 
 
 def stages(receipt: Json) -> tuple[Stage, ...]:
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
     dead = Counter(each["boundary"] for each in receipt["deliveries"] if is_dead(each))
     return (
-        _ingest_stage("B1", "Accept", at, ("receipt_assigned", "checked")),
-        _ingest_stage("B2", "Durable", at, ("confirmed", "committed")),
+        _ingest_stage("B1", at, ("receipt_assigned", "checked")),
+        _ingest_stage("B2", at, ("confirmed", "committed")),
         _route_stage(receipt, at, dead["B3"]),
         _final_stage(receipt, at.get("closed"), dead["B4"]),
     )
@@ -54,35 +59,33 @@ def stages(receipt: Json) -> tuple[Stage, ...]:
 def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
     routed = at.get("routed")
     if receipt["outcome"] == "no_subscribers":
-        return Stage("B3", "Route", StageStatus.PASSED, "no subscribers", at.get("closed"))
+        return Stage("B3", StageStatus.PASSED, "no subscribers", at.get("closed"))
     if not receipt["deliveries"]:
-        return Stage("B3", "Route", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
+        return Stage("B3", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
     if dead:
-        return Stage("B3", "Route", StageStatus.STOPPED, f"{dead} dead", routed)
+        return Stage("B3", StageStatus.STOPPED, f"{dead} dead", routed)
     if routed is None:
-        return Stage("B3", "Route", StageStatus.PASSED, "re-driven", at.get("redriven"))
-    return Stage("B3", "Route", StageStatus.PASSED, format_duration(routed), routed)
+        return Stage("B3", StageStatus.PASSED, "re-driven", at.get("redriven"))
+    return Stage("B3", StageStatus.PASSED, format_duration(routed), routed)
 
 
-def _ingest_stage(code: str, name: str, at: Mapping[str, float], entry_types: tuple[str, ...]) -> Stage:
+def _ingest_stage(code: str, at: Mapping[str, float], entry_types: tuple[str, ...]) -> Stage:
     passed = next((at[what] for what in entry_types if what in at), None)
     if passed is None:
-        return Stage(code, name, StageStatus.AHEAD, "not yet", None)
-    return Stage(code, name, StageStatus.PASSED, format_duration(passed), passed)
+        return Stage(code, StageStatus.AHEAD, "not yet", None)
+    return Stage(code, StageStatus.PASSED, format_duration(passed), passed)
 
 
 def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
     if receipt["state"] == "closed":
         summary = "closed" if closed is None else format_duration(closed)
-        return Stage(
-            "B4", "Prove", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed
-        )
+        return Stage("B4", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed)
     if dead:
-        return Stage("B4", "Prove", StageStatus.STOPPED, f"{dead} dead", None)
+        return Stage("B4", StageStatus.STOPPED, f"{dead} dead", None)
     if not receipt["deliveries"]:
-        return Stage("B4", "Prove", StageStatus.AHEAD, "nothing sent", None)
+        return Stage("B4", StageStatus.AHEAD, "nothing sent", None)
     acked = sum(each["status"] == "delivered" for each in receipt["deliveries"])
-    return Stage("B4", "Prove", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count']} acked", None)
+    return Stage("B4", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count']} acked", None)
 
 
 def is_complete(receipt: Json) -> bool:

@@ -80,6 +80,7 @@ class Alert:
     state: StatusBadge
     label: str
     url: str
+    is_outage: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,7 +235,7 @@ def _alerts(signals: SignalsShown) -> list[Alert]:
     candidates.append((oldest, f"{OLDEST}: {format_seconds(oldest.seconds)}", _oldest_url(signals) or "#oldest"))
     candidates += [(each, _describe_inflow(each), _dead_letters_url(each)) for each in signals.dead_letter_inflow.data]
     return [
-        Alert(_state(verdict), label, url)
+        Alert(_state(verdict), label, url, is_outage=each is customers and verdict == "page")
         for verdict in ("page", "warn")
         for each, label, url in candidates
         if each.verdict == verdict

@@ -23,7 +23,7 @@ async def export(visit: Visit) -> Response:
     except ProblemError as rejection:
         if rejection.problem.code is not ErrorCode.BAD_FILTER:
             raise
-        return await _form(visit, {"": "Check the dates. The end of the period must be after its start."})
+        return await _form(visit, {"until": "Check the dates. The end of the period must be after its start."})
 
 
 async def _form(visit: Visit, errors: dict[str, str] | None = None) -> Response:
