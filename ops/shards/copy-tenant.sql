@@ -78,6 +78,12 @@ copy (select * from schemas where tenant = :'tenant') to stdout;
 copy (select * from event_types where tenant = :'tenant') to stdout;
 \echo '\\.'
 
+-- A deferred trigger opens a period for each disabled endpoint. Mark those that a person also wants to stay disabled.
+\echo 'set constraints endpoints_copied_disabled immediate;'
+select format('update disabled_periods set is_confirmed = true, rules_versions = ''empty'' where endpoint_id = %L;', e.id)
+from endpoints e join disabled_periods p on p.endpoint_id = e.id
+where e.tenant = :'tenant' and e.removed_at is null and p.enabled_at is null and p.is_confirmed;
+
 select 'do $check$ begin if exists (select from secrets s where not exists (
     select from key_marks m where m.key_id = s.key_id and m.retired_at is null)) then
     raise exception ''a secret is encrypted with a key that this database does not know: give its processes the same RELAY_SECRET_KEYS'';

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig, EndpointState
 from relay.store.db.database import Connection, Database
 from relay.store.journal.append import Journal, StaleSnapshot
 from tests.docs.tree import ROOT
@@ -117,3 +117,11 @@ async def test_disabled_endpoint_starts_a_period_on_the_new_shard(source, target
     await source.sql("update endpoints set status = 'disabled', status_reason = 'HTTP 410' where name = 'ledger'")
     await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
     assert await target.value("select cause from disabled_periods where enabled_at is null") == "gone"
+    assert await target.count_rows("disabled_periods where is_confirmed") == 0
+
+
+async def test_endpoint_that_a_person_also_disabled_stays_out_of_recoveries(source, target, database_dsn, target_dsn):
+    endpoint = await source.value("update endpoints set status = 'disabled' where name = 'ledger' returning id")
+    await source.endpoints.set_state(TENANT, endpoint, EndpointState.DISABLED)
+    await asyncio.to_thread(copy_tenant, database_dsn, target_dsn)
+    assert await target.value("select is_confirmed and isempty(rules_versions) from disabled_periods")
