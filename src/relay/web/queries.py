@@ -36,8 +36,10 @@ def reject_ignored_tenant(query: bytes, caller: Caller, header: str) -> None:
     """Raise `ProblemError` (`bad_filter`) if a write would go to a different tenant than `?tenant=` names.
 
     `header` is the value of `Relay-Tenant`, or empty. A caller that has only one tenant cannot mean another, so its URL
-    can have any parameters.
+    can have any parameters. So can a source's, because a vendor may add its own.
     """
+    if caller.actor.startswith("source:"):
+        return
     can_switch = caller.actors_tenant == caller.organization or Scope.OPERATOR in caller.scopes
     if can_switch and set(parse_qs(query.decode("latin-1")).get("tenant", ())) - {caller.tenant, header}:
         raise reject(ErrorCode.BAD_FILTER, "This operation has no `tenant` parameter. Use the Relay-Tenant header.")

@@ -12,6 +12,9 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import scan_page
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.listing import NEWEST, OLDEST
+from relay.web.auth.caller import Caller
+from relay.web.problems import ProblemError
+from relay.web.queries import reject_ignored_tenant
 from tests.api.database import async_fixture
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
@@ -141,3 +144,13 @@ async def test_write_does_not_ignore_the_tenant_parameter(harness, organization,
 async def test_sender_with_one_tenant_can_have_any_parameters(harness):
     harness.default_headers[:] = [bearer((await harness.credentials.key("admin")).secret)]
     assert (await harness.send("POST", "/v1/events?tenant=shop-7", {"type": "a"})).status == 202
+
+
+def test_organizations_source_can_have_any_parameters():
+    def send(actor):
+        caller = Caller("acct_acme", "vendor", actor, frozenset(), organization="acct_acme")
+        reject_ignored_tenant(b"tenant=shop-7", caller, "")
+
+    send("source:vendor")
+    with pytest.raises(ProblemError):
+        send("key:backend")
