@@ -562,6 +562,11 @@ async def test_reachable_endpoint_is_probed_without_sending_data(database: Datab
     assert (listener.connections, listener.received) == (1, b"")
 
 
+async def test_nothing_to_probe_names_the_option_for_customers(database):
+    (found,) = await diagnose_receivers(database, read({}), None)
+    assert (found.level, "--endpoint" in found.text) == (Level.OK, True)
+
+
 async def test_chat_endpoint_probes_its_platform(database: Database) -> None:
     async with listening() as (listener, port):
         bases = {"RELAY_TELEGRAM_URL": f"http://{LOOPBACK}:{port}", "RELAY_DISCORD_URL": f"http://{LOOPBACK}:1/api"}

@@ -88,6 +88,7 @@ def test_organization_sees_totals_with_its_customers_and_json_keeps_its_own():
     }
     shown = lines(own, totals)
     assert numbers(shown[1]) == [458, 38, 32]
+    assert "\\" not in "".join(shown)
     assert [numbers(line)[0] for line in shown if line.startswith(OLDEST)] == [55]
     (view,) = poll(httpx.Response(200, json=own), totals=totals)
     assert view.document()["signals"]["oldest_open_receipt"] == EXAMPLE["oldest_open_receipt"]

@@ -32,6 +32,8 @@ async def test_search_opens_a_customers_receipt_and_stays_in_the_customer(visito
     async with page.expect_navigation():
         await page.locator("main form button").last.click()
     await expect(page.locator(".tenant")).to_contain_text("Globex")
+    await page.set_viewport_size({"width": 390, "height": 844})
+    await expect(page.locator(".events").get_by_text("order-7")).to_be_visible()
 
 
 @pytest.mark.slow

@@ -48,7 +48,7 @@ class SignalsView:
             if customers := self.values.get("customers"):
                 yield _customers(customers)
             if self.totals:
-                yield _backlog(self.totals)
+                yield from _backlog(self.totals)
             yield from _table(*((self.totals or self.values)[name] for name in _SIGNAL_NAMES))
         yield escaped_text("")
 
@@ -83,14 +83,14 @@ def _customers(customers: Json) -> RenderableType:
     return escaped_text(f"{story.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 
-def _backlog(totals: Json) -> RenderableType:
+def _backlog(totals: Json) -> Iterator[RenderableType]:
     depth = totals["depth"]
     pending, dead = (f"{depth[name]:,}{'+' * (depth[name] >= depth['counted_up_to'])}" for name in ("pending", "dead"))
     new = sum(totals["customers"]["new_dead_letters"].values())
-    return escaped_text(
-        f"Including customers: {pending} pending, {dead} dead, {totals['open_breaker_count']:,} open circuit breakers\n"
-        f"Customers' dead letters in 15 min, not counted below: {new:,}"
+    yield escaped_text(
+        f"Including customers: {pending} pending, {dead} dead, {totals['open_breaker_count']:,} open circuit breakers"
     )
+    yield escaped_text(f"Customers' dead letters in 15 min, not counted below: {new:,}")
 
 
 def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
