@@ -4,6 +4,7 @@ import shlex
 
 import pytest
 
+from tests.cli.conftest import run_on_terminal
 from tests.support.doc_blocks import block
 
 pytestmark = pytest.mark.slow
@@ -20,3 +21,10 @@ def test_documented_commands_finish_and_can_be_shown_again(relay, shell):
 @pytest.mark.parametrize("arguments", ["", "--dry-run", "--since 1h --cancel rcv_1"])
 def test_missing_or_conflicting_options_are_rejected(shell, arguments):
     assert shell.run("recover", *arguments.split()).returncode == 2
+
+
+def test_summary_names_the_next_commands(relay, shell):
+    shell.run_json("endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "left", "--type", "left")
+    shell.run_json("endpoints", "disable", "left")
+    output = run_on_terminal(shell, "recover", "--since", "1h", "--endpoint", "left")
+    assert ("relay top" in output, "relay endpoints list" in output) == (True, True)

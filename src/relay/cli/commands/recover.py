@@ -100,15 +100,24 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         streams.document(recovery)
         return
     endpoints = recovery["endpoints"]
+    queued = "would be queued" if recovery["dry_run"] else "queued"
     shown = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
-        "deliveries": "{count:,} queued: {redriven:,} failed, {replayed:,} skipped".format_map(recovery),
-        "endpoints": "{recovered:,} of {found:,} recovered, {enabled:,} re-enabled, {probed:,} probed".format_map(
+        "deliveries": "{count:,} {queued}: {redriven:,} failed, {replayed:,} skipped".format(queued=queued, **recovery),
+        "endpoints": "{recovered:,} of {found:,} processed, {enabled:,} re-enabled, {probed:,} probed".format_map(
             endpoints
         ),
         "since": recovery["since"],
         "id": recovery["id"],
     }
     show(streams, key_values(shown.items()))
+    streams.note(
+        "A recovery only queues deliveries. Those that are already queued are not counted, and are sent too. "
+        "To see whether they arrive, run `relay top`."
+    )
     if endpoints["left_alone"]:
-        streams.note(f"Endpoints left alone because a person or a 410 stopped them: {endpoints['left_alone']:,}.")
+        streams.note(
+            f"Endpoints left alone because a person or a 410 stopped them: {endpoints['left_alone']:,}. "
+            f"They are paused or disabled in `{suggest('endpoints', 'list')}` (--tenant '*' includes customers). "
+            "After you resume one, recover again. If a person disabled it, also start a replay."
+        )
