@@ -2,7 +2,8 @@
 
 import re
 from dataclasses import dataclass, replace
-from urllib.parse import urlencode
+from html import unescape
+from urllib.parse import parse_qsl, urlencode
 
 import pytest
 
@@ -13,7 +14,10 @@ from relay.portal import create_portal, wording
 from relay.portal.app import PAGES
 from relay.services.receipts.models import DeliveryShown
 from tests.api.harness import JSON, attempt_record
+from tests.api.v1.test_disabled_periods import disable
 from tests.api.v1.test_recoveries import finish
+from tests.api.v1.test_replays import finish as finish_replay
+from tests.api.v1.test_replays import pending
 from tests.console.harness import FORM, Page
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -352,3 +356,26 @@ async def test_catch_up_enables_the_endpoint_and_sends_what_it_missed(harness, o
 
     shown = await finish(harness, "/v1" + started.location.removeprefix(BASE))
     assert (shown["redriven"], shown["replayed"], shown["endpoints"]["enabled"]) == (2, 1, 1)
+
+
+async def test_manual_disabling_leads_to_the_replays_that_send_what_was_missed(harness, organization):
+    token = (await new_session(organization))["token"]
+    organization.act_in("ada")
+    endpoint = await harness.create(when_disabled="skip")
+    ada = Customer(create_portal(harness.api.state.deps), token, {})
+    path = f"{BASE}/endpoints/{endpoint['id']}"
+    missed = [await disable(harness, endpoint, "manual"), await harness.post_event()]
+    markup = (await ada.open("GET", path)).markup
+    assert ('id="turned-off"' in markup, f"{path}/recover" in markup) == (True, False)
+    assert "Disabled" in (await ada.open("GET", f"{BASE}/deliveries")).text
+
+    for action in ("resume", "recover"):
+        page = await ada.open("GET", (await ada.open("POST", f"{path}/{action}")).location)
+        links = [unescape(each) for each in re.findall(r'data-replay href="([^"]+)', page.markup)]
+        assert len(links) == 2
+    for link in links:
+        fields = dict(parse_qsl(link.partition("?")[2]))
+        assert fields["since"] in (await ada.open("GET", link)).markup
+        await ada.open("POST", f"{path}/replay", **fields)
+        await finish_replay(harness)
+    assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}

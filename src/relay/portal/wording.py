@@ -39,12 +39,7 @@ NOTICES = {
 _ENDPOINT_STATES = {
     "active": Status("Active", "good"),
     "paused": Status("Paused", "warn", "This endpoint is paused. New events wait until you resume it."),
-    "disabled": Status(
-        "Disabled",
-        "bad",
-        "This endpoint is disabled and receives nothing. That happens when it keeps failing or responds with 410 Gone. "
-        "Once it works, choose Catch up to re-enable it and get the events that it missed.",
-    ),
+    "disabled": Status("Disabled", "bad", "This endpoint is disabled and receives nothing until you re-enable it."),
 }
 
 
@@ -88,7 +83,7 @@ _FIELD_PROBLEMS = {
     "description": "Use a shorter description, without control characters.",
     "event_types": "Enter up to 100 event types, such as invoice.paid, or patterns, such as invoice.*.",
     "headers": "Write each header once, as Name: value. Host, Content-Type and the signature headers cannot be set.",
-    "since": "Choose a date and time.",
+    "since": "Choose a date and time in the past.",
     "until": "Choose a time after the start.",
 }
 

@@ -2,6 +2,7 @@
 
 import os
 from contextlib import suppress
+from datetime import timedelta
 
 import asyncpg
 import pytest
@@ -91,10 +92,17 @@ async def test_recovery_sends_exactly_what_the_outage_cost(harness):
     await assert_consistent(harness.dsn)
 
 
+async def test_future_since_is_rejected(harness):
+    reply = await harness.send("POST", PATH, {"since": "2999-01-01"})
+    assert (reply.status, reply.json()["errors"][0]["pointer"]) == (422, "/since")
+    assert await harness.count("recoveries") == 0
+
+
 async def test_since_excludes_earlier_dead_letters_and_skipped_events(harness):
     await outage(harness)
     await harness.sql("select pg_sleep(0.002)")
-    assert (await recover(harness, since="2999-01-01"))["count"] == 0
+    skewed = harness.api.state.deps.runtime.now() + timedelta(seconds=30)
+    assert (await recover(harness, since=skewed.isoformat()))["count"] == 0
     assert (await recover(harness))["count"] == 2
 
 

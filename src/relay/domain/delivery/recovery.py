@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import StrEnum
 from uuid import UUID
 
 from relay.domain.delivery.replay import ReplayStatus
+
+MAX_CLOCK_SKEW = timedelta(minutes=1)
+"""How far in the future a recovery's `since` may be."""
 
 
 class RecoveryScope(StrEnum):
@@ -72,6 +75,17 @@ class Recovery:
     created_at: datetime
     finished_at: datetime | None
     last_error: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class ManualDisabling:
+    """The periods in which a person kept an endpoint disabled. Only a replay sends the events that they skipped.
+
+    `skipped_since` is the start of the first such period that skipped events instead of holding them.
+    """
+
+    is_current: bool
+    skipped_since: datetime | None
 
 
 def may_enable(cause: str | None, *, is_named: bool) -> bool:

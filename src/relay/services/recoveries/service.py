@@ -6,9 +6,9 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.portal import PortalQuota
-from relay.domain.delivery.recovery import Recovery, RecoveryScope, RecoverySpec
+from relay.domain.delivery.recovery import MAX_CLOCK_SKEW, ManualDisabling, Recovery, RecoveryScope, RecoverySpec
 from relay.services.context import Context, command, query
-from relay.services.parsing import not_found
+from relay.services.parsing import invalid_field, not_found
 from relay.services.recoveries.models import RecoveryNew, RecoveryShown
 from relay.store.db.errors import NoSuchTenant
 from relay.store.recoveries.jobs import MAX_RUNNING
@@ -19,6 +19,9 @@ RECENT = 20
 
 @command(portal=True)
 async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = None) -> RecoveryShown:
+    now = ctx.deps.runtime.now()
+    if new.since > now + MAX_CLOCK_SKEW:
+        raise invalid_field("since", "This time is in the future. Use a time before the outage began.")
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     resolved = await ctx.resolve_tenants(tenants)
     if isinstance(resolved, str):
@@ -29,7 +32,7 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
     if new.endpoint is not None:
         tenant, endpoint_id = await _find_endpoint(ctx, tenant, scope, new.endpoint)
         scope = RecoveryScope.TENANT
-    since = min(max(new.since, ids.EPOCH), ctx.deps.runtime.now())
+    since = min(max(new.since, ids.EPOCH), now)
     spec = RecoverySpec(tenant, scope, endpoint_id, since, new.dry_run)
     try:
         recovery = await ctx.deps.recoveries.create(ctx.new_id(), spec, ctx.author)
@@ -55,6 +58,11 @@ async def get_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
 async def cancel_recovery(ctx: Context, recovery_id: UUID) -> RecoveryShown:
     await ctx.deps.recoveries.cancel(await _load(ctx, recovery_id), ctx.author)
     return RecoveryShown.of(await _load(ctx, recovery_id))
+
+
+@query(portal=True)
+async def get_manual_disabling(ctx: Context, endpoint_id: UUID) -> ManualDisabling:
+    return await ctx.deps.recoveries.manual_disabling(ctx.tenant, endpoint_id)
 
 
 def _visible_scope(ctx: Context) -> RecoveryScope:

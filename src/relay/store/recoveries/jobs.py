@@ -14,7 +14,7 @@ import msgspec
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
-from relay.domain.delivery.recovery import Recovery, RecoveryCounts, RecoveryScope, RecoverySpec
+from relay.domain.delivery.recovery import ManualDisabling, Recovery, RecoveryCounts, RecoveryScope, RecoverySpec
 from relay.domain.delivery.replay import ReplayStatus
 from relay.store.auth import audit
 from relay.store.db import statements
@@ -43,6 +43,11 @@ class RecoveryStore:
                 statements.text("find_recovered_endpoint"), tenant, scope, endpoint_id, name
             )
         return None if row is None else (row["tenant"], row["id"])
+
+    async def manual_disabling(self, tenant: str, endpoint_id: UUID) -> ManualDisabling:
+        async with self._database.connection() as connection:
+            (row,) = await connection.fetch(statements.text("manual_disabling"), tenant, endpoint_id)
+        return ManualDisabling(row["is_current"], row["skipped_since"])
 
     async def create(self, recovery_id: UUID, spec: RecoverySpec, author: AuditActor) -> Recovery | None:
         """Start a recovery. Return None if the tenant already has `MAX_RUNNING`. Can raise `NoSuchTenant`."""

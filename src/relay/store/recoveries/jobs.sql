@@ -45,6 +45,14 @@ from recoveries c where c.id = $3 and is_in_scope(c.tenant, $1, $2) and (c.scope
 select c.*, null::text as task_error from recoveries c
 where c.tenant = $1 and (c.scope <> 'installation' or c.scope = $2) order by c.created_at desc limit $3;
 
+-- name: manual_disabling
+-- parameters: tenant, endpoint
+-- index: disabled_periods_pkey
+select bool_or(p.enabled_at is null) is true as is_current, min(p.disabled_at) filter (where p.skips) as skipped_since
+from disabled_periods p
+where p.endpoint_id = $2 and (p.cause = 'manual' or p.is_confirmed)
+  and (select e.tenant from endpoints e where e.id = $2) = $1;
+
 -- name: cancel_recovery
 -- parameters: tenant, id
 -- index: recoveries_pkey or recoveries_running or recoveries_of_tenant

@@ -21,7 +21,7 @@ from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_filter
 from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
-from relay.services.recoveries.service import recent_recoveries
+from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
 from relay.services.replays.service import list_replays
 from relay.ui.snippets import snippets
 
@@ -56,6 +56,8 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         previews=await payload_previews(visit, rows),
         health=await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT)),
         is_outage=endpoint.health == "failing" and await is_outage(visit.client),
+        manual=await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT)),
+        was_resumed=visit.query("notice") == "resumed",
         recoveries=await recent_recoveries(visit.client),
         running=[each for each in replays.data if each.status == "running"],
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],

@@ -13,13 +13,16 @@ from relay.portal.wording import form_errors
 from relay.services.endpoints.service import get_endpoint
 from relay.services.parsing import not_found, parse_body
 from relay.services.recoveries.models import RecoveryNew
-from relay.services.recoveries.service import cancel_recovery, create_recovery, get_recovery
+from relay.services.recoveries.service import cancel_recovery, create_recovery, get_manual_disabling, get_recovery
 from relay.web.problems import ProblemError
 
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     endpoint = await current_endpoint(visit)
-    return visit.render("recoveries/form.html", errors, endpoint=endpoint, since=visit.form.get("since", ""))
+    manual = await get_manual_disabling(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.render(
+        "recoveries/form.html", errors, endpoint=endpoint, manual=manual, since=visit.form.get("since", "")
+    )
 
 
 async def start(visit: Visit) -> Response:
@@ -36,8 +39,10 @@ async def show(visit: Visit) -> Response:
     recovery = await get_recovery(visit.client, visit.path_id(ids.RECOVERY))
     if recovery.endpoint_id is None:
         raise not_found("recovery")
-    endpoint = await get_endpoint(visit.client, ids.parse(ids.ENDPOINT, recovery.endpoint_id))
-    return visit.render("recoveries/progress.html", recovery=recovery, endpoint=endpoint.value)
+    endpoint_id = ids.parse(ids.ENDPOINT, recovery.endpoint_id)
+    endpoint = await get_endpoint(visit.client, endpoint_id)
+    manual = await get_manual_disabling(visit.client, endpoint_id)
+    return visit.render("recoveries/progress.html", recovery=recovery, endpoint=endpoint.value, manual=manual)
 
 
 async def cancel(visit: Visit) -> Response:

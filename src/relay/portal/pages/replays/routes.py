@@ -1,4 +1,4 @@
-"""Replay the events that an endpoint was never sent, and watch or cancel the replay."""
+"""Replay the events that an endpoint was never sent or that failed, and watch or cancel the replay."""
 
 from __future__ import annotations
 
@@ -23,12 +23,14 @@ _DEFAULT_PERIOD = timedelta(days=7)
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     since = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
-    values = {"since": since.replace("+00:00", ":00Z"), "until": "", **visit.form}
+    since = visit.query("since") or since.replace("+00:00", ":00Z")
+    values = {"mode": visit.query("mode"), "since": since, "until": "", **visit.form}
     return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
 
 async def start(visit: Visit) -> Response:
-    body = {"mode": ReplayMode.MISSING, "since": visit.form.get("since"), "until": visit.form.get("until") or None}
+    mode = ReplayMode.FAILED if visit.form.get("mode") == ReplayMode.FAILED else ReplayMode.MISSING
+    body = {"mode": mode, "since": visit.form.get("since"), "until": visit.form.get("until") or None}
     try:
         replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), parse_body(ReplayNew, body))
     except ProblemError as rejection:
