@@ -24,6 +24,7 @@ MAX_ECHOED_CHARACTERS = 40
 _MAX_UNIX_MS = 253_402_300_799_999
 
 _RESOURCES = {
+    ids.RECOVERY: "recovery",
     ids.ENDPOINT: "endpoint",
     ids.RECEIPT: "receipt",
     ids.REPLAY: "replay",
