@@ -206,7 +206,8 @@ def test_alembic_creates_tables_and_then_proposes_no_change(db, engine, dialect)
 
 @pytest.mark.slow
 def test_version_2_0():
-    environment = os.environ | {"PYTHONPATH": str(downloaded("sqlalchemy"))}
+    # With an inherited --basetemp, the inner run would clean up the outer one.
+    environment = os.environ | {"PYTHONPATH": str(downloaded("sqlalchemy")), "PYTEST_ADDOPTS": ""}
     for arguments in (
         ["-c", "import sqlalchemy; assert sqlalchemy.__version__.startswith('2.0.')"],
         ["-m", "pytest", __file__, "-m", "not slow", "-p", "no:cacheprovider"],

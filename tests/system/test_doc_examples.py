@@ -115,7 +115,7 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.create_dead_letter()
     if re.search(CUSTOMER_COMMAND, example):
         resources.customer(exists="tenants" not in created_kinds)
-    if re.search(r"/(?:receive|ack|nack|extend) ", example):
+    if re.search(r"/(?:receive|ack|nack|extend|release) ", example):
         resources.create_pull_endpoint()
     if "rpl_" in example:
         resources.create_replay()
