@@ -24,13 +24,14 @@ MAX_ECHOED_CHARACTERS = 40
 _MAX_UNIX_MS = 253_402_300_799_999
 
 _RESOURCES = {
-    ids.RECOVERY: "recovery",
     ids.ENDPOINT: "endpoint",
     ids.RECEIPT: "receipt",
     ids.REPLAY: "replay",
     ids.KEY: "key",
     ids.SOURCE: "source",
     ids.ERASURE: "erasure",
+    ids.RECOVERY: "recovery",
+    ids.BULK_JOB: "job",
 }
 
 # Replacements for pydantic messages that use Python's terms instead of JSON's.
