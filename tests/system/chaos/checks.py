@@ -151,8 +151,8 @@ def _final_receipts(world, customer):
     receipts = {row["receipt_id"]: row for row in world.rows(customer, "receipts")}
 
     def unfinished():
-        stale = [row for each in receipts.values() for row in each["deliveries"] if row["status"] in UNFINISHED]
-        for receipt in {row["receipt_id"] for row in stale}:
+        stale = [each for each in receipts.values() if any(row["status"] in UNFINISHED for row in each["deliveries"])]
+        for receipt in [each["receipt_id"] for each in stale]:
             receipts[receipt] = world.call(customer, "GET", f"receipts/{receipt}")
         return stale
 
