@@ -14,6 +14,7 @@ from benchmarks.pages import get_page, sign_in
 from benchmarks.receivers import Receivers
 from benchmarks.seed import history
 from benchmarks.seed.customers import ORGANIZATION, add_customers, customer_id
+from relay.store.auth.small_organizations import MAX_CUSTOMERS
 
 CASES = {"few": {"failing": 1_000}, "all": {"failing": 100_000}}
 
@@ -31,11 +32,11 @@ async def measure(relay: Deployment, *, failing: int) -> Figures:
     await _fill(relay, relay.count(failing))
     relay.start_dispatcher()
     await relay.wait_until_ready()
-    await asyncio.sleep(relay.seconds(30))  # The dispatcher takes its first measurements.
+    figures = await _first_measurement(relay)
     key = await relay.call("POST", "/v1/keys", {"name": "support", "scopes": ["admin"], "tenant": ORGANIZATION})
     session = await sign_in(relay, key["secret"])
     # The signals of a read that takes under 200 ms are cached for under 4 seconds.
-    figures = await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
+    figures |= await _time_page(relay, "uncached overview", "/console/", session, pause=relay.seconds(4))
     figures |= await _time_page(relay, "overview", "/console/", session)
     figures |= await _search(relay, session)
     figures |= await _age_of_totals(relay, relay.count(failing))
@@ -50,6 +51,17 @@ async def _fill(relay: Deployment, failing: int) -> None:
     blocked = [row["id"] for row in await relay.sql.fetch(_OPEN_BREAKERS, customer_id(1), customer_id(failing))]
     await history.events(relay.sql, history.days_ago(1), 2 * failing, endpoints=blocked, pending=True)
     await history.finish(relay.monitor)
+
+
+async def _first_measurement(relay: Deployment) -> Figures:
+    """Wait until the dispatcher has stored the totals, which it does only for a large organization."""
+    started = time.monotonic()
+    async with asyncio.timeout(300):
+        while relay.count(100_000) > MAX_CUSTOMERS:
+            if await relay.sql.fetch("select from customer_totals"):
+                break
+            await asyncio.sleep(0.5)
+    return {"first measurement of the totals, s": time.monotonic() - started}
 
 
 async def _search(relay: Deployment, session: Mapping[str, str]) -> Figures:
