@@ -24,4 +24,5 @@ def start_counting() -> None:
 
 
 start_counting()
-os.register_at_fork(after_in_child=start_counting)
+# Pause across a fork, or the child would overwrite its parent's count until it has a file of its own.
+os.register_at_fork(before=lambda: sys.settrace(None), after_in_parent=start_counting, after_in_child=start_counting)
