@@ -78,7 +78,7 @@ copy (select * from schemas where tenant = :'tenant') to stdout;
 copy (select * from event_types where tenant = :'tenant') to stdout;
 \echo '\\.'
 
--- A deferred trigger opens a period for each disabled endpoint. Mark those that a person also wants to stay disabled.
+-- A deferred trigger opens a period for each disabled endpoint. Mark those that a user also wants to stay disabled.
 \echo 'set constraints endpoints_copied_disabled immediate;'
 select format('update disabled_periods set is_confirmed = true, rules_versions = ''empty'' where endpoint_id = %L;', e.id)
 from endpoints e join disabled_periods p on p.endpoint_id = e.id

@@ -117,7 +117,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
     )
     if endpoints["left_alone"]:
         streams.note(
-            f"Endpoints left alone because a person or a 410 stopped them: {endpoints['left_alone']:,}. "
+            f"Endpoints left alone because a user or a 410 stopped them: {endpoints['left_alone']:,}. "
             f"They are paused or disabled in `{suggest('endpoints', 'list')}` (--tenant '*' includes customers). "
-            "After you resume one, recover again. If a person disabled it, also start a replay."
+            "After you resume one, recover again. If a user disabled it, also start a replay."
         )

@@ -79,7 +79,7 @@ class Recovery:
 
 @dataclass(frozen=True, slots=True)
 class ManualDisabling:
-    """The periods in which a person kept an endpoint disabled. Only a replay sends the events that they skipped.
+    """The periods in which a user kept an endpoint disabled. Only a replay sends the events that they skipped.
 
     `skipped_since` is the start of the first such period that skipped events instead of holding them.
     """

@@ -49,7 +49,7 @@ class RecoveredEndpoints(BaseModel):
 
     found: int = Field(description="Endpoints that were stopped or blocked, or had missed events.")
     recovered: int = Field(description="Those whose missed events are all queued.")
-    left_alone: int = Field(description="Those that a person paused, disabled or removed, or that returned 410.")
+    left_alone: int = Field(description="Those that a user paused, disabled or removed, or that returned 410.")
     incomplete: int = Field(description="Those that Relay disabled again, or whose steps failed for two minutes.")
     enabled: int = Field(description="Those that the recovery re-enabled.")
     probed: int = Field(description="Those whose open circuit breaker was asked to probe at once.")

@@ -100,7 +100,7 @@ where (d.status = 'dead' and d.dead_at >= $3 and d.discarded_at is null
   and coalesce(d.redriven_at < $4, true)
   -- It has never succeeded.
   and not exists (select from past_generations g where g.delivery_id = d.id and g.acked_at is not null offset 0)
-  -- A person did not give it up by disabling the endpoint.
+  -- A user did not give it up by disabling the endpoint.
   and (d.dead_reason is distinct from 'endpoint_disabled' or not exists (
       select from disabled_periods p
       where p.endpoint_id = d.endpoint_id and p.cause = 'manual'

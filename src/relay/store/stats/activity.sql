@@ -11,7 +11,7 @@ select array(
 -- parameters: organizations text[], window seconds integer[] in ascending order
 -- index: tenants_of_parent, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, disabled_periods_open or disabled_periods_pkey
 -- A customer is represented by the endpoint that began to fail last, or else by the one that responded last. Endpoints
--- that a person has stopped do not count.
+-- that a user has stopped do not count.
 select o.id, ($2::integer[])[c.windows_passed + 1] as window_seconds, c.is_failing, c.last_error, count(*) as customers
 from unnest($1::text[]) as o (id)
 cross join lateral (
