@@ -110,6 +110,14 @@ def test_import_copies_the_configuration_and_its_ids(source, organization):
     assert configuration(organization) == configuration(source)
 
 
+def test_strict_fails_while_an_endpoint_is_paused(source, organization):
+    source.api.patch(f"{ENDPOINT}/headers", json={"headers": {"Authorization": "Bearer hidden"}})
+    run_import(source, organization, "--strict", "--dry-run", code=1)
+    run_import(source, organization, "--strict", code=1)
+    organization.api.patch(ENDPOINT, json={"disabled": False})
+    run_import(source, organization, "--strict")
+
+
 @pytest.mark.slow
 def test_later_imports_copy_changes_but_keep_newer_edits(source, organization):
     operator = {"RELAY_API_KEY": organization.server.operator_key}

@@ -45,6 +45,11 @@ def active_urls(organization, application="/app/ada"):
     return sorted(each["url"] for each in endpoints if not each["disabled"])
 
 
+def pause(organization):
+    endpoint = native_endpoint(organization)["id"]
+    organization.native.post(f"/endpoints/{endpoint}/pause", headers={"relay-tenant": "ada"}).raise_for_status()
+
+
 def test_only_the_current_urls_receive_events(source, organization, receiver):
     ada, bob = source.add_application(), source.add_application("bob")
     deleted, recreated, moved, rejected = (
@@ -85,18 +90,33 @@ def test_items_of_other_sources_and_of_relay_are_left_alone(source, organization
     assert (active_urls(organization), active_urls(organization, "/app/bob")) == ([f"{URL}/native"], [URL])
 
 
-@pytest.mark.parametrize(("subject", "active"), [("org_1", []), ("org_2", [URL])])
-def test_jwt_identifies_a_source_with_no_application_left(source, organization, subject, active):
-    def token(**claims):
-        return f"e30.{base64.urlsafe_b64encode(json.dumps(claims).encode()).decode().rstrip('=')}.x"
+def jwt(**claims):
+    return f"e30.{base64.urlsafe_b64encode(json.dumps(claims).encode()).decode().rstrip('=')}.x"
 
+
+@pytest.mark.parametrize(("sub", "iat", "state"), [("a", 1, "disabled"), ("a", 2, "paused"), ("b", 2, "active")])
+def test_token_identifies_a_source_with_no_application_left(source, organization, sub, iat, state):
     source.add_endpoint(ada := source.add_application())
-    source.token = token(sub="org_1", iat=1)
+    source.token = jwt(sub="a", iat=1)
     sync(source, organization)
     source.delete(ada)
-    source.token = token(sub=subject, iat=2)
+    source.token = jwt(sub=sub, iat=iat)
     sync(source, organization)
-    assert active_urls(organization) == active
+    assert native_endpoint(organization)["state"] == state
+
+
+def test_servers_with_one_url_and_subject_are_two_sources(source, organization):
+    other = Source()
+    source.token, other.token = jwt(sub="a", iat=1), jwt(sub="a", iat=2)
+    path = source.add_endpoint(source.add_application())
+    other.add_endpoint(bob := other.add_application("bob"))
+    sync(source, organization)
+    report = sync(other, organization)
+    assert (report["leftovers"], paths(report["problems"])) == ([], {path})
+    other.token = jwt(sub="a", iat=3)
+    for each in (source, other):
+        sync(each, organization)
+        assert active_urls(organization) == active_urls(organization, bob) == [URL]
 
 
 def test_copies_without_a_record_are_disabled_only_if_their_source_is_certain(source, organization):
@@ -260,13 +280,24 @@ def test_paused_endpoint_that_a_user_disables_stays_disabled(source, organizatio
         assert native_endpoint(organization)["state"] == "disabled"
 
 
-def test_import_does_not_end_the_pause_of_a_user(source, organization):
+@pytest.mark.parametrize("was_enabled", [False, True])
+def test_import_does_not_end_the_pause_of_a_user(source, organization, was_enabled):
     path = source.add_endpoint(source.add_application(), sensitive=["Authorization"])
     sync(source, organization)
     organization.api.patch(f"{path}/headers", json={"headers": {"Authorization": "Bearer x"}})
-    organization.api.patch(path, json={"disabled": False})
-    endpoint = native_endpoint(organization)["id"]
-    organization.native.post(f"/endpoints/{endpoint}/pause", headers={"relay-tenant": "ada"}).raise_for_status()
+    if was_enabled:
+        organization.api.patch(path, json={"disabled": False})
+    pause(organization)
+    assert (paths(sync(source, organization)["problems"]), active_urls(organization)) == ({path}, [])
+
+
+def test_pause_of_a_user_outlasts_an_overwrite_of_other_fields(source, organization):
+    path = source.add_endpoint(source.add_application(), transformation=TRANSFORMATION)
+    sync(source, organization)
+    pause(organization)
+    source.change(path, description="Changed")
+    sync(source, organization, overwrite=True)
+    source.change(path, transformation=None)
     assert (paths(sync(source, organization)["problems"]), active_urls(organization)) == ({path}, [])
 
 
@@ -315,6 +346,40 @@ def test_dry_run_predicts_the_endpoint_limit(source, organization):
     organization.native.patch("/tenants/ada", json={"limits": {"max_endpoints": 1}}).raise_for_status()
     _, second = source.add_endpoint(ada), source.add_endpoint(ada)
     assert paths(sync(source, organization)["problems"]) == {second}
+
+
+def test_leftovers_do_not_count_toward_the_endpoint_limit(source, organization):
+    current = source.add_endpoint(ada := source.add_application())
+    sync(source, organization)
+    organization.native.patch("/tenants/ada", json={"limits": {"max_endpoints": 1}}).raise_for_status()
+    for url in (f"{URL}/1", f"{URL}/2"):
+        source.delete(current)
+        current, excess = source.add_endpoint(ada, url=url), source.add_endpoint(ada)
+        assert (paths(sync(source, organization)["problems"]), active_urls(organization)) == ({excess}, [url])
+        source.delete(excess)
+    assert organization.api.post(f"{ada}/endpoint", json={"url": URL}).is_client_error
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+@pytest.mark.parametrize(("index", "field"), [(0, "description"), (1, "name"), (2, "description")])
+def test_resumed_import_tells_an_edit_from_its_own_write(source, organization, index, field, is_edited):
+    def lose_response(response):
+        if response.request.method == "PATCH":
+            raise CommandFailed("Interrupted")
+
+    source.add("/event-type", "a.b", name="a.b")
+    source.add_endpoint(source.add_application())
+    source.import_into(organization)
+    source.change(path := list(source.items)[index], **{field: "One"})
+    organization.api.event_hooks = {"response": [lose_response]}
+    with pytest.raises(CommandFailed):
+        source.import_into(organization)
+    organization.api.event_hooks = {}
+    if is_edited:
+        organization.api.patch(path, json={field: "Edited"}).raise_for_status()
+    source.change(path, **{field: "Two"})
+    sync(source, organization)
+    assert organization.api.get(path).json()[field] == ("Edited" if is_edited else "Two")
 
 
 def change_randomly(source, rng):
@@ -383,6 +448,17 @@ def test_random_histories_match_their_dry_runs_and_their_source(source, organiza
         for path in source.paths("/app"):
             item = source.items[path]
             assert organization.api.get(f"/app/{item['uid']}").json()["id"] == item["id"]
+
+
+def test_unreadable_transformation_pauses_until_a_user_enables(source, organization):
+    old = source.add_endpoint(ada := source.add_application())
+    sync(source, organization)
+    new = source.add_endpoint(ada)
+    source.responses = {f"{path}/transformation": httpx.Response(403) for path in (old, new)}
+    assert (paths(sync(source, organization)["problems"]), active_urls(organization)) == ({old, new}, [])
+    organization.api.patch(new, json={"disabled": False})
+    sync(source, organization)
+    assert active_urls(organization) == [URL]
 
 
 def test_unreadable_transformation_does_not_end_its_pause(source, organization):

@@ -38,7 +38,7 @@ def command() -> None:
 @click.option("--dry-run", is_flag=True, help="Show what would be copied, without changing anything.")
 @click.option("--overwrite", is_flag=True, help="Also replace items that were changed in Relay.")
 @click.option("--only-source", is_flag=True, help="Assume that every imported application came from this source.")
-@click.option("--strict", is_flag=True, help="Exit with 1 if any item was skipped.")
+@click.option("--strict", is_flag=True, help="Exit with 1 if any item was skipped or is left paused.")
 @json_option
 @click.pass_obj
 def import_svix(streams: Streams, /, url: str, strict: bool, **flags: bool) -> None:
@@ -66,8 +66,8 @@ def import_svix(streams: Streams, /, url: str, strict: bool, **flags: bool) -> N
     if not options.dry_run:
         streams.mark_done("the import finished")
     _show(importer.report, streams, dry_run=options.dry_run)
-    if strict and any(item.outcome == "skipped" for item in importer.report.problems):
-        raise CommandFailed("Some items were skipped. Resolve their problems, and import again.")
+    if strict and any(item.outcome == "skipped" or item.paused for item in importer.report.problems):
+        raise CommandFailed("Some items were skipped or paused. Resolve their problems, and import again.")
 
 
 async def _run_with_progress(importer: Importer, streams: Streams) -> None:

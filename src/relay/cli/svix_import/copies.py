@@ -37,6 +37,7 @@ class Copies:
     items: dict[str, Json] = field(default_factory=dict)
     records: dict[str, Json] = field(default_factory=dict)
     created: set[str] = field(default_factory=set)
+    _leftovers: Collection[str] = ()
     _taken_uids: set[str] = field(default_factory=set)
 
     def load(self, key: str = "id", **query: str) -> None:
@@ -61,6 +62,12 @@ class Copies:
             else:
                 self._taken_uids.add(copy["uid"])
 
+    def mark_leftovers(self, keys: Collection[str]) -> None:
+        """Record which endpoints were deleted in Svix. While disabled, they do not count toward the limit."""
+        self._leftovers = keys
+        for key in self.records:
+            self.record(key, {"leftover": key in keys or None})
+
     def check(self, wanted: Json) -> Json:
         """Raise `Rejected` if Relay would not store the item. Return its normalized fields."""
         if wanted.get("uid") in self._taken_uids:
@@ -72,12 +79,12 @@ class Copies:
 
     def is_protected(self, key: str) -> bool:
         """Return whether the copy has edits that the import must keep."""
-        return not self.options.overwrite and key in self.originals and self._has_edits(key)
+        return not self.options.overwrite and self._has_edits(key)
 
     def mark_in_sync(self, key: str) -> None:
         """Stop protecting the edits of a copy that matches its original, so that it follows later changes."""
         if key in self.records and self._has_edits(key):
-            self._send("PUT", f"/import{self.path_of(key)}", {"writing": False})
+            self._send("PUT", f"/import{self.path_of(key)}", {}, own=True)
 
     def require_unprotected(self, key: str, changed: Collection[str]) -> None:
         if changed and self.is_protected(key):
@@ -86,7 +93,7 @@ class Copies:
             )
 
     def create(self, key: str, wanted: Json) -> None:
-        if self.limit is not None and len(self.items) + len(self.created) >= self.limit:
+        if self.limit is not None and len(self.items) + len(self.created) - len(self._leftovers) >= self.limit:
             raise Rejected(f"Relay allows at most {self.limit:,} items at {self.path}. Remove one first.")
         body = wanted if self.kind == "event_types" else {**wanted, "importedId": key}
         self.check(body)
@@ -95,19 +102,15 @@ class Copies:
         self.records[key] = {}
 
     def write(self, key: str, method: str, path: str, body: Json) -> None:
-        """Change a copy. Its record says so first, so that an interrupted change is not taken for a user's edit."""
-        if not self.is_protected(key):
-            self.record(key, {"writing": True})
-        self._send(method, path, body)
+        """Change a copy. Unless it has edits to keep, the same request records the result as the import's own."""
+        self._send(method, f"/import{path}", body, own=key in self.records and not self.is_protected(key))
 
     def stop(self, key: str, *, disable: bool) -> None:
         """Pause or disable an endpoint."""
-        self.write(key, "POST", f"/import{self.path_of(key)}/stop", {"disable": disable})
+        self.write(key, "POST", f"{self.path_of(key)}/stop", {"disable": disable})
 
     def finish(self, key: str, **facts: object) -> None:
         """Record these facts about a copy, and give it the original's creation time."""
-        if self.records.get(key, {}).get("writing"):
-            facts["writing"] = False
         created_at = self.originals.get(key, {}).get("createdAt")
         if key in self.created or fields.is_later(self.items.get(key, {}).get("createdAt"), created_at):
             facts["createdAt"] = created_at
@@ -119,8 +122,8 @@ class Copies:
             self.records[key] |= changed
 
     def _has_edits(self, key: str) -> bool:
-        return fields.has_edits(self.items[key], self.records.get(key, {}), self.originals[key])
+        return fields.has_edits(self.items[key], self.records.get(key, {}), self.originals.get(key, {}))
 
-    def _send(self, method: str, path: str, body: Json) -> None:
+    def _send(self, method: str, path: str, body: Json, **query: bool) -> None:
         if not self.options.dry_run:
-            self.target.call(method, path, body)
+            self.target.call(method, path, body, **query)

@@ -21,6 +21,7 @@ _NO_PRIVATE_KEY = "Svix hides its private signing key. Rotate its secret to that
 _TRANSFORMED = (
     "Relay cannot run its transformation. Enable the endpoint once its receiver accepts the original message."
 )
+_UNREADABLE = "Svix denied access to its transformation. Check that it has none, then enable the endpoint."
 _TRANSFORMATION_PREFIX = "code-"
 _OTHER_KEY = "Relay signs with a different key than Svix. Check that the receiver has Relay's."
 _MOVED = "Its URL has a new origin. Set its hidden headers for that origin, then enable the endpoint."
@@ -129,13 +130,13 @@ class EndpointImport:
         changed = {name: value for name, value in changed.items() if name != "disabled"}
         if enable and self._state != "active":
             changed = {**changed, "disabled": False}
-        for write in [*writes, ("PATCH", f"/import{self._path}", changed)] if changed else writes:
+        for write in [*writes, ("PATCH", self._path, changed)] if changed else writes:
             self._copies.write(self.item.id, *write)
             self.item.outcome = "updated"
         if enable:
             self._state = "active"
         elif self._state == "disabled" and not self._wanted["disabled"]:
-            self._copies.write(self.item.id, "POST", f"/import{self._path}/stop", {"reopen": True})
+            self._copies.write(self.item.id, "POST", f"{self._path}/stop", {"reopen": True})
             self.item.outcome, self._state = "updated", "paused"
 
     def _normalize_url(self) -> None:
@@ -160,19 +161,19 @@ class EndpointImport:
         }
         if missing_key and missing_key.startswith(PUBLIC_PREFIX):
             gaps[missing_key] = _NO_PRIVATE_KEY
-        transformed = dict.fromkeys(self._transformation_gaps(), _TRANSFORMED)
+        transformed = self._transformation_gaps()
         self._gaps = {fields.digest(missing): explanation for missing, explanation in gaps.items()} | transformed
 
-    def _transformation_gaps(self) -> list[str]:
-        """Return the gap of an enabled transformation. If Svix denies access, a known one still counts."""
+    def _transformation_gaps(self) -> dict[str, str]:
+        """Return the gap of an enabled transformation. If Svix denies access, assume that there is one."""
         try:
             transformation = self._source.find(f"{self._path}/transformation")
         except Forbidden:
-            self.warnings.append("Svix denied access to its transformation. Check that it has none.")
-            return [gap for gap in self._known_gaps if gap.startswith(_TRANSFORMATION_PREFIX)]
+            known = [gap for gap in self._known_gaps if gap.startswith(_TRANSFORMATION_PREFIX)]
+            return dict.fromkeys(known or [f"{_TRANSFORMATION_PREFIX}unknown"], _UNREADABLE)
         if transformation.get("enabled") and transformation.get("code"):
-            return [_TRANSFORMATION_PREFIX + fields.digest(transformation["code"])]
-        return []
+            return {_TRANSFORMATION_PREFIX + fields.digest(transformation["code"]): _TRANSFORMED}
+        return {}
 
     def _has_changed_in_svix(self) -> bool:
         version = self._record.get("version") or self._record.get("writtenAt")

@@ -75,9 +75,9 @@ def is_narrower(wanted: Json, current: Json) -> bool:
 
 
 def has_edits(copy: Json, record: Json, original: Json) -> bool:
-    """Return whether the copy was changed after an import last wrote it, or after the original if none did."""
+    """Return whether a user paused the copy, or it is newer than the last import's write (or else the original)."""
     since = record.get("writtenAt") or original.get("updatedAt")
-    return not record.get("writing") and (not since or is_later(copy["updatedAt"], since))
+    return record.get("pausedByUser") or not since or is_later(copy["updatedAt"], since)
 
 
 def is_later(first: str | None, second: str | None) -> bool:

@@ -3,7 +3,8 @@
 An import compares each item with Relay's copy, which has the same id or name, and writes only what differs.
 
 A leftover is a copy whose original was deleted. It must come from this source, be missing from a complete list, and not
-be found by its id. Leftovers are disabled last, so an import that fails to read the source disables none.
+be found by its id. Leftover endpoints are disabled first, to make room for their replacements. Leftover applications
+are disabled last, once the whole source has been read.
 """
 
 from __future__ import annotations
@@ -19,15 +20,19 @@ from relay.cli.svix_import.client import PAGE_SIZE, Json, Rejected, SvixClient
 from relay.cli.svix_import.copies import Copies, Options
 from relay.cli.svix_import.endpoints import EndpointImport
 from relay.cli.svix_import.report import Item, Report
-from relay.cli.svix_import.sources import own_applications, source_label
+from relay.cli.svix_import.sources import own_applications, similar_applications, source_label
 from relay.store.catalog.event_types import MAX_EVENT_TYPES
 
 WORKERS = 4
 """The number of applications whose endpoints are copied at the same time."""
 
 _UNKNOWN_SOURCE = (
-    "This source does not have it, but it may come from another one, so it was left alone. If the organization has no "
-    "other source, import with --only-source to disable its endpoints."
+    "This source does not have it, but it may come from another one, so it is not a leftover. If the organization has "
+    "no other source, import with --only-source to disable its endpoints."
+)
+_SIMILAR_SOURCE = (
+    "Its application was deleted in Svix, or comes from another server with the same URL and JWT subject. Import from "
+    "that server again to resume the endpoint, or use --only-source to disable it."
 )
 
 
@@ -90,6 +95,8 @@ class Importer:
         labels = {key: record.get("source") for key, record in applications.records.items()}
         own = set(labels) if self.options.only_source else own_applications(label, applications.originals, labels)
         self.report.warnings += (Item("applications", key, reasons=[_UNKNOWN_SOURCE]) for key in labels.keys() - own)
+        if not own:
+            self._pause_similar(applications, similar_applications(label, labels))
         deleted = self._deleted(applications, own)
         applications.release_uids(own)
         for key in deleted:
@@ -101,6 +108,17 @@ class Importer:
             if others := sorted(endpoints.items.keys() - endpoints.records.keys()):
                 reasons.append(f"These were created in Relay, and were left alone: {', '.join(others)}.")
             self.report.leftovers.append(Item("applications", key, reasons=reasons))
+
+    def _pause_similar(self, applications: Copies, similar: Collection[str]) -> None:
+        """Pause possible leftovers. A new server looks like a known one with a new token and only new applications."""
+        for application in self._deleted(applications, similar):
+            endpoints = self._endpoints(applications, application, {})
+            for key, record in endpoints.records.items():
+                if record["state"] != "disabled":
+                    endpoints.stop(key, disable=False)
+                    item = Item("endpoints", key, application, endpoints.items[key]["url"], paused=True)
+                    item.skip(_SIMILAR_SOURCE)
+                    self.report.problems.append(item)
 
     def _copy(self, copies: Copies, key: str, read: Callable[[Json], Json], **facts: object) -> None:
         """Create or update an event type or an application."""
@@ -129,8 +147,7 @@ class Importer:
             reasons = [f"Its endpoints could not be listed. {rejection}"]
             self.report.problems.append(Item("applications", application, outcome="skipped", reasons=reasons))
             return
-        if deleted := self._deleted(endpoints, endpoints.records):
-            self._leftovers.append((application, endpoints, deleted))
+        self._disable(application, endpoints, self._deleted(endpoints, endpoints.records))
         endpoints.release_uids(endpoints.records)
         for key, original in originals.items():
             item = Item("endpoints", key, application, original["url"])
@@ -159,10 +176,10 @@ class Importer:
         return missing
 
     def _disable(self, application: str, endpoints: Copies, keys: Collection[str]) -> None:
+        endpoints.mark_leftovers(keys)
         for key in keys:
             item = Item("endpoints", key, application, endpoints.items[key]["url"])
             item.outcome = "unchanged" if endpoints.records[key]["state"] == "disabled" else "updated"
             item.reasons.append("It was deleted in Svix, so it is disabled.")
             endpoints.stop(key, disable=True)
-            endpoints.finish(key)
             self.report.leftovers.append(item)

@@ -3,6 +3,8 @@
 Organizations can share a URL, tokens rotate, and Svix's API does not name the organization. Application ids are unique,
 though. Each import therefore labels its applications, and an earlier label is the source's own if the source still has
 any application with that label.
+
+A JWT's subject names an organization only within one server, and every self-hosted server has the same default one.
 """
 
 from __future__ import annotations
@@ -16,13 +18,18 @@ from relay.cli.svix_import.fields import digest
 
 
 def source_label(server: Server) -> str:
-    """Return a hash of the URL and the organization. The token stands for the organization, unless it is a JWT."""
+    """Return a hash of the URL and the organization, then one of the token. Only a JWT names its organization."""
     try:
         _, claims, _ = server.token.split(".")
         organization = json.loads(base64.urlsafe_b64decode(claims + "=="))["sub"]
     except (ValueError, KeyError, TypeError):
         organization = server.token
-    return digest(f"{server.api_url} {organization}")
+    return digest(f"{server.api_url} {organization}") + "-" + digest(server.token)
+
+
+def similar_applications(label: str, labels: Mapping[str, str | None]) -> list[str]:
+    """Return the ids in `labels` that were imported with the same URL and JWT subject, and any token."""
+    return [key for key, each in labels.items() if each and each.partition("-")[0] == label.partition("-")[0]]
 
 
 def own_applications(label: str, listed: Collection[str], labels: Mapping[str, str | None]) -> set[str]:

@@ -254,7 +254,7 @@ class EndpointStore:
 
         Pausing or disabling a disabled endpoint only stops recoveries from enabling it. A resumed endpoint is tried
         immediately, regardless of its circuit breaker or an earlier 429, and its failure period ends. With `reopen`,
-        a disabled endpoint can be paused.
+        a disabled endpoint can be paused. A user's pause, which has no reason, replaces an import's.
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
@@ -264,7 +264,8 @@ class EndpointStore:
                 return None
             old = EndpointState(row["status"])
             stays_disabled = old is EndpointState.DISABLED and not reopen
-            if state is not EndpointState.ACTIVE and (old is state or stays_disabled):
+            replaces_pause = old is EndpointState.PAUSED and reason is None and row["status_reason"] is not None
+            if state is not EndpointState.ACTIVE and not replaces_pause and (old is state or stays_disabled):
                 # The endpoint is already stopped, so keep the original reason.
                 if old is EndpointState.DISABLED:
                     await connection.execute(statements.text("bump_rules"), endpoint_id)

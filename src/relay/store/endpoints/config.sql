@@ -39,10 +39,13 @@ select bump_rules($1);
 -- name: exceeded_endpoint_limit
 -- parameters: tenant, default limit
 -- index: tenants_pkey
--- Return the tenant's limit if it has more endpoints than that.
+-- Return the tenant's limit if it has more endpoints than that. The disabled leftovers of an import do not count.
 select coalesce(t.max_endpoints, $2) from tenants t
 where t.id = $1 and coalesce(t.max_endpoints, $2) is not null
-  and coalesce(t.max_endpoints, $2) < (select count(*) from endpoints e where e.tenant = t.id and e.removed_at is null);
+  and coalesce(t.max_endpoints, $2) < (
+      select count(*) from endpoints e
+      where e.tenant = t.id and e.removed_at is null
+        and (e.status = 'disabled' and e.svix_import @> '{"leftover": true}') is not true);
 
 -- name: get_endpoint
 -- parameters: tenant, id

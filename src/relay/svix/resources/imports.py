@@ -1,8 +1,12 @@
-"""The operations that Relay adds for `relay import svix`."""
+"""The operations that Relay adds for `relay import svix`.
+
+With `?own=true`, a write also records the item's resulting state as the import's own. One request does both, so after
+an interruption any newer change is a user's edit.
+"""
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 from pydantic import Field
 
@@ -14,7 +18,8 @@ from relay.services.request_model import could_fit_in
 from relay.services.svix import endpoints, imports
 from relay.store.svix.imports import Kind
 from relay.svix.models import Body, Identifier, Query, Timestamp
-from relay.svix.resources.applications import ApplicationIn
+from relay.svix.resources.applications import ApplicationIn, patch_application
+from relay.svix.resources.endpoint_credentials import change_headers, rotate_secret
 from relay.svix.resources.endpoints import (
     ENDPOINT,
     ENDPOINTS,
@@ -24,8 +29,8 @@ from relay.svix.resources.endpoints import (
     path_endpoint,
     read_new,
 )
-from relay.svix.resources.event_types import EventTypeIn
-from relay.svix.routing import NO_CONTENT, Request, Router, respond
+from relay.svix.resources.event_types import EventTypeIn, patch_event_type
+from relay.svix.routing import NO_CONTENT, Handler, Request, Router, respond
 from relay.web.responses import HttpResponse
 
 PAGE_SIZE = 250
@@ -42,14 +47,14 @@ class _RecordIn(Body):
     """Changes to an import record.
 
     `source` labels an application's Svix organization. `version` is the original's `updatedAt` when it was last copied,
-    and `gaps` has hashes of the parts that could not be. `writing` is true while an import changes the item.
+    and `gaps` has hashes of the parts that could not be. `leftover` marks an endpoint that was deleted in Svix.
     """
 
     created_at: Timestamp | None = None
     source: Identifier | None = None
     version: Timestamp | None = None
     gaps: Annotated[list[Identifier], Field(max_length=1_000)] | None = None
-    writing: bool = False
+    leftover: bool | None = None
 
 
 class _StopIn(Body):
@@ -59,8 +64,31 @@ class _StopIn(Body):
     reopen: bool = False
 
 
+class _WriteQuery(Query):
+    own: bool = False
+
+
 class _RecordQuery(Query):
     iterator: Identifier = ""
+
+
+def _recorded(write: Handler) -> Handler:
+    """Add the `own` parameter to a handler."""
+
+    async def handle(request: Request) -> HttpResponse:
+        is_own = request.query(_WriteQuery).own
+        response = await write(request)
+        if is_own:
+            await _save(request, {"own": True})
+        return response
+
+    return handle
+
+
+router.operation("PATCH /import/event-type/{name}")(_recorded(patch_event_type))
+router.operation("PATCH /import/app/{app}")(_recorded(patch_application))
+router.operation(f"PATCH /import{ENDPOINT}/headers")(_recorded(change_headers))
+router.operation(f"POST /import{ENDPOINT}/secret/rotate")(_recorded(rotate_secret))
 
 
 @router.operation("POST /import/check/event_types")
@@ -94,6 +122,7 @@ async def compare_secret(request: Request) -> HttpResponse:
 
 
 @router.operation(f"PATCH /import{ENDPOINT}")
+@_recorded
 async def change_imported_endpoint(request: Request) -> HttpResponse:
     """Change an endpoint. Like a newly imported one, it can subscribe to archived types."""
     given = (await request.json(EndpointPatch)).given()
@@ -101,6 +130,7 @@ async def change_imported_endpoint(request: Request) -> HttpResponse:
 
 
 @router.operation(f"POST /import{ENDPOINT}/stop")
+@_recorded
 async def stop_imported_endpoint(request: Request) -> HttpResponse:
     given = await request.json(_StopIn)
     client, endpoint = await path_endpoint(request)
@@ -125,19 +155,12 @@ async def list_endpoint_records(request: Request) -> HttpResponse:
 
 
 @router.operation("PUT /import/event-type/{name}")
-async def save_event_type_record(request: Request) -> HttpResponse:
-    return await _save(request, request.client, "event_types", request.path["name"])
-
-
 @router.operation("PUT /import/app/{app}")
-async def save_application_record(request: Request) -> HttpResponse:
-    return await _save(request, request.client, "applications", (await request.application()).caller.tenant)
-
-
 @router.operation(f"PUT /import{ENDPOINT}")
-async def save_endpoint_record(request: Request) -> HttpResponse:
-    client, endpoint = await path_endpoint(request)
-    return await _save(request, client, "endpoints", str(endpoint.id))
+@_recorded
+async def save_record(request: Request) -> HttpResponse:
+    await _save(request, (await request.json(_RecordIn)).given())
+    return NO_CONTENT
 
 
 async def _list(request: Request, client: Client, kind: Kind) -> HttpResponse:
@@ -146,8 +169,15 @@ async def _list(request: Request, client: Client, kind: Kind) -> HttpResponse:
     return respond({"data": records, "iterator": iterator, "done": len(records) < PAGE_SIZE})
 
 
-async def _save(request: Request, client: Client, kind: Kind, key: str) -> HttpResponse:
-    changes = (await request.json(_RecordIn)).given()
+async def _save(request: Request, changes: dict[str, Any]) -> None:
     created_at = changes.pop("created_at", None)
-    await imports.save_record(client, kind, key, changes, created_at)
-    return NO_CONTENT
+    await imports.save_record(*await _path_item(request), changes, created_at)
+
+
+async def _path_item(request: Request) -> tuple[Client, Kind, str]:
+    if "endpoint" in request.path:
+        client, endpoint = await path_endpoint(request)
+        return client, "endpoints", str(endpoint.id)
+    if "app" in request.path:
+        return request.client, "applications", (await request.application()).caller.tenant
+    return request.client, "event_types", request.path["name"]
