@@ -404,6 +404,7 @@ class Dispatcher:
             store=health,
             signals=self._stores.signals,
             deadlines=self._config.deadlines,
+            worker_slots=self._config.concurrency,
             runtime=runtime,
             emit=emit,
         )

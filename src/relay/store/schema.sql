@@ -717,6 +717,14 @@ CREATE TABLE public.last_verification (
     CONSTRAINT last_verification_singleton_check CHECK (singleton)
 );
 
+CREATE TABLE public.limited_backlogs (
+    endpoint_id uuid NOT NULL,
+    revision bigint NOT NULL,
+    notice jsonb NOT NULL,
+    measured_at timestamp with time zone DEFAULT now() NOT NULL,
+    reporter_pid integer DEFAULT pg_backend_pid() NOT NULL
+);
+
 CREATE VIEW public.listed_standbys AS
  SELECT lower(application_name) AS name,
     max(flush_lsn) AS flushed
@@ -1275,6 +1283,9 @@ ALTER TABLE ONLY public.keys
 
 ALTER TABLE ONLY public.last_verification
     ADD CONSTRAINT last_verification_pkey PRIMARY KEY (singleton);
+
+ALTER TABLE ONLY public.limited_backlogs
+    ADD CONSTRAINT limited_backlogs_pkey PRIMARY KEY (endpoint_id);
 
 ALTER TABLE ONLY public.oauth2_tokens
     ADD CONSTRAINT oauth2_tokens_pkey PRIMARY KEY (endpoint_id);

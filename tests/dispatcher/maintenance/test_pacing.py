@@ -43,6 +43,7 @@ async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
         store=HealthStore(database),
         signals=SignalStore(database),
         deadlines=DEFAULT_DEADLINES,
+        worker_slots=512,
         runtime=runtime,
         emit=recorder,
     )

@@ -26,6 +26,7 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
         t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
         t.QuorumLost,  # The failed events are counted individually.
         t.QuorumRegained,
+        h.BacklogLimited,
         t.DeliveriesClaimed,
         t.SendsFailedHere,  # Counted as hand-backs.
         t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
@@ -157,6 +158,7 @@ def test_every_event_type_is_counted_or_explicitly_excluded() -> None:
 @pytest.mark.parametrize("kind", sorted(NOT_COUNTED, key=_test_id), ids=_test_id)
 def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.TelemetryEvent]) -> None:
     example: dict[type[t.TelemetryEvent], t.TelemetryEvent] = {
+        h.BacklogLimited: h.BacklogLimited("a", "ep_1", "acct_a", h.BacklogLimit.RATE_LIMIT, 10, 90, 9, "relay"),
         t.EventsAccepted: t.EventsAccepted(1, 2, 1),
         t.QuorumLost: t.QuorumLost("no standby confirms"),
         t.QuorumRegained: t.QuorumRegained(1.5),

@@ -17,6 +17,7 @@ from relay.admin.doctor.database import diagnose_database
 from relay.admin.doctor.emails import diagnose_emails
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Finding, Findings, Level, failure, with_timeout
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
+from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import read_running_settings
 from relay.admin.doctor.size import diagnose_size
@@ -67,13 +68,15 @@ async def run_checks(
         vault = await asyncio.to_thread(_find_vault, settings)
         effective = await effective_settings()
         receivers = await diagnose_receivers(database, effective, endpoint, runs_with_unknown_settings, vault=vault)
+        limits = await diagnose_limits(database, endpoint)
         if endpoint is not None:
-            return receivers
+            return (*receivers, *limits)
         foreign = await diagnose_shared_stream(effective, database)
         return (
             *foreign,
             *await diagnose_customers(database),
             *receivers,
+            *limits,
             *await diagnose_emails(database),
             *await diagnose_size(database, retention_windows(effective)),
             *await diagnose_backlog(database, retention_windows(effective)),

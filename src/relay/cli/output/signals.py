@@ -14,12 +14,14 @@ from rich.console import RenderableType
 
 from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
-from relay.cli.output.tables import escaped_text, table
+from relay.cli.output.tables import ShellCommand, escaped_text, table
 from relay.web.story import signals as story
 from relay.web.story.signals import Json
 
 MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
+
+MAX_BACKLOGS = 2
 
 _SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
 _COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
@@ -45,6 +47,7 @@ class SignalsView:
         if self.values is None:
             yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
+            yield from _limited_backlogs(self.values.get("limited_backlogs", []))
             if customers := self.values.get("customers"):
                 yield _customers(customers)
             if "customers_unmeasured" in self.values:
@@ -76,8 +79,16 @@ def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
 def _parse_signals(response: object) -> SignalsView:
     if not (isinstance(response, dict) and all(name in response for name in _SIGNAL_NAMES)):
         return SignalsView(missing="Unexpected response. Check RELAY_URL.")
-    names = (*_SIGNAL_NAMES, "customers", "customers_unmeasured")
+    names = (*_SIGNAL_NAMES, "customers", "customers_unmeasured", "limited_backlogs")
     return SignalsView({name: response[name] for name in names if response.get(name)})
+
+
+def _limited_backlogs(backlogs: list[Json]) -> Iterator[RenderableType]:
+    for each in backlogs[:MAX_BACKLOGS]:
+        yield escaped_text(f"! {each['tenant_name']} / {each['consumer']}: {each['text']}", "bold yellow")
+        yield ShellCommand(each["command"])
+    if len(backlogs) > MAX_BACKLOGS:
+        yield escaped_text(f"  and {len(backlogs) - MAX_BACKLOGS} more: relay top --json")
 
 
 def _customers(customers: Json) -> RenderableType:

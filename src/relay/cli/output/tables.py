@@ -7,6 +7,7 @@ per item by shortening and omitting columns, but never shortens an ID.
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 
@@ -122,6 +123,18 @@ class KeyValueList:
             else:
                 yield _no_wrap(escaped_text(name, "dim"))
                 yield _no_wrap(Text.assemble(" " * _GAP, value))
+
+
+@dataclass(frozen=True)
+class ShellCommand:
+    """A command that wraps with backslashes, so that it still runs when it is copied from a narrow terminal."""
+
+    command: str
+
+    def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
+        width = max(options.max_width - 4, 1)
+        lines = textwrap.wrap(printable(self.command), width, break_long_words=False, break_on_hyphens=False)
+        yield _no_wrap(Text(" \\\n".join(f"  {line}" for line in lines)))
 
 
 def table(

@@ -2,7 +2,7 @@
 
 Only the process that holds the reporting lock exports them, so summing across instances does not double count. That
 process also stores values for the health signals: the age of the oldest unfinished receipts, the number of new dead
-letters, and the totals of large organizations' customers.
+letters, the backlogs that limits cause, and the totals of large organizations' customers.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import math
 
+from relay.dispatcher.maintenance.backlog_watch import BacklogWatch
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import ReportingEnded, poll_delay
@@ -36,12 +37,14 @@ class QueueMetricsReporter:
         store: HealthStore,
         signals: SignalStore,
         deadlines: DeliveryDeadlines,
+        worker_slots: int,
         runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._store = store
         self._signals = signals
         self._deadlines = deadlines
+        self._backlogs = BacklogWatch(worker_slots, emit)
         self._runtime = runtime
         self._emit = emit
 
@@ -60,6 +63,7 @@ class QueueMetricsReporter:
             while True:
                 started = self._runtime.monotonic()
                 self._emit(await session.measure(self._deadlines))
+                await self._backlogs.check(session, started)
                 if started >= due:
                     await session.save_oldest_open()
                     due = started + SAMPLE_INTERVAL_SECONDS

@@ -25,6 +25,7 @@ from relay.domain.delivery.trace_context import RequestTrace
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.maintenance import (
+    BacklogLimited,
     BrokerStrangersFound,
     DaysDropped,
     EventsPruned,
@@ -517,6 +518,7 @@ TelemetryEvent = (
     | EmailSent
     | EmailNotSent
     | QueueMeasured
+    | BacklogLimited
     | ReportingEnded
     | BrokerModeChanged
     | BrokerEmptied

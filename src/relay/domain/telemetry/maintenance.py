@@ -67,6 +67,31 @@ class ReportingEnded:
     """Another process took over measuring the queue, so this process's measurements are out of date."""
 
 
+class BacklogLimit(StrEnum):
+    """A limit that can cause a backlog. `dispatcher_capacity` is a worker's slots, or a tenant's share of them."""
+
+    RATE_LIMIT = "rate_limit"
+    ENDPOINT_CONCURRENCY = "endpoint_concurrency"
+    DISPATCHER_CAPACITY = "dispatcher_capacity"
+
+
+@dataclass(frozen=True, slots=True)
+class BacklogLimited:
+    """One of Relay's own limits is causing an endpoint's backlog. `command` raises the limit from its current `value`.
+
+    `drain_seconds` assumes that no more events arrive.
+    """
+
+    consumer: str
+    endpoint_id: str
+    tenant: str
+    limit: BacklogLimit
+    value: float
+    backlog: int
+    drain_seconds: int
+    command: str
+
+
 # Retention events.
 
 

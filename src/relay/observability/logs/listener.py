@@ -99,6 +99,7 @@ LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
     t.EmailSent: INFO,
     t.EmailNotSent: WARNING,
     h.QueueMeasured: DEBUG,
+    h.BacklogLimited: WARNING,
     h.ReportingEnded: INFO,
     t.BrokerModeChanged: _broker_level,
     t.BrokerEmptied: WARNING,

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
+
 from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.telemetry.maintenance import BacklogLimit
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
+from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
+from relay.web.story.limits import describe_bottleneck
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."
@@ -169,6 +174,25 @@ class ClosedLanesShown(BaseModel):
         return cls(lanes=closed.total, first=[LaneShown.of(each) for each in closed.first])
 
 
+class LimitedBacklogShown(LaneShown):
+    """An endpoint whose backlog is caused by one of Relay's own limits."""
+
+    limit: BacklogLimit
+    value: float = Field(description="The limit's current value.", examples=[10.0])
+    backlog: int = Field(description="The number of due deliveries.", examples=[900])
+    drain_seconds: int = Field(description="The estimated time to send them if no more arrive.", examples=[90])
+    text: str = Field(description="An explanation to show before `command`.", examples=["900 deliveries are waiting…"])
+    command: str = Field(
+        description="A shell command that raises the limit.",
+        examples=[f"relay endpoints change {EXAMPLE_ENDPOINT} --tenant acct_default --rate 200 --burst 200"],
+    )
+
+
+def _limited_backlog(found: LimitedBacklog) -> LimitedBacklogShown:
+    notice = found.notice
+    return LimitedBacklogShown(**asdict(notice), tenant_name=found.tenant_name, text=describe_bottleneck(notice))
+
+
 class ProcessesShown(BaseModel):
     """The number of running Relay processes."""
 
@@ -246,6 +270,11 @@ class SignalsShown(BaseModel):
     )
     open_breaker_count: int = Field(examples=[1])
     processes: ProcessesShown
+    limited_backlogs: list[LimitedBacklogShown] = Field(
+        default=[],
+        description="Up to 100 backlogs, largest first. An organization always sees its customers' too.",
+        examples=[[]],
+    )
 
     @classmethod
     def of(cls, read: SignalsSnapshot) -> SignalsShown:
@@ -289,7 +318,14 @@ class SignalsShown(BaseModel):
             open_breakers=[LaneShown.of(each) for each in read.queues.with_open_breaker],
             open_breaker_count=read.queues.open_breakers,
             processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
+            limited_backlogs=[_limited_backlog(each) for each in read.limited_backlogs],
         )
+
+
+@query()
+async def find_limited_backlog(ctx: Context, endpoint_id: str) -> LimitedBacklogShown | None:
+    found = await ctx.deps.endpoints_health.limited_backlogs(ctx.tenant)
+    return next((_limited_backlog(each) for each in found if each.notice.endpoint_id == endpoint_id), None)
 
 
 @query()

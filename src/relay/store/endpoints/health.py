@@ -18,6 +18,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints.health import RecentAttempt
 from relay.store.db import statements
 from relay.store.db.database import Database
+from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 
 MAX_STATS_DELIVERIES = 10_000
 """Maximum number of deliveries of each status whose attempts `count_attempts` counts."""
@@ -107,6 +108,10 @@ class EndpointHealthReader:
                 statements.text("blocked_keys"), tenant, endpoint, MAX_BLOCKED_KEYS, MAX_COUNTED
             )
         return [BlockedKey(*row) for row in rows]
+
+    async def limited_backlogs(self, tenant: str | None) -> list[LimitedBacklog]:
+        async with self._database.connection() as connection:
+            return await read_limited_backlogs(connection, tenant)
 
     async def count_attempts(self, tenant: str, endpoint: UUID, first: UUID, before: UUID) -> dict[str, int]:
         """Count the attempts of a range of deliveries. Only the newest ones of each status are read."""

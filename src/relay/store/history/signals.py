@@ -19,6 +19,7 @@ from relay.store.db.database import Connection, Database
 from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
 from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
+from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 from relay.store.stats.attempts import AttemptStatsStore
 from relay.store.stats.customers import CustomerHealthReader
 
@@ -77,6 +78,8 @@ class SignalsSnapshot:
     dispatchers: int
     is_organization: bool
     customers: CustomerTotals | None
+    limited_backlogs: Sequence[LimitedBacklog]
+    """An organization's list always includes its customers."""
 
     def including_customers(self) -> SignalsSnapshot:
         """Add the workload of an organization's customers. Their open receipts cause at most a warning."""
@@ -136,6 +139,7 @@ class SignalStore:
                 queues=workload.queues,
                 is_organization=kind == TenantKind.ORGANIZATION,
                 customers=customers,
+                limited_backlogs=await read_limited_backlogs(connection, tenant),
                 gateways=processes["gateways"],
                 dispatchers=processes["dispatchers"],
             )

@@ -119,6 +119,8 @@ class QueueReporter:
         self._oldest_open: dict[str, float] = {}
         self.activity: Mapping[str, CustomerActivity] = {}
         """Each organization's customers, as of the last measurement."""
+        self.backlog = 0
+        """The pending deliveries at the last measurement, or 0 if none can be sent, as when all are paused."""
         connection.add_termination_listener(lambda _: self._lost.set())
 
     async def lost(self) -> None:
@@ -141,6 +143,7 @@ class QueueReporter:
         assert row is not None, "expected one row, got none"
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
+        self.backlog = row["pending"] if row["in_flight"] or late is not None else 0
         ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
         return QueueMeasured(

@@ -35,6 +35,7 @@ from relay.services.endpoints.service import (
     list_endpoints,
 )
 from relay.services.recoveries.service import get_manual_disabling
+from relay.services.signals.service import find_limited_backlog
 from relay.ui.rendering import format_capped
 from relay.ui.snippets import endpoint_snippets
 from relay.web.problems import ProblemError
@@ -92,6 +93,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         address=redacted_url(endpoint),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),
+        backlog=await find_limited_backlog(visit.client, endpoint.id),
         cause=failure_cause(endpoint),
         is_recoverable=endpoint.state == "disabled"
         and not (await get_manual_disabling(visit.client, endpoint_id)).is_current,

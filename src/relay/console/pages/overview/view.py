@@ -20,6 +20,7 @@ from relay.services.signals.service import (
     CustomersShown,
     InflowShown,
     LaneShown,
+    LimitedBacklogShown,
     MarksShown,
     NormalShown,
     OldestOpenShown,
@@ -63,7 +64,7 @@ MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
 MAX_NAMES = 12
 """Maximum number of endpoint names in one list."""
 
-MAX_ALERTS = 5
+MAX_ALERTS, MAX_BACKLOGS = 5, 3
 
 STALE_SECONDS = 90.0
 """The age at which the stored totals of an organization's customers cause a warning."""
@@ -161,6 +162,8 @@ class Overview:
     is_organization: bool
     alerts: Sequence[Alert]
     more_alerts: int
+    backlogs: Sequence[tuple[EndpointLink, LimitedBacklogShown]]
+    more_backlogs: int
     commit: SignalCard
     commit_events: int
     oldest: SignalCard
@@ -183,10 +186,13 @@ def overview(signals: SignalsShown) -> Overview:
     shown = min(max(sum(each.letters > 0 for each in rows), MIN_ENDPOINTS), MAX_ENDPOINTS)
     alerts = [*_dispatcher_alerts(signals), *_staleness_alerts(signals), *_alerts(signals), *_disabled_alerts(signals)]
     dead = signals.depth.dead
+    backlogs = signals.limited_backlogs[:MAX_BACKLOGS]
     return Overview(
         is_organization=signals.customers is not None,
         alerts=alerts[:MAX_ALERTS],
         more_alerts=max(len(alerts) - MAX_ALERTS, 0),
+        backlogs=list(zip(_endpoint_links(signals, backlogs), backlogs, strict=True)),
+        more_backlogs=len(signals.limited_backlogs) - len(backlogs),
         commit=_commit_card(commit),
         commit_events=commit.events,
         oldest=_card(oldest.seconds, oldest, as_json(oldest.marks), format_seconds, OPEN_END),

@@ -1,0 +1,29 @@
+"""Warn about the backlogs that Relay's own rate and concurrency limits cause."""
+
+from __future__ import annotations
+
+from relay.admin.doctor.backlog import MAX_LISTED
+from relay.admin.doctor.findings import Findings, failure, warning
+from relay.app.installation import one_line
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.endpoints.health import EndpointHealthReader
+from relay.web.story.limits import describe_bottleneck
+
+_CHECK = "backlog"
+
+
+async def diagnose_limits(database: Database, endpoint: str | None) -> Findings:
+    """Check the endpoint with this ID or name, or all endpoints."""
+    try:
+        limited = await EndpointHealthReader(database).limited_backlogs(None)
+    except StoreUnavailable as error:
+        return (failure(_CHECK, one_line(error)),)
+    findings = [
+        warning(_CHECK, f"{notice.consumer} in {notice.tenant}: {describe_bottleneck(notice)} `{notice.command}`")
+        for notice, _ in limited
+        if endpoint in (None, notice.endpoint_id, notice.consumer)
+    ]
+    if len(findings) > MAX_LISTED:
+        findings[MAX_LISTED:] = [warning(_CHECK, "Limits delay more endpoints. Check one with `--endpoint`.")]
+    return tuple(findings)

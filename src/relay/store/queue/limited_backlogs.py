@@ -1,0 +1,53 @@
+"""Find, store and read the backlogs that Relay's own limits cause.
+
+The dispatcher that reports the queue metrics stores them. The API, the console and `relay doctor` only read them.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import msgspec
+
+from relay.domain.delivery.bottleneck import FAILURE_WINDOW_SECONDS, MIN_BACKLOG, Backlog, Workers, find_bottleneck
+from relay.domain.telemetry.maintenance import BacklogLimited
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, PRESENT_SECONDS
+
+MAX_MEASURED = 100
+"""The number of backlogs that one measurement examines, which also bounds the table."""
+
+
+class LimitedBacklog(NamedTuple):
+    """A stored notice, with the display name of its tenant."""
+
+    notice: BacklogLimited
+    tenant_name: str
+
+
+async def refresh_limited_backlogs(connection: Connection, worker_slots: int) -> list[BacklogLimited]:
+    """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open."""
+    rows = await connection.fetch(
+        statements.text("measure_backlogs"),
+        MIN_BACKLOG,
+        MAX_MEASURED,
+        FAILURE_WINDOW_SECONDS,
+        PRESENT_SECONDS,
+        timeout=MEASUREMENT_TIMEOUT_SECONDS,
+    )
+    revisions, notices = {}, []
+    for row in map(dict, rows):
+        revision, workers = row.pop("revision"), Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
+        if notice := find_bottleneck(Backlog(**row), workers):
+            revisions[row["endpoint"]] = revision
+            notices.append(notice)
+    encoded = [msgspec.json.encode(each).decode() for each in notices]
+    await connection.execute(statements.text("save_limited_backlogs"), [*revisions], [*revisions.values()], encoded)
+    return notices
+
+
+async def read_limited_backlogs(connection: Connection, tenant: str | None) -> list[LimitedBacklog]:
+    """Return the notices of a tenant and its customers, or of all tenants, with the largest backlog first."""
+    rows = await connection.fetch(statements.text("read_limited_backlogs"), tenant)
+    return [LimitedBacklog(msgspec.json.decode(notice, type=BacklogLimited), name) for notice, name in rows]

@@ -1,0 +1,89 @@
+-- Measure backlogs, and store those that one of Relay's own limits causes.
+
+-- name: measure_backlogs
+-- parameters: min backlog integer, max endpoints integer, failure window seconds, present seconds
+-- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey, deliveries_leased, deliveries_troubled, deliveries_to_delivered
+-- Measure the largest backlogs of accepting endpoints. Organizations take turns, so that one cannot hide the others'.
+-- The skip scan visits only endpoints with pending deliveries.
+with recursive pending_queue as (
+    (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
+    union all
+    select n.endpoint_id
+    from pending_queue q cross join lateral (
+        select d.endpoint_id from deliveries d
+        where d.status = 'pending' and d.endpoint_id > q.endpoint_id
+        order by d.endpoint_id, d.due_at limit 1
+    ) n
+), largest as materialized (
+    select a.*, b.*
+    from pending_queue q
+    cross join lateral (
+        select d.endpoint_id from deliveries d
+        where d.status = 'pending' and d.endpoint_id = q.endpoint_id and d.due_at <= now()
+        order by d.due_at offset $1::integer - 1 limit 1
+    ) enough
+    cross join lateral (
+        select e.id as endpoint, e.revision, e.name, e.tenant, e.rate_per_second, e.burst, e.max_in_flight,
+               s.tokens as tokens_after_claim, date_part('epoch', now() - s.tokens_at) as seconds_since_claim
+        from (select * from endpoints e0 where e0.id = enough.endpoint_id offset 0) e, state_of(enough.endpoint_id) s
+        where is_accepting(e, s) and s.tokens is not null and s.tokens_at is not null offset 0
+    ) a
+    cross join lateral (
+        select count(*) as due, date_part('epoch', now() - min(d.due_at)) as oldest_seconds,
+               date_part('epoch', now() - max(d.due_at)) as newest_seconds
+        from (select d0.due_at from deliveries d0
+              where d0.status = 'pending' and d0.endpoint_id = a.endpoint and d0.due_at <= now() order by d0.due_at) d
+    ) b
+    order by row_number() over (
+        partition by (select coalesce(t.parent, t.id) from tenants t where t.id = a.tenant) order by b.due desc
+    ), b.due desc
+    limit $2::integer
+), leases as materialized (
+    -- Deliveries that await an explicit ack, and those of pull consumers, hold no slot.
+    select d.endpoint_id, count(*) as leased from deliveries d
+    where d.status = 'in_flight' and d.lease_until > now()
+    group by d.endpoint_id
+    having (select e.transport <> 'pull' from endpoints e where e.id = d.endpoint_id)
+)
+select l.*, greatest(t.lease_seconds, 0.001) as lease_seconds,
+       coalesce(t.request_seconds, t.lease_seconds) as request_seconds,
+       coalesce((select h.leased from leases h where h.endpoint_id = l.endpoint), 0) as leased,
+       (select count(*) filter (where d.status::text in ('pending', 'dead') or d.generation_attempts > 1)
+        from (select d0.status, d0.generation_attempts from deliveries d0
+              where d0.endpoint_id = l.endpoint and d0.claimed_at > now() - $3 * interval '1 second'
+                and (d0.attempts > 1 or (d0.attempts = 1 and d0.status in ('pending', 'dead')))
+              order by d0.claimed_at) d) as recent_failures,
+       (select coalesce(sum(h.leased), 0)::bigint from leases h) as all_leased,
+       (select greatest(count(*), 1) from heartbeats h
+        where h.kind = 'dispatcher' and h.reported_at > now() - $4 * interval '1 second') as workers
+from largest l
+cross join lateral (
+    select avg(date_part('epoch', coalesce(d.received_at, d.acked_at) - d.claimed_at)) as lease_seconds,
+           avg(d.success_total_ms) / 1000 as request_seconds
+    from (select n0.id from deliveries_to(l.endpoint, 'delivered') n0 order by n0.endpoint_id desc, n0.id desc limit 100) n
+    cross join lateral (select * from deliveries d0 where d0.id = n.id offset 0) d
+) t
+where t.lease_seconds is not null;
+
+-- name: save_limited_backlogs
+-- parameters: endpoints uuid[], revisions bigint[], notices text[]
+-- index:
+with ended as (delete from limited_backlogs b where b.endpoint_id <> all ($1::uuid[]))
+insert into limited_backlogs (endpoint_id, revision, notice)
+select n.endpoint_id, n.revision, n.notice::jsonb
+from unnest($1::uuid[], $2::bigint[], $3::text[]) as n (endpoint_id, revision, notice)
+on conflict (endpoint_id) do update
+set revision = excluded.revision, notice = excluded.notice, measured_at = default, reporter_pid = default;
+
+-- name: read_limited_backlogs
+-- parameters: tenant or null
+-- index: endpoints_pkey, endpoint_state_pkey
+-- A notice ends as soon as its endpoint changes or fails, or the dispatcher that measured it disconnects.
+select b.notice::text, t.name as tenant_name
+from limited_backlogs b
+cross join lateral (select * from endpoints e0 where e0.id = b.endpoint_id offset 0) e
+cross join lateral (select t0.id, t0.parent, t0.name from tenants t0 where t0.id = e.tenant offset 0) t
+cross join lateral state_of(e.id) s
+where ($1::text is null or $1 in (t.id, t.parent)) and e.revision = b.revision and is_accepting(e, s)
+  and b.measured_at > now() - interval '1 minute' and exists (select from pg_stat_get_activity(b.reporter_pid))
+order by b.notice -> 'backlog' desc, b.endpoint_id;

@@ -1,0 +1,79 @@
+"""Tests for measuring, storing and logging the backlogs that limits cause."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from relay.dispatcher.maintenance.backlog_watch import FORGET_SECONDS, BacklogWatch
+from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.maintenance.health import HealthStore
+from tests.store.harness import TENANT, UNLIMITED, Harness, attempt
+
+PAUSE = "update endpoints set status = 'paused'"
+OTHER_CAUSES = {
+    "paused": PAUSE,
+    "failing": "update endpoint_state set failures = 1",
+    "often failing": "update deliveries set attempts = 1, claimed_at = now() where status = 'pending'",
+    "between two 429s": "update endpoint_state set held_until = now() - interval '1 second'",
+    "ordering": "update deliveries set due_at = parked_at() where status = 'pending'",
+    "retries": "update deliveries set due_at = now() + interval '1 hour'",
+}
+
+
+@pytest.fixture
+async def limited(database):
+    """An endpoint that has used its only token, and has 30 overdue deliveries."""
+    store, logged = Harness.for_database(database), []
+    await store.enqueue(31, await store.add_endpoint(replace(UNLIMITED, name="ledger", rate_per_second=0.01, burst=1)))
+    await store.record(attempt(await store.claim_one()))
+    await store.sql("update deliveries set due_at = now() - interval '1 minute'")
+    watch = BacklogWatch(512, logged.append)
+
+    async def shown(tenant=TENANT):
+        return [each.notice for each in await EndpointHealthReader(database).limited_backlogs(tenant)]
+
+    async with HealthStore(database).reporting() as session:
+
+        async def check(now=0.0):
+            await session.measure()
+            await watch.check(session, now)
+
+        yield SimpleNamespace(sql=store.sql, check=check, shown=shown, logged=logged, session=session, watch=watch)
+
+
+async def test_notice_is_logged_once_per_episode(limited):
+    for now in (0, FORGET_SECONDS - 1, FORGET_SECONDS + 1):
+        await limited.check(now)
+    assert [(each.limit, each.backlog, each.drain_seconds) for each in limited.logged] == [("rate_limit", 30, 3000)]
+    assert await limited.shown() == limited.logged
+    await limited.check(3 * FORGET_SECONDS)
+    assert len(limited.logged) == 2
+
+
+@pytest.mark.parametrize("cause", OTHER_CAUSES.values(), ids=OTHER_CAUSES)
+async def test_another_cause_removes_the_notice(limited, cause):
+    await limited.check()
+    assert await limited.shown()
+    await limited.sql(cause)
+    await limited.check()
+    assert not await limited.sql("select from limited_backlogs")
+
+
+@pytest.mark.parametrize(
+    "change", [PAUSE, "update endpoints set revision = revision + 1", "update limited_backlogs set reporter_pid = 0"]
+)
+async def test_outdated_notice_is_hidden_before_the_next_measurement(limited, change):
+    await limited.check()
+    await limited.sql(change)
+    assert (len(limited.logged), await limited.shown()) == (1, [])
+
+
+@pytest.mark.parametrize("idle", [PAUSE, "delete from deliveries where status = 'pending'"])
+async def test_no_statement_runs_while_idle(limited, idle):
+    latest = "select query_start from pg_stat_activity where pid = $1", limited.session.connection.get_server_pid()
+    await limited.sql(idle)
+    await limited.session.measure()
+    before = await limited.sql(*latest)
+    await limited.watch.check(limited.session, 0.0)
+    assert await limited.sql(*latest) == before

@@ -1,0 +1,82 @@
+"""Tests for the rule that blames a backlog on one of Relay's limits."""
+
+from dataclasses import replace
+from uuid import UUID
+
+import pytest
+
+from relay.domain.delivery.bottleneck import Backlog, Workers, find_bottleneck
+
+# Ten seconds of 100 events per second, with the default limits and a fast receiver.
+THROTTLED = Backlog(
+    endpoint=UUID(int=1),
+    name="ledger",
+    tenant="acct_a",
+    rate_per_second=10,
+    burst=20,
+    max_in_flight=32,
+    due=880,
+    oldest_seconds=9,
+    newest_seconds=0,
+    seconds_since_claim=0.05,
+    tokens_after_claim=0.1,
+    recent_failures=0,
+    leased=0,
+    lease_seconds=0.02,
+    request_seconds=0.002,
+)
+SLOW = replace(THROTTLED, rate_per_second=1000, tokens_after_claim=19, leased=64, lease_seconds=1, request_seconds=0.98)
+CHANGE = f"relay endpoints change ep_{1:032} --tenant acct_a"
+RATE, OWN, SHARED = "rate_limit", "endpoint_concurrency", "dispatcher_capacity"
+
+
+def find(backlog, *, others=0, slots=512):
+    return find_bottleneck(backlog, Workers(2, slots, backlog.leased + others))
+
+
+def test_rate_limit_is_raised_above_the_arrival_rate():
+    found = find(THROTTLED)
+    assert (found.limit, found.value, found.backlog, found.drain_seconds) == (RATE, 10, 880, 88)
+    assert found.command == f"{CHANGE} --rate 200 --burst 200"
+
+
+def test_concurrency_limit_drains_at_the_measured_rate():
+    found = find(SLOW)
+    assert (found.limit, found.value, found.drain_seconds) == (OWN, 32, 14)
+    assert found.command == f"{CHANGE} --max-in-flight 100"
+
+
+CAUSES = {
+    "a rare failure": (replace(THROTTLED, recent_failures=2), 0, RATE),
+    "a very low rate": (replace(THROTTLED, rate_per_second=0.01, seconds_since_claim=90), 0, RATE),
+    "a bucket of one token": (replace(SLOW, burst=1, tokens_after_claim=0), 0, OWN),
+    "a full endpoint on a full worker": (SLOW, 900, OWN),
+    "the tenant's share": (replace(SLOW, leased=48), 720, SHARED),
+    "the highest max_in_flight": (replace(SLOW, max_in_flight=256, leased=512), 0, SHARED),
+    "a small backlog": (replace(THROTTLED, due=19), 0, None),
+    "a brief burst": (replace(THROTTLED, oldest_seconds=1), 0, None),
+    "frequent failures": (replace(THROTTLED, recent_failures=30), 0, None),
+    "no claims": (replace(THROTTLED, seconds_since_claim=5), 0, None),
+    "a hanging receiver": (replace(SLOW, seconds_since_claim=5), 0, None),
+    "a reduced window": (replace(SLOW, leased=16), 0, None),
+    "a lack of CPU time": (replace(SLOW, request_seconds=0.1), 900, None),
+}
+
+
+@pytest.mark.parametrize(("backlog", "others", "limit"), CAUSES.values(), ids=CAUSES)
+def test_only_the_cause_is_blamed(backlog, others, limit):
+    found = find(backlog, others=others)
+    assert (found and found.limit) == limit
+
+
+def test_adaptive_endpoint_needs_another_worker_only_at_its_ceiling():
+    assert find(replace(SLOW, max_in_flight=256, leased=200)) is None
+    assert find(replace(SLOW, max_in_flight=256, leased=512)).command == "export RELAY_WORKERS=3"
+
+
+def test_suggestions_stay_within_the_valid_ranges():
+    assert find(replace(THROTTLED, due=10**7)).command == f"{CHANGE} --rate 100000 --burst 100000"
+    assert find(replace(SLOW, due=10**7)).command == f"{CHANGE} --max-in-flight 256"
+    crowded = replace(SLOW, leased=2)
+    assert find(crowded, others=12_000, slots=6_000).command == "export RELAY_GLOBAL_CONCURRENCY=10000"
+    assert find(crowded, others=20_000, slots=10_000).command == "export RELAY_WORKERS=3"
