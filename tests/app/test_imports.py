@@ -6,6 +6,7 @@ import sys
 import pytest
 
 ON_FIRST_USE = {
+    "aiosmtplib",
     "cryptography.x509",
     "httpx",
     "jinja2",
@@ -23,12 +24,12 @@ GATEWAY = [
         {"asyncpg", "cryptography", "starlette", "pydantic"},
     ),
     (["relay.app.gateway"], {"fastapi", "pycurl", "relay.dispatcher"}),
-    (["relay.app.wiring.apis"], {"relay.console", "relay.portal"}),
+    (["relay.app.wiring.apis"], {"relay.console", "relay.portal", "relay.svix.app"}),
 ]
 DISPATCHER = [
     (
         ["relay.cli.commands.server.dispatcher", "relay.cli.commands.server.up", "relay.app.dispatcher"],
-        {"anyio", "fastapi", "pydantic"},
+        {"anyio", "email", "fastapi", "pydantic"},
     )
 ]
 
@@ -41,3 +42,14 @@ def test_processes_import_only_what_they_need(stages):
     done = subprocess.run([sys.executable, "-c", f"import sys\n{steps}"], capture_output=True, text=True, check=True)
     for (modules, forbidden), loaded in zip(stages, done.stdout.splitlines(), strict=True):
         assert set(loaded.split()) & (forbidden | ON_FIRST_USE) == set(), modules
+
+
+def test_a_route_is_built_without_pydantic_1_or_other_routes_models():
+    script = """
+from relay.portability.imports import block_import
+block_import("pydantic.v1")
+import sys, relay.api
+from relay.services.signals.service import SignalsShown
+print("pydantic.v1.main" in sys.modules, SignalsShown.__pydantic_complete__)
+"""
+    assert subprocess.check_output([sys.executable, "-c", script], text=True).split() == ["False", "False"]

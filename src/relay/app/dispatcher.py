@@ -52,6 +52,7 @@ from relay.process.sockets import bound_address
 from relay.process.worker import main
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
+from relay.store.db import statements
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.endpoints.destinations import Destinations
@@ -301,6 +302,8 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
             )
         yield _Pools(claims, records, housekeeping, retention, announcing)
 
+
+statements.load()  # Forked workers share whatever is loaded on import.
 
 program = partial(main, Role.DISPATCHER, run_dispatcher)
 

@@ -46,6 +46,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.observability.metrics import Metrics
+from relay.portability.imports import block_import
 from relay.process.context import WorkerContext
 from relay.process.roles import LAST_APPENDS_SECONDS, Role
 from relay.process.sockets import bound_address
@@ -335,6 +336,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
 
 def _load_apis(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
     """Import and build everything but ingest. This takes about as long as the rest of the startup."""
+    # FastAPI would load all of pydantic 1 only to check that no model uses it. It skips the check if the import fails.
+    block_import("pydantic.v1")
     app: ASGIApp = import_module("relay.app.wiring.apis").create_apis(
         settings, deps, metrics, api_pool=pools.api, checks_pool=pools.checks, replay_pool=pools.wakeups
     )

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import ssl
+from collections.abc import Iterator
 from pathlib import Path
 
 import certifi
@@ -31,11 +32,18 @@ class CaBundleNotFound(Exception):
 
 def find(configured: Path | None) -> Path:
     """Return the path of the CA bundle. Raise `CaBundleNotFound` if `configured` is missing or none is found."""
-    candidates = (*SYSTEM_BUNDLES, Path(certifi.where())) if configured is None else (configured,)
-    for candidate in candidates:
+    for candidate in _candidates(configured):
         if candidate.is_file():
             return candidate
-    raise CaBundleNotFound(f"no CA bundle found at {', '.join(map(str, candidates))}")
+    raise CaBundleNotFound(f"no CA bundle found at {', '.join(map(str, _candidates(configured)))}")
+
+
+def _candidates(configured: Path | None) -> Iterator[Path]:
+    if configured is not None:
+        yield configured
+    else:
+        yield from SYSTEM_BUNDLES
+        yield Path(certifi.where())  # This call imports several modules, so it is made only if necessary.
 
 
 def read_certificates(path: Path) -> str:

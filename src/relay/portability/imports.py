@@ -13,6 +13,11 @@ def require_module(name: str) -> None:
         raise ModuleNotFoundError(f"No module named {name!r}", name=name)
 
 
+def block_import(name: str) -> None:
+    """Make importing a module raise `ImportError`, unless it is already loaded."""
+    sys.modules.setdefault(name, None)  # type: ignore[arg-type]  # The import system gives None this meaning.
+
+
 class LazyModule:
     """A stand-in that imports a module when an attribute is first read. A missing module is reported at once.
 

@@ -71,6 +71,7 @@ class ForkedWorkers:
         report, loader_end = socket.socketpair()
         self._sockets = [(role, pair[0]) for role, pair in zip(roles, pairs, strict=True)]
         worker_ends = [pair[1] for pair in pairs]
+        gc.freeze()  # A collection in this process would copy every shared page that it scans.
         try:
             load = partial(_load, roles, worker_ends, loader_end)
             self._loader = _fork(load, close=[report, *(pair[0] for pair in pairs)]), report

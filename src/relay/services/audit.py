@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
@@ -20,13 +20,14 @@ from relay.services.fields import (
     TimestampInput,
     isoformat,
 )
+from relay.services.response_model import ResponseModel
 from relay.store.auth.audit import AUDIT_NEWEST, AuditCursor, AuditEntry, AuditFilter
 from relay.web import paging, timestamps
 
 _BY_TIME = paging.by_timestamp(AuditCursor)
 
 
-class AuditChange(BaseModel):
+class AuditChange(ResponseModel):
     """A field that was changed."""
 
     field: str = Field(examples=["url"])
@@ -37,7 +38,7 @@ class AuditChange(BaseModel):
     new: Any
 
 
-class AuditShown(BaseModel):
+class AuditShown(ResponseModel):
     """An audit log entry for a configuration change, a re-drive or a discarded dead letter."""
 
     id: EntryText
@@ -70,7 +71,7 @@ class AuditShown(BaseModel):
         )
 
 
-class AuditPage(BaseModel):
+class AuditPage(ResponseModel):
     """A page of audit entries, newest first."""
 
     data: list[AuditShown]

@@ -16,6 +16,7 @@ from relay.services.context import Context, command, query
 from relay.services.fields import Timestamp, id_schema, request_config
 from relay.services.parsing import not_found
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.store.erasure.payloads import Erasure
 from relay.web import timestamps
 
@@ -46,7 +47,7 @@ class ErasureQuery(BaseModel):
     )
 
 
-class ErasureShown(BaseModel):
+class ErasureShown(ResponseModel):
     """The progress of an erasure."""
 
     id: str = Field(json_schema_extra=id_schema(EXAMPLE_ERASURE))

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Annotated, Any
 
 import msgspec
-from pydantic import AfterValidator, BaseModel, Field
+from pydantic import AfterValidator, Field
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.events.exact_json import decode_exact
@@ -17,6 +17,7 @@ from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Text, request_config, without_nul
 from relay.services.parsing import invalid_field
 from relay.services.request_model import RequestModel, could_fit_in
+from relay.services.response_model import ResponseModel
 from relay.services.schemas import ExampleWarnings, VersionText, example_warnings
 from relay.store.catalog.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
 from relay.store.db.errors import LimitReached
@@ -64,7 +65,7 @@ class EventTypeGiven(RequestModel):
     )
 
 
-class EventTypeShown(BaseModel):
+class EventTypeShown(ResponseModel):
     """An event type that has a catalog entry, schemas or both."""
 
     type: str = Field(examples=["invoice.refunded"])
@@ -95,7 +96,7 @@ class EventTypeStored(EventTypeShown):
     warnings: ExampleWarnings
 
 
-class EventTypePage(BaseModel):
+class EventTypePage(ResponseModel):
     """A page of event types."""
 
     data: list[EventTypeShown]

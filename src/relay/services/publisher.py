@@ -6,11 +6,10 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol
 from uuid import UUID
 
-from pydantic import BaseModel
-
 from relay.domain.schemas.name import SchemaName
 from relay.services.fields import Idempotent
 from relay.services.readiness import DurabilityShown
+from relay.services.response_model import ResponseModel
 from relay.web.auth.caller import Caller
 
 
@@ -55,7 +54,7 @@ class Published(NamedTuple):
     is_earlier: bool
 
 
-class AcceptedDelivery(BaseModel):
+class AcceptedDelivery(ResponseModel):
     """A delivery that was created for an event."""
 
     id: str
@@ -63,7 +62,7 @@ class AcceptedDelivery(BaseModel):
     consumer: str
 
 
-class EventAccepted(BaseModel):
+class EventAccepted(ResponseModel):
     """The receipt for a durably stored event."""
 
     receipt_id: str

@@ -10,9 +10,10 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain.runtime import Runtime
+from relay.services.response_model import ResponseModel
 from relay.store.db.errors import CannotWrite, DiskFull, StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
@@ -208,14 +209,14 @@ async def _checked(check: Awaitable[str], seconds: float) -> str:
         return "the database does not respond"
 
 
-class DurabilityShown(BaseModel):
+class DurabilityShown(ResponseModel):
     """How many database servers must confirm an event before Relay returns 202, out of how many."""
 
     confirmed: int = Field(examples=[1])
     of: int = Field(examples=[1])
 
 
-class ReadinessShown(BaseModel):
+class ReadinessShown(ResponseModel):
     """Whether Relay can accept and deliver events. Each check is `ok` or a description of the problem."""
 
     ready: bool = Field(examples=[True])

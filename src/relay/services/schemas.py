@@ -7,13 +7,14 @@ from dataclasses import dataclass
 from typing import Annotated
 
 import msgspec
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain.schemas.name import MAX_VERSION, InvalidSchemaName, SchemaName, format_version, parse_schema_name
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded
 from relay.services.context import Context, command, query
 from relay.services.fields import TYPE_HELP, PageQuery, Timestamp
 from relay.services.parsing import invalid_field
+from relay.services.response_model import ResponseModel
 from relay.store.catalog.schemas import ListedSchema, StoredSchema
 from relay.store.db.errors import SchemaLimitReached
 from relay.web import paging, timestamps
@@ -31,7 +32,7 @@ ExampleWarnings = Annotated[
 ]
 
 
-class SchemaShown(BaseModel):
+class SchemaShown(ResponseModel):
     """A schema's metadata."""
 
     name: str = Field(
@@ -61,7 +62,7 @@ class SchemaStored(SchemaShown):
     warnings: ExampleWarnings
 
 
-class SchemaPage(BaseModel):
+class SchemaPage(ResponseModel):
     """A page of schemas."""
 
     data: list[SchemaShown]

@@ -15,11 +15,11 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import Client
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
-from relay.svix import idempotency
+from relay.svix import PREFIX, idempotency
 from relay.svix.errors import SvixError, error, translate
 from relay.svix.hosted import reject_hosted_only
 from relay.svix.resources import ROUTES
-from relay.svix.routing import PREFIX, Request, Route
+from relay.svix.routing import Request, Route
 from relay.web.auth import origin
 from relay.web.auth.authenticator import AUTHORIZATION, TENANT
 from relay.web.auth.caller import Caller, require_permission
@@ -28,7 +28,6 @@ from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, Problem, ProblemError
 from relay.web.responses import HttpResponse
 
-INGEST_PREFIX = "/ingest/api/v1"
 """The paths of a product that only hosted Svix has. They are served so that the SDKs get a clear error."""
 
 logger = logging.getLogger(__name__)

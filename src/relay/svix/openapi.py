@@ -13,10 +13,11 @@ from pydantic.json_schema import GenerateJsonSchema, models_json_schema
 from pydantic_core.core_schema import WithDefaultSchema
 
 from relay import __version__
+from relay.svix import PREFIX
 from relay.svix.history import HistoryQuery
 from relay.svix.models import Query
 from relay.svix.responses import ErrorOut, ValidationErrorOut
-from relay.svix.routing import PREFIX, Description, Request, Route, Router, respond
+from relay.svix.routing import Description, Request, Route, Router, respond
 from relay.web.responses import HttpResponse
 
 _Json = dict[str, Any]

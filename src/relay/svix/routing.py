@@ -23,7 +23,6 @@ from relay.web.bodies import BodyReader, RequestBody
 from relay.web.problems import ProblemError
 from relay.web.responses import HttpResponse
 
-PREFIX = "/api/v1"
 READ_METHODS = ("GET", "HEAD")
 NO_CONTENT = HttpResponse(204, b"", b"")
 

@@ -17,6 +17,7 @@ from relay.domain.egress.masking import mask_url
 from relay.portal.app import ROUTES as PORTAL_ROUTES
 from relay.portal.app import create_portal
 from relay.store.auth.sessions import Sessions
+from relay.svix.app import SvixApi
 from relay.svix.resources import ROUTES as SVIX_ROUTES
 from relay.web.middleware import route_by_prefix
 from tests.api.harness import JSON, MAX_BODY_BYTES
@@ -49,7 +50,7 @@ class Site:
         )
         console = ConsoleHarness.wrapping(self.harness, identity_provider=IdentityProvider(options, deps.runtime))
         pages = route_by_prefix("/portal", create_portal(deps), console.app)
-        self.app = route_by_prefix(svix.PREFIX, svix.SvixApi(deps, max_body_bytes=MAX_BODY_BYTES), pages)
+        self.app = route_by_prefix(svix.PREFIX, SvixApi(deps, max_body_bytes=MAX_BODY_BYTES), pages)
         self.tokens = {"admin": organization.secret}
         self.secrets = [_CREDENTIAL, organization.secret]
         self.since = (datetime.now(UTC) - timedelta(hours=1)).isoformat()

@@ -24,9 +24,11 @@ from relay.web.middleware import mount, route_by_prefix
 
 if TYPE_CHECKING:
     from relay import console, portal
+    from relay.svix import app as svix_app
 else:
     require_module("jinja2")
     console, portal = LazyModule("relay.console"), LazyModule("relay.portal")
+    svix_app = LazyModule("relay.svix.app")
 
 API_BODY_BYTES = 1024 * 1024
 """The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""
@@ -41,7 +43,7 @@ def create_apis(
     checks_pool: Database,
     replay_pool: Database,
 ) -> ASGIApp:
-    """Create the application. The console and the portal are loaded when one of them is first visited.
+    """Create the application. The Svix-compatible API and the pages are each loaded on first use.
 
     `replay_pool` records signed requests, so that they cannot be replayed.
     """
@@ -58,7 +60,7 @@ def create_apis(
     app = route_by_prefix("/portal", pages, api)
     if settings.console:
         app = mount("/console", pages, app)
-    svix_api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
+    svix_api = LazyApp(lambda: svix_app.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES))
     return route_by_prefix(svix.PREFIX, svix_api, route_by_prefix(svix.INGEST_PREFIX, svix_api, app))
 
 

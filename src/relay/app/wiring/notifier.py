@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from relay.app.wiring.sender import private_cas
-from relay.dispatcher.maintenance.notifier import Notifier
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
-from relay.net.smtp import Mailer, SmtpServer
+from relay.portability.imports import LazyModule
 from relay.process.supervisor import LoopBody
 from relay.settings import Settings
 from relay.store.db.database import Database
 from relay.store.endpoints.notifications import NotificationStore
+
+if TYPE_CHECKING:
+    from relay.dispatcher.maintenance import notifier
+    from relay.net import smtp
+else:
+    notifier, smtp = LazyModule("relay.dispatcher.maintenance.notifier"), LazyModule("relay.net.smtp")
 
 
 def notifier_loop(settings: Settings, database: Database, runtime: Runtime, emit: Listener) -> LoopBody | None:
     """Return None if email is not configured. Raise `CannotRun` if RELAY_CA_FILE is unusable."""
     if settings.smtp_url is None or settings.email_from is None:
         return None
-    mailer = Mailer(SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))
-    return Notifier(store=NotificationStore(database), mailer=mailer, runtime=runtime, emit=emit).run
+    mailer = smtp.Mailer(smtp.SmtpServer.from_url(settings.smtp_url), settings.email_from, private_cas(settings))
+    return notifier.Notifier(store=NotificationStore(database), mailer=mailer, runtime=runtime, emit=emit).run

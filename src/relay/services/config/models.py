@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.services.fields import request_config
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 
 MAX_CONFIG_BYTES = 4 * 1024 * 1024
 MAX_ENTRIES = 10_000
@@ -37,7 +38,7 @@ class ConfigToApply(RequestModel):
     prune: bool = Field(False, strict=True, description="Remove the entries that the given sections do not list.")
 
 
-class FieldDiff(BaseModel):
+class FieldDiff(ResponseModel):
     """A field's values as JSON text, with credentials masked. `old` is null in a new entry."""
 
     field: str = Field(examples=["archived"])
@@ -45,7 +46,7 @@ class FieldDiff(BaseModel):
     new: str = Field(examples=["true"])
 
 
-class ConfigDiff(BaseModel):
+class ConfigDiff(ResponseModel):
     """A change to the settings or to one entry."""
 
     action: Action
@@ -55,7 +56,7 @@ class ConfigDiff(BaseModel):
     fields: list[FieldDiff]
 
 
-class ConfigApplied(BaseModel):
+class ConfigApplied(ResponseModel):
     """The changes that were made, or that a dry run found."""
 
     tenant: str = Field(examples=["acct_acme"])

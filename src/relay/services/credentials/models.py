@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, BaseModel, Field, field_validator, model_validator
+from pydantic import AfterValidator, Field, field_validator, model_validator
 
 from relay.domain import ids
 from relay.domain.auth.certificate import MAX_SUBJECT_LENGTH, normalize_subject
@@ -32,6 +32,7 @@ from relay.services.fields import (
     without_duplicates,
 )
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.store.auth.credentials import KeyRow, SourceRow
 from relay.web import timestamps
 
@@ -125,7 +126,7 @@ class KeyNew(RequestModel):
         return self
 
 
-class KeyShown(BaseModel):
+class KeyShown(ResponseModel):
     """An API key."""
 
     id: KeyText
@@ -149,7 +150,7 @@ class KeyCreated(KeyShown):
     secret: str = Field(examples=["rlk_3Zq0dU7u..."])
 
 
-class KeyPage(BaseModel):
+class KeyPage(ResponseModel):
     """A page of keys, newest first."""
 
     data: list[KeyShown]
@@ -198,7 +199,7 @@ class SourceChange(RequestModel):
     _not_null = field_validator("auth", mode="before")(reject_null)
 
 
-class SourceShown(BaseModel):
+class SourceShown(ResponseModel):
     """A source: a system that sends events, and how it authenticates."""
 
     id: SourceText
@@ -227,7 +228,7 @@ class SourceChanged(SourceShown):
     secret: str | None
 
 
-class SourceRotated(BaseModel):
+class SourceRotated(ResponseModel):
     """The new secret, which is not shown again. The previous secret works until it expires."""
 
     id: SourceText
@@ -235,7 +236,7 @@ class SourceRotated(BaseModel):
     previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
 
 
-class SourcePage(BaseModel):
+class SourcePage(ResponseModel):
     """A page of sources, newest first."""
 
     data: list[SourceShown]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, BaseModel, Field, field_validator
+from pydantic import AfterValidator, Field, field_validator
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.tenants import (
@@ -21,6 +21,7 @@ from relay.services.credentials.models import Name, TenantId
 from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown
 from relay.services.request_model import RequestModel, could_fit_in
+from relay.services.response_model import ResponseModel
 from relay.store.auth.tenants import TenantRow
 from relay.web import timestamps
 
@@ -186,14 +187,14 @@ class TenantChange(_TenantFields):
     _name_not_null = field_validator("name", mode="before")(reject_null)
 
 
-class LimitsShown(BaseModel):
+class LimitsShown(ResponseModel):
     """A tenant's limits. Null means unlimited."""
 
     events_per_second: float | None = Field(examples=[100])
     max_endpoints: int | None = Field(examples=[20])
 
 
-class TenantShown(BaseModel):
+class TenantShown(ResponseModel):
     """A tenant."""
 
     id: str = Field(examples=["acct_acme"])
@@ -241,7 +242,7 @@ class TenantShown(BaseModel):
         )
 
 
-class TenantPage(BaseModel):
+class TenantPage(ResponseModel):
     """A page of tenants, ordered by id."""
 
     data: list[TenantShown]

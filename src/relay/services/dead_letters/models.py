@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import BaseModel, Field, field_validator
+from pydantic import Field, field_validator
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import Boundary
@@ -28,6 +28,7 @@ from relay.services.fields import (
     request_config,
 )
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 
 _SINCE_HELP = "Only dead letters created at or after this RFC 3339 time or UTC date."
 _UNTIL_HELP = "Only dead letters created before this RFC 3339 time or UTC date."
@@ -67,7 +68,7 @@ class DeadLettersWanted(RequestModel):
     )
 
 
-class DeadLettersCounted(BaseModel):
+class DeadLettersCounted(ResponseModel):
     """The number of dead letters processed, and whether more match the filter. A dry run only counts them."""
 
     dry_run: bool
@@ -79,7 +80,7 @@ class DeadLettersCounted(BaseModel):
     )
 
 
-class DeadLetterShown(BaseModel):
+class DeadLetterShown(ResponseModel):
     """An entry in the dead-letter queue. An event that matched no endpoint (`no_route`) has no delivery or consumer."""
 
     tenant: str = Field(examples=["acct_acme"])
@@ -99,14 +100,14 @@ class DeadLetterShown(BaseModel):
     dead_at: Timestamp
 
 
-class DeadLetterPage(BaseModel):
+class DeadLetterPage(ResponseModel):
     """A page of dead letters, newest first."""
 
     data: list[DeadLetterShown]
     next_cursor: str | None
 
 
-class DeadGroupShown(BaseModel):
+class DeadGroupShown(ResponseModel):
     """The dead letters for one endpoint and reason. The `no_route` group has no endpoint."""
 
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
@@ -121,7 +122,7 @@ class DeadGroupShown(BaseModel):
     newest_at: Timestamp
 
 
-class DeadGroupPage(BaseModel):
+class DeadGroupPage(ResponseModel):
     """A page of dead-letter counts by endpoint and reason, ordered by when the endpoints were created."""
 
     data: list[DeadGroupShown]

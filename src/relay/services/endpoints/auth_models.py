@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, SecretStr, model_validator
+from pydantic import AfterValidator, ConfigDict, Field, SecretStr, model_validator
 
 from relay.domain.delivery.oauth2 import PUBLIC_PARAMS, RESERVED_PARAMS
 from relay.domain.egress.masking import MASK, mask_url
@@ -15,6 +15,7 @@ from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
 from relay.services.fields import Text, without_duplicates
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 
 MAX_PEM_LENGTH = 32_768
 
@@ -95,7 +96,7 @@ class OAuth2Given(RequestModel):
     )
 
 
-class TlsShown(BaseModel):
+class TlsShown(ResponseModel):
     """An endpoint's TLS settings. The private key appears as `***`."""
 
     ca: str | None
@@ -107,7 +108,7 @@ class TlsShown(BaseModel):
         return cls(ca=tls.ca, client_certificate=tls.client_certificate, client_key=MASK if tls.client_key else None)
 
 
-class OAuth2Shown(BaseModel):
+class OAuth2Shown(ResponseModel):
     """An endpoint's OAuth2 settings. The client secret and any credential in the token URL appear as `***`."""
 
     token_url: str = Field(examples=["https://auth.example.com/oauth/token"])

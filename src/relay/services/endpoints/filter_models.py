@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Annotated, Any
 
-from pydantic import AfterValidator, BaseModel, Field, ValidationError
+from pydantic import AfterValidator, Field, ValidationError
 from pydantic_core import InitErrorDetails
 
 from relay.domain.filters.pattern import MAX_BYTES, InvalidFilter, check_filter
 from relay.services.fields import ReceiptText, Timestamp, request_config
 from relay.services.request_model import RequestModel, could_fit_in
+from relay.services.response_model import ResponseModel
 
 FILTER_HELP = (
     'A JSON pattern that events must match, such as `{"data": {"amount": {"$gte": 100}}}`, where `data` is the '
@@ -40,7 +41,7 @@ class FilterToTest(RequestModel):
     filter: FilterPattern | None = Field(description=FILTER_HELP)
 
 
-class FilterSample(BaseModel):
+class FilterSample(ResponseModel):
     """An event that matched the filter."""
 
     receipt_id: ReceiptText
@@ -49,7 +50,7 @@ class FilterSample(BaseModel):
     received_at: Timestamp
 
 
-class FilterTested(BaseModel):
+class FilterTested(ResponseModel):
     """The result of trying a filter on recent events."""
 
     examined: int = Field(description="The number of recent events, of the endpoint's types, that were examined.")

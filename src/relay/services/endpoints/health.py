@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 from uuid import UUID
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.delivery.circuit_breaker import BreakerState
@@ -35,6 +35,7 @@ from relay.services.endpoints.models import (
 from relay.services.endpoints.service import EndpointQuery, load_endpoint, load_endpoint_page
 from relay.services.fields import DeliveryText, EndpointText, ReceiptText, Timestamp
 from relay.services.parsing import not_found
+from relay.services.response_model import ResponseModel
 from relay.store.endpoints.health import (
     DETAIL_SAMPLE_SIZE,
     LIST_SAMPLE_SIZE,
@@ -52,7 +53,7 @@ _NEXT_ATTEMPT = "When Relay next tries to send. Null if nothing is scheduled, as
 _COUNTED = f"Capped at {MAX_COUNTED:,}."
 
 
-class EndpointHealthListed(BaseModel):
+class EndpointHealthListed(ResponseModel):
     """A summary of an endpoint's health."""
 
     id: EndpointText
@@ -80,14 +81,14 @@ class EndpointHealthListed(BaseModel):
     last_attempt_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
 
 
-class EndpointHealthPage(BaseModel):
+class EndpointHealthPage(ResponseModel):
     """A page of health summaries, newest endpoint first."""
 
     data: list[EndpointHealthListed]
     next_cursor: str | None
 
 
-class BreakerShown(BaseModel):
+class BreakerShown(ResponseModel):
     """The state of an endpoint's circuit breaker."""
 
     state: BreakerState
@@ -104,7 +105,7 @@ class BreakerShown(BaseModel):
     )
 
 
-class BucketShown(BaseModel):
+class BucketShown(ResponseModel):
     """The state of an endpoint's rate limit, which is a token bucket."""
 
     tokens: float = Field(examples=[17.5])
@@ -115,7 +116,7 @@ class BucketShown(BaseModel):
     )
 
 
-class SlotShown(BaseModel):
+class SlotShown(ResponseModel):
     """The number of attempts that started in one interval, by outcome.
 
     `deferred` counts deliveries that a limit postponed. These do not count as attempts.
@@ -128,7 +129,7 @@ class SlotShown(BaseModel):
     deferred: int
 
 
-class RatesShown(BaseModel):
+class RatesShown(ResponseModel):
     """Statistics for recent attempts."""
 
     since: Timestamp = Field(
@@ -146,7 +147,7 @@ class RatesShown(BaseModel):
     slots: list[SlotShown] = Field(description=f"The period, divided into {TIME_BUCKETS} equal intervals.")
 
 
-class FailuresShown(BaseModel):
+class FailuresShown(ResponseModel):
     """The attempts in the last day that failed for one cause. The ids refer to the latest of these attempts."""
 
     outcome_class: OutcomeClass = Field(examples=["retryable"])
@@ -159,7 +160,7 @@ class FailuresShown(BaseModel):
     delivery_id: DeliveryText
 
 
-class BlockedKeyShown(BaseModel):
+class BlockedKeyShown(ResponseModel):
     """An ordering key, and the dead letter that blocks it until it is re-driven or discarded."""
 
     ordering_key: str | None = Field(
@@ -173,7 +174,7 @@ class BlockedKeyShown(BaseModel):
     waiting: int = Field(description=f"The key's pending deliveries. {_COUNTED}", examples=[2])
 
 
-class EndpointHealthShown(BaseModel):
+class EndpointHealthShown(ResponseModel):
     """An endpoint's health in detail."""
 
     id: EndpointText

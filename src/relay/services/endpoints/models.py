@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Annotated, Any, Literal, cast
 
 from pydantic import (
     AfterValidator,
-    BaseModel,
     ConfigDict,
     Field,
     SecretStr,
@@ -52,6 +51,7 @@ from relay.services.fields import (
     without_nul,
 )
 from relay.services.request_model import RequestModel, could_fit_in
+from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
@@ -285,7 +285,7 @@ class EndpointChange(RequestModel):
 
 
 @_with_options(_response_field)
-class EndpointShown(BaseModel, _OptionTypes):
+class EndpointShown(ResponseModel, _OptionTypes):
     """An endpoint."""
 
     id: EndpointText
@@ -348,7 +348,7 @@ class SecretGiven(RequestModel):
     _not_null = field_validator("secret", mode="before")(reject_null)
 
 
-class SecretRotated(BaseModel):
+class SecretRotated(ResponseModel):
     """The new secret. Requests are also signed with the previous secret until it expires. For a chat
     endpoint, the new token replaces the old one immediately.
     """
@@ -359,7 +359,7 @@ class SecretRotated(BaseModel):
     previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
 
 
-class EndpointPage(BaseModel):
+class EndpointPage(ResponseModel):
     """A page of endpoints, newest first."""
 
     data: list[EndpointShown]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from uuid import UUID
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -14,12 +14,13 @@ from relay.services.endpoints.models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import EndpointText, Timestamp
 from relay.services.parsing import not_found
+from relay.services.response_model import ResponseModel
 from relay.store.encryption.vault import DecryptionFailed
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, reject
 
 
-class SecretShown(BaseModel):
+class SecretShown(ResponseModel):
     """An endpoint's current signing secret."""
 
     id: EndpointText

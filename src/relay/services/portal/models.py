@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import asdict, replace
 from typing import Annotated
 
-from pydantic import AfterValidator, BaseModel, Field
+from pydantic import AfterValidator, Field
 
 from relay.domain.auth.portal import (
     DEFAULT_SESSION_SECONDS,
@@ -19,6 +19,7 @@ from relay.domain.auth.portal import (
 )
 from relay.services.fields import Text, Timestamp, request_config, without_duplicates, without_nul
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 
 MAX_FRAME_ANCESTORS = 20
 MAX_NAME_LENGTH = 100
@@ -45,7 +46,7 @@ class PortalSessionNew(RequestModel):
     actor: Actor | None = Field(None, description="Your ID for the session's user, which the audit log records.")
 
 
-class PortalSessionCreated(BaseModel):
+class PortalSessionCreated(ResponseModel):
     """A new portal session. Its URL and token are not shown again."""
 
     url: str = Field(
@@ -82,7 +83,7 @@ class PortalChange(RequestModel):
         return replace(settings, **given)
 
 
-class PortalShown(BaseModel):
+class PortalShown(ResponseModel):
     """Who may embed an organization's portal, and how it looks."""
 
     frame_ancestors: list[str] = Field(examples=[["https://app.example.com"]])

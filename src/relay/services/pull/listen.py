@@ -10,7 +10,7 @@ from base64 import b64encode
 from collections.abc import Awaitable, Callable, Sequence
 from uuid import UUID
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
@@ -21,6 +21,7 @@ from relay.services.fields import ReceiptText, Timestamp, request_config
 from relay.services.pull.long_poll import NOT_REPLICATED, LongPoll, is_replicated
 from relay.services.pull.models import MAX_BATCH, MAX_RESPONSE_BYTES, PayloadText, WaitSeconds
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.store.journal.feed import FeedEvent
 from relay.web import timestamps
 from relay.web.problems import ProblemError
@@ -38,7 +39,7 @@ class ListenOptions(RequestModel):
     wait_seconds: WaitSeconds = Field(0, description="How long to wait if there is no new event.")
 
 
-class ListenedEvent(BaseModel):
+class ListenedEvent(ResponseModel):
     """A copy of an event."""
 
     receipt_id: ReceiptText
@@ -66,7 +67,7 @@ class ListenedEvent(BaseModel):
         )
 
 
-class ListenedEvents(BaseModel):
+class ListenedEvents(ResponseModel):
     """New events in journal order. The list can be empty even though more events follow."""
 
     data: list[ListenedEvent]

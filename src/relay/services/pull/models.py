@@ -6,12 +6,13 @@ from base64 import b64encode
 from typing import Annotated
 from uuid import UUID
 
-from pydantic import AfterValidator, BaseModel, Field
+from pydantic import AfterValidator, Field
 
 from relay.domain import ids
 from relay.domain.delivery.pull import LEASE_SYNTAX, Lease
 from relay.services.fields import EXAMPLE_DELIVERY, DeliveryText, ReceiptText, Text, request_config
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.store.queue.pull import PulledDelivery
 
 MAX_BATCH = 1000
@@ -50,7 +51,7 @@ class ReceiveOptions(RequestModel):
     visibility_seconds: Visibility = Field(30, description="How long the deliveries are hidden from other calls.")
 
 
-class ReceivedDelivery(BaseModel):
+class ReceivedDelivery(ResponseModel):
     """A leased delivery."""
 
     delivery_id: DeliveryText = Field(description="The same in every attempt. Use it to drop duplicates.")
@@ -78,7 +79,7 @@ class ReceivedDelivery(BaseModel):
         )
 
 
-class ReceivedDeliveries(BaseModel):
+class ReceivedDeliveries(ResponseModel):
     """The leased deliveries, oldest first. The list is empty if none became due in time."""
 
     data: list[ReceivedDelivery]
@@ -101,7 +102,7 @@ class LeasesToExtend(LeasesGiven):
     visibility_seconds: Visibility = Field(30, description="The leases last at least this long from now.")
 
 
-class LeasesApplied(BaseModel):
+class LeasesApplied(ResponseModel):
     """The effect of a call on its leases."""
 
     applied: int = Field(description="The number of leases that took effect.", examples=[1])

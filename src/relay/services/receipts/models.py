@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal, Self
 
-from pydantic import BaseModel, Field, field_validator, model_validator
+from pydantic import Field, field_validator, model_validator
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
@@ -22,6 +22,7 @@ from relay.services.fields import (
 )
 from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 
 Status = Literal["pending", "in_flight", "delivered", "dead"]
 
@@ -31,7 +32,7 @@ EndpointNow = Literal["active", "paused", "disabled", "removed"]
 _AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
 
 
-class AwaitedEventShown(BaseModel):
+class AwaitedEventShown(ResponseModel):
     """The event that an ordered delivery waits for, and its delivery to the same endpoint."""
 
     event_id: str = Field(examples=["invoice-4711-created"])
@@ -39,7 +40,7 @@ class AwaitedEventShown(BaseModel):
     delivery_id: DeliveryText
 
 
-class DeliveryShown(BaseModel):
+class DeliveryShown(ResponseModel):
     """The delivery of an event to one endpoint."""
 
     id: DeliveryText
@@ -91,14 +92,14 @@ class EndpointDelivery(DeliveryListed):
     type: str = Field(description="The event's type.", examples=["invoice.paid"])
 
 
-class DeliveryPage(BaseModel):
+class DeliveryPage(ResponseModel):
     """A page of an endpoint's deliveries, newest first."""
 
     data: list[EndpointDelivery]
     next_cursor: str | None
 
 
-class Moment(BaseModel):
+class Moment(ResponseModel):
     """An entry in a receipt's timeline. `at_ms` is measured from when the request arrived."""
 
     boundary: Boundary
@@ -110,7 +111,7 @@ class Moment(BaseModel):
     )
 
 
-class ReceiptShown(BaseModel):
+class ReceiptShown(ResponseModel):
     """An event's status, deliveries and timeline."""
 
     receipt_id: ReceiptText
@@ -142,7 +143,7 @@ class ReceiptShown(BaseModel):
     timeline: list[Moment]
 
 
-class Diagnosis(BaseModel):
+class Diagnosis(ResponseModel):
     """Whether an event was delivered and, if not, why. Later versions may add codes and reword the text."""
 
     code: DiagnosisCode = Field(examples=["delivered"])
@@ -155,7 +156,7 @@ class ReceiptDetail(ReceiptShown):
     diagnosis: Diagnosis
 
 
-class ReceiptPage(BaseModel):
+class ReceiptPage(ResponseModel):
     """A page of receipts, newest first."""
 
     data: list[ReceiptShown]
@@ -175,7 +176,7 @@ class ReceiptToRedrive(RequestModel):
     _not_null = field_validator("consumer", mode="before")(reject_null)
 
 
-class RedrivenShown(BaseModel):
+class RedrivenShown(ResponseModel):
     """A delivery that was re-driven."""
 
     id: DeliveryText
@@ -190,7 +191,7 @@ class RedrivenShown(BaseModel):
     )
 
 
-class ReceiptRedriven(BaseModel):
+class ReceiptRedriven(ResponseModel):
     """The deliveries that were re-driven. The list is empty if there was nothing to send."""
 
     receipt_id: ReceiptText
@@ -218,7 +219,7 @@ class AckGiven(RequestModel):
         return self
 
 
-class AckShown(BaseModel):
+class AckShown(ResponseModel):
     """An acknowledged delivery and the state of its receipt."""
 
     receipt_id: ReceiptText
@@ -230,7 +231,7 @@ class AckShown(BaseModel):
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
 
-class RequestShown(BaseModel):
+class RequestShown(ResponseModel):
     """An attempt's request, reconstructed from the event and the endpoint's current configuration."""
 
     method: str = Field(examples=["POST"])
@@ -247,7 +248,7 @@ class RequestShown(BaseModel):
     )
 
 
-class AttemptShown(BaseModel):
+class AttemptShown(ResponseModel):
     """A delivery attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent.
 
     When a delivery leaves the queue, it gets one deferral for each limit that it waited for, with the number of the
@@ -280,7 +281,7 @@ class AttemptShown(BaseModel):
     )
 
 
-class DeliveryDetail(BaseModel):
+class DeliveryDetail(ResponseModel):
     """A delivery and all of its attempts, oldest first."""
 
     id: DeliveryText

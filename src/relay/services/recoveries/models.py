@@ -12,6 +12,7 @@ from relay.domain.delivery.recovery import Recovery, RecoveryScope
 from relay.domain.delivery.replay import ReplayStatus
 from relay.services.fields import EXAMPLE_RECOVERY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 
 Reference = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[^\x00]*$")]
@@ -44,7 +45,7 @@ class RecoveryNew(RequestModel):
     dry_run: bool = Field(False, strict=True, description="Count without changing anything.")
 
 
-class RecoveredEndpoints(BaseModel):
+class RecoveredEndpoints(ResponseModel):
     """The numbers of endpoints in a recovery."""
 
     found: int = Field(description="Endpoints that were stopped or blocked, or had missed events.")
@@ -57,7 +58,7 @@ class RecoveredEndpoints(BaseModel):
     probed: int = Field(description="Those whose open circuit breaker was asked to probe at once.")
 
 
-class RecoveryShown(BaseModel):
+class RecoveryShown(ResponseModel):
     """A recovery job. A dry run's counts say what a recovery would do."""
 
     id: Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECOVERY))]

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.delivery.replay import Replay, ReplayMode, ReplayStatus
 from relay.services.endpoints.models import Patterns
 from relay.services.fields import EXAMPLE_REPLAY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
 from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 
 
@@ -31,7 +32,7 @@ class ReplayNew(RequestModel):
     dry_run: bool = Field(False, strict=True, description="Count the events without sending them.")
 
 
-class ReplayShown(BaseModel):
+class ReplayShown(ResponseModel):
     """A replay job."""
 
     id: Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_REPLAY))]
@@ -74,7 +75,7 @@ class ReplayShown(BaseModel):
         )
 
 
-class ReplayPage(BaseModel):
+class ReplayPage(ResponseModel):
     """A page of replays, newest first."""
 
     data: list[ReplayShown]

@@ -12,6 +12,7 @@ from relay.domain.telemetry.maintenance import BacklogLimit
 from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
+from relay.services.response_model import ResponseModel
 from relay.store.history.customer_totals import CustomerTotals
 from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
@@ -43,7 +44,7 @@ class SignalsQuery(BaseModel):
     )
 
 
-class NormalShown(BaseModel):
+class NormalShown(ResponseModel):
     """The range that contains 90% of a typical day's values."""
 
     low: float
@@ -55,7 +56,7 @@ class NormalShown(BaseModel):
         return None if normal is None else cls(low=normal.low, high=normal.high, days=normal.days)
 
 
-class MarksShown(BaseModel):
+class MarksShown(ResponseModel):
     """A signal's warning (`warn`) and critical (`page`) thresholds."""
 
     warn: float = Field(examples=[0.03])
@@ -66,7 +67,7 @@ class MarksShown(BaseModel):
         return cls(warn=marks.warn, page=marks.page)
 
 
-class CommitShown(BaseModel):
+class CommitShown(ResponseModel):
     """How long senders wait for a 202 response, in seconds, measured across all tenants."""
 
     p99_seconds: float | None = Field(
@@ -79,7 +80,7 @@ class CommitShown(BaseModel):
     verdict: SignalVerdict = Field(description=_VERDICT)
 
 
-class OldestOpenShown(BaseModel):
+class OldestOpenShown(ResponseModel):
     """The oldest open receipt that has a delivery still within its retry or acknowledgment deadline."""
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
@@ -90,7 +91,7 @@ class OldestOpenShown(BaseModel):
     verdict: SignalVerdict
 
 
-class InflowShown(BaseModel):
+class InflowShown(ResponseModel):
     """The dead letters created for one endpoint in the last 15 minutes, even if later re-driven or discarded."""
 
     consumer: str | None = Field(description="Null for events that matched no endpoint.", examples=["ledger"])
@@ -116,7 +117,7 @@ class InflowShown(BaseModel):
         )
 
 
-class DeadLetterInflowShown(BaseModel):
+class DeadLetterInflowShown(ResponseModel):
     """New dead letters by endpoint. Up to 20 endpoints with the most dead letters yesterday are listed even if their
     count is 0.
     """
@@ -129,14 +130,14 @@ class DeadLetterInflowShown(BaseModel):
     verdict: SignalVerdict = Field(description="The worst status in `data`.", examples=["warn"])
 
 
-class ThroughputShown(BaseModel):
+class ThroughputShown(ResponseModel):
     """Throughput over the last minute."""
 
     accepted_per_second: float = Field(examples=[204.1])
     acked_per_second: float = Field(examples=[203.8])
 
 
-class DepthShown(BaseModel):
+class DepthShown(ResponseModel):
     """The number of deliveries by status."""
 
     pending: int = Field(examples=[12])
@@ -145,7 +146,7 @@ class DepthShown(BaseModel):
     counted_up_to: int = Field(description="Counts are capped at this value.", examples=[10000])
 
 
-class LaneShown(BaseModel):
+class LaneShown(ResponseModel):
     """Identifies an endpoint."""
 
     consumer: str = Field(examples=["ledger"])
@@ -163,7 +164,7 @@ class LaneShown(BaseModel):
         )
 
 
-class ClosedLanesShown(BaseModel):
+class ClosedLanesShown(ResponseModel):
     """The endpoints whose due deliveries are blocked for the same reason."""
 
     lanes: int
@@ -193,14 +194,14 @@ def _limited_backlog(found: LimitedBacklog) -> LimitedBacklogShown:
     return LimitedBacklogShown(**asdict(notice), tenant_name=found.tenant_name, text=describe_bottleneck(notice))
 
 
-class ProcessesShown(BaseModel):
+class ProcessesShown(ResponseModel):
     """The number of running Relay processes."""
 
     gateways: int = Field(examples=[2])
     dispatchers: int = Field(examples=[1])
 
 
-class CustomersShown(BaseModel):
+class CustomersShown(ResponseModel):
     """The condition of an organization's customers."""
 
     active: int = Field(description="Customers that received a delivery or began to fail in the window.", examples=[35])
@@ -242,7 +243,7 @@ class CustomersShown(BaseModel):
         )
 
 
-class SignalsShown(BaseModel):
+class SignalsShown(ResponseModel):
     """A tenant's health signals."""
 
     at: Timestamp

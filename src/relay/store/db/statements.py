@@ -17,6 +17,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+STORE_DIRECTORY = Path(__file__).parents[1]
+
 _NAME = re.compile(r"^-- name: ([a-z_]+)$", re.MULTILINE)
 _PARAMETERS = re.compile(r"^-- parameters:((?:.|\n-- )*?)\n-- index:", re.MULTILINE)
 _INDEX = re.compile(r"^-- index: (.+)$", re.MULTILINE)
@@ -85,7 +87,7 @@ def _split_list(text: str) -> tuple[str, ...]:
 
 def statement_files() -> list[Path]:
     """Return the `.sql` files in the store's Python subpackages. This excludes migrations and SQL functions."""
-    packages = (marker.parent for marker in Path(__file__).parents[1].glob("*/__init__.py"))
+    packages = (marker.parent for marker in STORE_DIRECTORY.glob("*/__init__.py"))
     return sorted(file for package in packages for file in package.glob("*.sql"))
 
 

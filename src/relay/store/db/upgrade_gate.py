@@ -13,9 +13,10 @@ A process starts only on its own version's schema, so the number of its newest m
 from __future__ import annotations
 
 from functools import cache
-from importlib.resources import files
 
 import asyncpg
+
+from relay.store.db.statements import STORE_DIRECTORY
 
 SCHEMA_SETTING = "relay.schema"
 
@@ -31,7 +32,7 @@ SCHEMA_LOCK = 0x52454C56
 
 @cache
 def schema_number() -> int:
-    entries = files("relay.store").joinpath("migrations").iterdir()
+    entries = (STORE_DIRECTORY / "migrations").iterdir()
     return max(int(entry.name[:4]) for entry in entries if entry.name.endswith(".sql"))
 
 

@@ -7,9 +7,9 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
-from importlib.resources import files
 
 from relay.store.db.errors import NotMigrated
+from relay.store.db.statements import STORE_DIRECTORY
 
 _FUNCTIONS = re.compile(r"^-- functions: (.+)$", re.MULTILINE)
 
@@ -46,7 +46,7 @@ class Migration:
 
 def read_sql_files(directory: str) -> dict[str, str]:
     """Return the contents of the `.sql` files in one of the store's directories, by name and in order."""
-    entries = sorted(files("relay.store").joinpath(directory).iterdir(), key=lambda entry: entry.name)
+    entries = sorted((STORE_DIRECTORY / directory).iterdir(), key=lambda entry: entry.name)
     return {
         entry.name.removesuffix(".sql"): entry.read_text(encoding="utf-8")
         for entry in entries
