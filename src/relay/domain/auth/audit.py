@@ -116,5 +116,5 @@ def _comparable(value: object) -> object:
 
 def config_details(config: EndpointConfig) -> Mapping[str, object]:
     """Return a new endpoint's configuration for the audit log, without sensitive fields."""
-    values = ((each.name, getattr(config, each.name)) for each in fields(EndpointConfig))
-    return {name: value for name, value in values if name not in _SENSITIVE_FIELDS | _INTERNAL_FIELDS | {"name"}}
+    omitted = _SENSITIVE_FIELDS | _INTERNAL_FIELDS | {"name"}
+    return {each.name: getattr(config, each.name) for each in fields(EndpointConfig) if each.name not in omitted}

@@ -107,9 +107,15 @@ class DeliveryQuery(PageQuery):
 
 
 @command(portal=True)
-async def create_endpoint(
+async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
+    endpoint, secret = await store_endpoint(ctx, new)
+    return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
+
+
+async def store_endpoint(
     ctx: Context, new: EndpointNew, *, state: EndpointState = EndpointState.ACTIVE, svix_id: str | None = None
-) -> Versioned[EndpointCreated]:
+) -> tuple[Endpoint, Secret]:
+    """Validate and store a new endpoint, and return it with its secret."""
     new = with_defaults(await inherited_defaults(ctx), new)
     portal.require_http(ctx, validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
@@ -135,7 +141,7 @@ async def create_endpoint(
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
-        return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
+        return endpoint, secret
     raise invalid_field("name", _NAME_TAKEN)
 
 

@@ -1,4 +1,4 @@
-"""Find and list endpoints as Svix names them: by an id in Svix's format, or by uid.
+"""Create, find and list endpoints as Svix names them: by an id in Svix's format, or by uid.
 
 In an application, these use cases cover its endpoints. In an organization, they cover its operational webhook
 endpoints, which are those that subscribe to `relay.svix.` types.
@@ -13,7 +13,7 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.headers import mask_headers
-from relay.domain.endpoints.config import Destination, Endpoint, Transport
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.portal import shown_to
 from relay.domain.events.operational import SVIX_PREFIX
@@ -25,13 +25,19 @@ from relay.services.context import Context, command, query
 from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import EndpointNew
-from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.service import load_endpoint, store_endpoint
 from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.svix.event_types import load_event_type
 
 _PING = NewEvent("svix.ping", b'{"success": true}')
+
+
+@command(portal=True)
+async def create_endpoint(ctx: Context, new: EndpointNew, *, state: EndpointState, svix_id: str | None) -> Endpoint:
+    endpoint, _ = await store_endpoint(ctx, new, state=state, svix_id=svix_id)
+    return _visible(ctx, endpoint)
 
 
 @query(portal=True)

@@ -47,13 +47,16 @@ class TenantRow:
     updated_at: datetime
 
 
-async def hold_tenant(connection: Connection, tenant: str) -> None:
-    """Block the tenant's removal until the transaction ends. Raise `NoSuchTenant` if it does not exist.
+async def hold_tenant(connection: Connection, tenant: str) -> int | None:
+    """Block changes to the tenant until the transaction ends, and return its `max_endpoints`. May raise `NoSuchTenant`.
 
     Call this before creating one of the tenant's resources. Credential changes and appends have their own checks.
     """
-    if await connection.fetchval(statements.text("hold_tenant"), tenant) is None:
+    row = await connection.fetchrow(statements.text("hold_tenant"), tenant)
+    if row is None:
         raise NoSuchTenant
+    max_endpoints: int | None = row["max_endpoints"]
+    return max_endpoints
 
 
 class TenantStore:

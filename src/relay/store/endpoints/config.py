@@ -109,7 +109,8 @@ class EndpointStore:
         `default_limit` applies if the tenant has no `max_endpoints`.
         """
         async with self._database.transaction() as connection:
-            await hold_tenant(connection, tenant)
+            own_limit = await hold_tenant(connection, tenant)
+            limit = default_limit if own_limit is None else own_limit
             await store_secret(connection, self._vault, secret_id, secret)
             credential = DRIVERS[config.transport].token_fingerprint(secret)
             await _require_sendable(connection, config)
@@ -130,12 +131,13 @@ class EndpointStore:
                 row = await _write_unique(
                     connection, "set_endpoint_status", tenant, endpoint_id, state, CREATED_STOPPED
                 )
+            await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             # The previous statement serializes creations, so this count includes every concurrent one that succeeded.
-            limit = await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant, default_limit)
-            if limit is not None:
+            if limit is not None and await connection.fetchval(
+                statements.text("exceeds_endpoint_limit"), tenant, limit
+            ):
                 raise LimitReached(limit)
-            await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
             await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
         return _endpoint(row, config)
 

@@ -36,16 +36,13 @@ select s.id, s.ciphertext from secrets s where s.id = any ($1::uuid[]);
 -- index: versions_pkey, rule_changes_pkey
 select bump_rules($1);
 
--- name: exceeded_endpoint_limit
--- parameters: tenant, default limit
--- index: tenants_pkey
--- Return the tenant's limit if it has more endpoints than that. The disabled leftovers of an import do not count.
-select coalesce(t.max_endpoints, $2) from tenants t
-where t.id = $1 and coalesce(t.max_endpoints, $2) is not null
-  and coalesce(t.max_endpoints, $2) < (
-      select count(*) from endpoints e
-      where e.tenant = t.id and e.removed_at is null
-        and (e.status = 'disabled' and e.svix_import @> '{"leftover": true}') is not true);
+-- name: exceeds_endpoint_limit
+-- parameters: tenant, limit
+-- index: endpoints_page or endpoints_name
+-- The disabled leftovers of an import do not count.
+select count(*) > $2 from endpoints e
+where e.tenant = $1 and e.removed_at is null
+  and (e.status = 'disabled' and e.svix_import @> '{"leftover": true}') is not true;
 
 -- name: get_endpoint
 -- parameters: tenant, id

@@ -11,7 +11,6 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field
 
-from relay.domain import ids as relay_ids
 from relay.domain.delivery.headers import MAX_BYTES
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, Transport
@@ -23,7 +22,7 @@ from relay.services.context import Client
 from relay.services.endpoints import service
 from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, EndpointNew
 from relay.services.fields import without_duplicates
-from relay.services.parsing import not_found, parse_body, parse_id
+from relay.services.parsing import not_found, parse_body
 from relay.services.request_model import could_fit_in
 from relay.services.svix import endpoints
 from relay.svix import responses
@@ -212,9 +211,8 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
     state = EndpointState.DISABLED if given.disabled else EndpointState.PAUSED if given.paused else EndpointState.ACTIVE
     with _conflicts():
         new = await read_new(client, given, _type_prefix(client))
-        created = await service.create_endpoint(client, new, state=state, svix_id=given.imported_id)
-    endpoint_id = parse_id(relay_ids.ENDPOINT, created.value.id)
-    return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint_id))), 201)
+        created = await endpoints.create_endpoint(client, new, state=state, svix_id=given.imported_id)
+    return respond(endpoint_out(created), 201)
 
 
 async def apply_change(

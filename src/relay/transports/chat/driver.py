@@ -13,6 +13,7 @@ import re
 from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import lru_cache
 from hashlib import sha256
 from typing import NamedTuple
 from urllib.parse import unquote
@@ -48,6 +49,9 @@ CHAT_DEFAULTS: Mapping[str, object] = {
 """The default options of chat endpoints, chosen to stay within the platforms' rate limits."""
 
 _SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
+
+_parse_base_url = lru_cache(parse_url)
+"""Every new HTTP endpoint is compared with the same few base URLs."""
 
 
 class Chat(NamedTuple):
@@ -140,7 +144,7 @@ class ChatDriver(TransportDriver):
         """Reject an HTTP URL that points to this platform and contains a token."""
         path, _, query = target.path.partition("?")
         path = unquote(path)
-        for base in map(parse_url, (*self.public_urls, getattr(platforms, self.name))):
+        for base in map(_parse_base_url, (*self.public_urls, getattr(platforms, self.name))):
             if isinstance(base, ParsedUrl) and (target.host == base.host or target.host.endswith(f".{base.host}")):
                 prefix = base.path.rstrip("/")
                 if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix), query)):
