@@ -179,6 +179,8 @@ CREATE TABLE public.endpoints (
     svix_import jsonb,
     public_key text,
     previous_public_key text,
+    adaptive_concurrency boolean DEFAULT false NOT NULL,
+    max_in_flight_is_explicit boolean DEFAULT false NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),

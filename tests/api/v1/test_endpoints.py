@@ -80,6 +80,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "when_disabled": "hold",
         "ordering": "none",
         "on_dead_letter": "block",
+        "adaptive_concurrency": False,
         "success_statuses": [],
         "method": "POST",
         "description": None,

@@ -33,6 +33,7 @@ NEW = EndpointConfig(
     when_disabled=WhenDisabled.SKIP,
     ordering=Ordering.KEY,
     on_dead_letter=OnDeadLetter.SKIP,
+    adaptive_concurrency=True,
     filter={"type": "a"},
     method=HttpMethod.PUT,
     description="The ledger",
@@ -55,7 +56,8 @@ NEW = EndpointConfig(
 
 
 def test_every_changed_field_is_listed() -> None:
-    settable = [each.name for each in fields(EndpointConfig) if each.name not in ("public_only", "portal_fields")]
+    internal = ("public_only", "portal_fields", "max_in_flight_is_explicit")
+    settable = [each.name for each in fields(EndpointConfig) if each.name not in internal]
     assert [each.field for each in config_changes(OLD, NEW)] == settable
 
 

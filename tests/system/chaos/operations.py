@@ -406,6 +406,7 @@ def _create_endpoint(world, customer, **options):
         "filter": endpoint.filter,
         "ordering": endpoint.ordering,
         "on_dead_letter": "skip",
+        "adaptive_concurrency": len(world.all_endpoints) % 2 == 0,
         "when_disabled": endpoint.when_disabled,
         "retry": None,  # Use the installation's fast retries instead of the organization's default.
     }

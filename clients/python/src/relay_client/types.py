@@ -140,6 +140,7 @@ class EndpointNew(TypedDict):
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     secret: NotRequired[str | None]
+    adaptive_concurrency: NotRequired[bool]
     timeout_seconds: NotRequired[float | None]
     retry_on: NotRequired[RetryOn]
     max_age_seconds: NotRequired[float | None]
@@ -192,6 +193,7 @@ class EndpointCreated(TypedDict):
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
+    adaptive_concurrency: bool
     timeout_seconds: float | None
     retry_on: RetryOn
     max_age_seconds: float | None
@@ -239,6 +241,7 @@ class EndpointShown(TypedDict):
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
+    adaptive_concurrency: bool
     timeout_seconds: float | None
     retry_on: RetryOn
     max_age_seconds: float | None
@@ -288,6 +291,7 @@ class EndpointChange(TypedDict):
     metadata: NotRequired[dict[str, str]]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
+    adaptive_concurrency: NotRequired[bool]
     timeout_seconds: NotRequired[float | None]
     retry_on: NotRequired[RetryOn]
     max_age_seconds: NotRequired[float | None]

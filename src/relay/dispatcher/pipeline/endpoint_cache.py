@@ -41,6 +41,7 @@ class CachedEndpoint:
     # None unless the endpoint uses OAuth2.
     tokens: TokenCache | None = None
     organization: str | None = None
+    adaptive_limit: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,6 +125,7 @@ class EndpointCache:
             _shared_status_rules(found.retry_on, found.success_statuses, found.signature is SignatureProfile.SVIX),
             self._token_cache(found),
             found.organization,
+            found.adaptive_limit,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

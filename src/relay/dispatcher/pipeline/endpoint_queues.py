@@ -1,7 +1,8 @@
 """Track each endpoint's in-flight deliveries and its adaptive concurrency limit (its "window") in this process.
 
 As in TCP slow start, the limit starts small, grows with each response and shrinks with each failure. It cannot exceed
-the endpoint's `max_in_flight` or half of the process's slots.
+the endpoint's `max_in_flight` or half of the process's slots. With `adaptive_concurrency`, it also shrinks when
+responses slow down.
 
 An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Results also update
 the endpoint's standing in the `Directory`.
@@ -16,6 +17,7 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.dispatcher.pipeline.directory import Directory, Profile
+from relay.domain.delivery.concurrency import AdaptiveConcurrency
 from relay.domain.delivery.shares import Holder, Standing
 from relay.store.queue.limits import Allowance
 
@@ -60,6 +62,7 @@ class EndpointQueue:
     full_since: float | None = None
     # Whether the endpoint may take one more slot although it is silent.
     may_borrow: bool = False
+    adaptive: AdaptiveConcurrency | None = None
 
 
 class EndpointQueues:
@@ -125,11 +128,21 @@ class EndpointQueues:
 
         If the response is complete and the endpoint had reached its concurrency limit, raise the limit by one.
         """
+        self._mark_responsive(queue, now)
+        if is_complete and queue.limited and queue.window < self._max_window:
+            queue.window += 1
+
+    def on_timed_response(self, queue: EndpointQueue, now: float, *, seconds: float, max_in_flight: int) -> None:
+        """Record a complete response from an endpoint with `adaptive_concurrency`."""
+        self._mark_responsive(queue, now)
+        queue.adaptive = queue.adaptive or AdaptiveConcurrency()
+        window = queue.adaptive.next_limit(queue.window, seconds, is_limited=queue.limited)
+        queue.window = min(window, max_in_flight, self._max_window)
+
+    def _mark_responsive(self, queue: EndpointQueue, now: float) -> None:
         queue.suspect = False
         self.directory.set_standing(queue.endpoint, Standing.RESPONSIVE)
         queue.last_activity_at = now
-        if is_complete and queue.limited and queue.window < self._max_window:
-            queue.window += 1
 
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:
         """Record that the endpoint is rate limiting Relay, and lower its concurrency limit to one."""

@@ -154,6 +154,8 @@ class Executor:
         queues = self.in_flight.queues
         if feedback.hold_seconds:
             queues.on_throttle(delivery.queue, now)
+        elif feedback.responded and is_complete and (most := delivery.endpoint.adaptive_limit):
+            queues.on_timed_response(delivery.queue, now, seconds=now - delivery.claimed_at, max_in_flight=most)
         elif feedback.responded:
             queues.on_response(delivery.queue, now, is_complete=is_complete)
         else:

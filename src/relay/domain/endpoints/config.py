@@ -165,6 +165,8 @@ class Destination:
     organization: str | None = None
     public_only: bool = False
     svix_id: str | None = None
+    # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
+    adaptive_limit: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -216,6 +218,18 @@ class EndpointConfig:
             api_before="retry",
         ),
     ] = 32
+    adaptive_concurrency: Annotated[
+        bool,
+        Option(
+            flag="--adaptive-concurrency",
+            label="Adaptive concurrency",
+            description=(
+                "Send more requests at once while the receiver keeps up, and fewer when it slows down. Unless you set "
+                "`max_in_flight`, this raises it to half of `RELAY_GLOBAL_CONCURRENCY`."
+            ),
+            section="limits",
+        ),
+    ] = False
     timeout_seconds: Annotated[
         float | None,
         Option(
@@ -350,6 +364,8 @@ class EndpointConfig:
     uid: str | None = None
     # The ID that the endpoint had in Svix, if it was imported.
     svix_id: str | None = None
+    # If true, a change to `adaptive_concurrency` keeps `max_in_flight`.
+    max_in_flight_is_explicit: bool = False
 
 
 OPTIONS = declared_options(EndpointConfig)

@@ -26,7 +26,11 @@ BEHAVIOR: Mapping[str, object] = {
 }
 """The options of every endpoint that is created through the Svix-compatible API."""
 
-LIMITS: Mapping[str, object] = {"retry": {"preset": "svix"}, "disable_after_seconds": 5 * 86_400.0}
+LIMITS: Mapping[str, object] = {
+    "retry": {"preset": "svix"},
+    "disable_after_seconds": 5 * 86_400.0,
+    "adaptive_concurrency": True,
+}
 """Further options of such an endpoint. A portal session gets its organization's defaults instead."""
 
 OPERATIONAL_TYPES = (

@@ -132,7 +132,10 @@ async def _plan_change(ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fie
     if names := [name for name in fields if name in visible or getattr(old, name) != getattr(new, name)]:
         if "signature" in names and old.transport is Transport.HTTP:
             rotation = rotation_for_profile(ctx, await _read_destination(ctx, endpoint), new.signature, supplied)
-        change = parse_body(EndpointChange, {name: fields[name] for name in names})
+        # `adaptive_concurrency` can replace `max_in_flight`. Always send the file's value, or show the new one.
+        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & {*names, "max_in_flight"}})
+        if "max_in_flight" in visible and "max_in_flight" not in names:
+            names.append("max_in_flight")
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
         plan.add(
             "change", ("endpoints", old.name), write, _diff_endpoint(old, new, names) + (rotated if rotation else [])

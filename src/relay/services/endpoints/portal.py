@@ -90,7 +90,8 @@ def _changed_by_customer(
 async def _load_caps(ctx: Context) -> portal.PortalCaps:
     limits = ctx.deps.limits
     inherited = validation.given_fields(parse_body(EndpointChange, await inherited_defaults(ctx)))
-    defaults = EndpointConfig(name="", url="", **{"max_in_flight": limits.in_flight, **inherited})
+    in_flight = validation.default_in_flight(ctx.deps, adaptive=inherited.get("adaptive_concurrency", False))
+    defaults = EndpointConfig(name="", url="", **{"max_in_flight": in_flight, **inherited})
     return portal.PortalCaps(defaults, limits.retry, limits.timeout_seconds)
 
 

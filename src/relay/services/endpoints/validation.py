@@ -45,11 +45,13 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         raise invalid_field("url", f"The URL contains the placeholder {MASK}. Send it in full.")
     url, name_prefix = _validate_url(deps, transport, body.url)
     values: dict[str, Any] = {**DRIVERS[transport].defaults_for(url), **given}
+    in_flight = default_in_flight(deps, adaptive=values.get("adaptive_concurrency", False))
     values |= {
         "name": body.name or _generate_name(deps, name_prefix),
         "url": url,
         "transport": transport,
-        "max_in_flight": values.get("max_in_flight") or deps.limits.in_flight,
+        "max_in_flight": values.get("max_in_flight") or in_flight,
+        "max_in_flight_is_explicit": values.get("max_in_flight") is not None,
         "headers": _restored(body.headers, {}),
         "tls": read_tls(body.tls, None),
         "oauth2": read_oauth2(body.oauth2, None, deps.egress),
@@ -58,6 +60,11 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     check_authorization(config)
     _check_signature_headers(config)
     return config
+
+
+def default_in_flight(deps: ServiceDeps, *, adaptive: bool) -> int:
+    """Return the `max_in_flight` of an endpoint that sets none."""
+    return deps.limits.max_in_flight if adaptive else deps.limits.in_flight
 
 
 def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
@@ -107,10 +114,20 @@ def _changed(
         values["tls"] = read_tls(body.tls, newest.tls)
     if "oauth2" in values:
         values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, deps.egress)
+    if "max_in_flight" in values:
+        values["max_in_flight_is_explicit"] = True
+    elif "adaptive_concurrency" in values and _has_default_in_flight(deps, newest):
+        values["max_in_flight"] = default_in_flight(deps, adaptive=values["adaptive_concurrency"])
     config = _with_max_age(replace(newest, **values))
     check_authorization(config)
     _check_signature_headers(config)
     return config
+
+
+def _has_default_in_flight(deps: ServiceDeps, config: EndpointConfig) -> bool:
+    # Versions up to 0.2.0 did not record whether the limit was explicit, so its value counts too.
+    default = default_in_flight(deps, adaptive=config.adaptive_concurrency)
+    return config.max_in_flight == default and not config.max_in_flight_is_explicit
 
 
 def _with_max_age(config: EndpointConfig) -> EndpointConfig:

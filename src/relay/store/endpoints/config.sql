@@ -8,12 +8,14 @@ with inserted as (
                            max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
                            max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
-                           public_only, portal_fields, ordering, on_dead_letter, public_key)
+                           public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
+                           max_in_flight_is_explicit, public_key)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
-           c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, $7
+           c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
+           c.max_in_flight_is_explicit, $7
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -129,6 +131,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     filter = c.filter, max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
     when_disabled = c.when_disabled, public_only = c.public_only, portal_fields = c.portal_fields, channels = c.channels, uid = c.uid,
     ordering = c.ordering, on_dead_letter = c.on_dead_letter,
+    adaptive_concurrency = c.adaptive_concurrency, max_in_flight_is_explicit = c.max_in_flight_is_explicit,
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null

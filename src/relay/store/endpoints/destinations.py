@@ -109,6 +109,7 @@ class Destinations:
             organization=row["organization"] and sys.intern(row["organization"]),
             public_only=config.public_only,
             svix_id=config.svix_id,
+            adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:

@@ -1,0 +1,61 @@
+"""Adapt an endpoint's concurrency limit to its response times.
+
+A receiver that has run out of capacity queues requests, which delays even its fastest responses. A healthy one may be
+slow or uneven, but does not get slower with more requests. Responses are therefore examined in small samples:
+
+- The baseline is the lowest mean response time of any sample.
+- The receiver is congested if a whole sample took over twice the baseline, or a second more. The limit then halves
+  with each round of responses. Otherwise it doubles, for as long as it delays deliveries.
+- If the receiver stays slow at the lowest limit, load is not the cause, and it gets a new baseline.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+
+MIN_LIMIT = 4
+"""Slow responses never reduce a limit below this. Failures can."""
+
+SAMPLE_SIZE = 8
+
+NOISE_SECONDS = 0.1
+"""A delay that is not a sign of congestion, because a handshake or a busy dispatcher can cause it."""
+
+MAX_DELAY_SECONDS = 1.0
+"""A delay that is a sign of congestion at any baseline, because a slow receiver has less time left to queue."""
+
+SAMPLES_FOR_NEW_BASELINE = 3
+"""The slow samples in a row, at the lowest limit, that replace the baseline. Other dispatchers back off meanwhile."""
+
+
+@dataclass(slots=True)
+class AdaptiveConcurrency:
+    """One dispatcher's view of a receiver's response times, in seconds."""
+
+    _baseline: float = math.inf
+    _is_congested: bool = False
+    _sample: list[float] = field(default_factory=list)
+    _means_at_min_limit: list[float] = field(default_factory=list)
+
+    def next_limit(self, limit: int, seconds: float, *, is_limited: bool) -> int:
+        """Return the limit after a response that took `seconds`. `is_limited` means that all slots were in use."""
+        self._sample.append(seconds)
+        if len(self._sample) == SAMPLE_SIZE:
+            self._finish_sample(limit)
+            if self._is_congested and limit > MIN_LIMIT:
+                return max(MIN_LIMIT, limit - SAMPLE_SIZE // 2)
+        return limit + 1 if is_limited and (limit < MIN_LIMIT or not self._is_congested) else limit
+
+    def _finish_sample(self, limit: int) -> None:
+        mean = sum(self._sample) / SAMPLE_SIZE
+        self._baseline = min(self._baseline, mean)
+        delay = min(self._sample) - self._baseline
+        self._is_congested = delay > min(self._baseline + NOISE_SECONDS, MAX_DELAY_SECONDS)
+        self._sample.clear()
+        if self._is_congested and limit <= MIN_LIMIT:
+            self._means_at_min_limit.append(mean)
+            if len(self._means_at_min_limit) < SAMPLES_FOR_NEW_BASELINE:
+                return
+            self._baseline, self._is_congested = min(self._means_at_min_limit), False
+        self._means_at_min_limit.clear()
