@@ -58,3 +58,13 @@ def test_gateway_records_when_a_portal_key_was_used(organization, app):
     backend = server.client(server.create_key(organization.id, "portal"))
     assert backend.post(f"/auth/app-portal-access/{app}", json={}).status_code == 200
     eventually(lambda: server.client(organization.key, "/v1").get("/keys").json()["data"][0]["last_used_at"])
+
+
+def test_expire_all_revokes_one_applications_tokens(sdk, svix, api, app, organization):
+    api.post("/app", json={"name": "Bob", "uid": "bob"})
+    ada, bob = (organization.server.client(organization.portal_token(uid)) for uid in ("ada", "bob"))
+    for name, value in {"expiry": 60, "sessionIds": ["a"]}.items():
+        assert error_of(api.post("/auth/app/ada/expire-all", json={name: value})) == (422, f"body.{name}")
+    assert ada.get("/app/ada").is_success
+    svix.authentication.expire_all("ada", sdk.api.ApplicationTokenExpireIn(expiry=0, session_ids=None))
+    assert (ada.get("/app/ada").status_code, bob.get("/app/bob").status_code) == (401, 200)

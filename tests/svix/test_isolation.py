@@ -107,9 +107,10 @@ def assert_rejected(owner, client, routes, status):
 
 def test_owner_can_use_every_route(owner):
     """The other tests make the same calls, so their rejections are due to the token."""
-    portal = owner.organization.server.client(owner.organization.portal_token(owner.ids["app"]))
     for route in sorted(PRIVATE, key=lambda route: (route.method == "DELETE", -len(route.path))):
-        response = owner.call(portal if is_for_portal(route) else owner.organization.api, route)
+        # One route revokes portal tokens, so each call needs a new one.
+        token = owner.organization.portal_token(owner.ids["app"]) if is_for_portal(route) else owner.organization.key
+        response = owner.call(owner.organization.server.client(token), route)
         assert response.is_success, (route, response.text)
 
 

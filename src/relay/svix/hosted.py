@@ -17,7 +17,6 @@ _FEATURES = {
     "endpoint auto-configuration": f"{_APP}/autoconfig|{_APP}/endpoint/[^/]+/auto-config",
     "bulk deletion of message content": f"{_APP}/msg/(bulk-expunge|expunge-all-contents)",
     "message prechecks": f"{_APP}/msg/precheck",
-    "expiring an application's tokens": "/auth/app/[^/]+/expire-all",
     "streams": "/stream|/auth/stream[^/]*",
     "connectors": "/connector",
     "environment export and import": "/environment",

@@ -11,7 +11,7 @@ from relay.domain.auth.portal import MAX_SESSION_SECONDS
 from relay.services.portal import sessions
 from relay.services.portal.models import Actor, PortalSessionNew
 from relay.svix import responses
-from relay.svix.errors import error
+from relay.svix.errors import error, invalid
 from relay.svix.models import FeatureFlags, ResourceBody
 from relay.svix.resources.applications import ApplicationIn, find_or_create
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
@@ -36,6 +36,11 @@ class AppPortalAccessIn(ResourceBody):
         return bool(self.read_only) or (self.capabilities is not None and "ManageEndpoint" not in self.capabilities)
 
 
+class _ExpireAllIn(ResourceBody):
+    expiry: int | None = None
+    session_ids: list[str] | None = None
+
+
 @router.operation("POST /auth/app-portal-access/{app}", Scope.ADMIN, Scope.PORTAL, Scope.SUPPORT)
 @router.describe(responses.PortalAccessOut, body=AppPortalAccessIn)
 async def create_portal_access(request: Request) -> HttpResponse:
@@ -56,6 +61,17 @@ async def _open_session(request: Request, given: AppPortalAccessIn) -> HttpRespo
     base = base_url(request.scope)
     session = await sessions.create_portal_session(request.client, customer, new, base, given.feature_flags)
     return respond({"url": session.url, "token": session.token})
+
+
+@router.operation("POST /auth/app/{app}/expire-all")
+@router.describe(body=_ExpireAllIn)
+async def expire_all_tokens(request: Request) -> HttpResponse:
+    given = await request.json(_ExpireAllIn)
+    for name, value in {"expiry": given.expiry, "sessionIds": given.session_ids}.items():
+        if value:
+            raise invalid(("body", name), "This field is not supported. Omit it to revoke all tokens now.")
+    await sessions.revoke_portal_sessions(request.client, (await request.application()).caller.tenant)
+    return NO_CONTENT
 
 
 @router.operation("POST /auth/logout", Scope.READ, portal=True)
