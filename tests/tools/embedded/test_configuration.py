@@ -18,6 +18,7 @@ from tests.tools.embedded.conftest import fetch
         ("synchronous_commit", "on"),
         ("full_page_writes", "on"),
         ("data_checksums", "on"),
+        ("wal_segment_size", "2MB"),
         ("wal_level", "replica"),
         ("listen_addresses", ""),
         ("server_encoding", "UTF8"),

@@ -223,7 +223,7 @@ def test_last_standby_requires_manual_promotion(folder: Path, servers: EmbeddedR
 @pytest.mark.slow
 def test_standby_missing_wal_is_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     superuser = servers.superuser_dsn("r1")
-    rows(superuser, "ALTER SYSTEM SET max_slot_wal_keep_size = '48MB'")
+    rows(superuser, "ALTER SYSTEM SET max_slot_wal_keep_size = '6MB'")
     rows(superuser, "ALTER SYSTEM SET wal_keep_size = '0'")
     rows(superuser, "SELECT pg_reload_conf()")
     kill(folder, "r2")

@@ -75,6 +75,8 @@ def initialize(directory: Path, runner: ProgramRunner, timeout: float) -> None:
         "--builtin-locale=C.UTF-8",
         "--locale=C",
         "--data-checksums",
+        # Until a checkpoint recycles WAL segments, all commits wait while each new one is filled with zeros.
+        "--wal-segsize=2",
         "--no-instructions",
         timeout=timeout,
     )
