@@ -144,7 +144,9 @@ def test_run_writes_times_and_counts(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"])
+@pytest.mark.parametrize(
+    "name", ["aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"]
+)
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
     name, case = name.split(":")
     scenario = find_scenarios()[name].with_cases({case})

@@ -9,10 +9,11 @@ from typing import Any
 import asyncpg
 import pytest
 
+from relay.dispatcher.maintenance import pruner
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, QueueMeasured, RetentionMeasured
-from relay.store.maintenance.retention import RetentionPeriods
+from relay.store.maintenance.retention import Retention, RetentionPeriods
 from tests.support.consistency import assert_consistent
 from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
 from tests.support.installation import eventually
@@ -56,6 +57,33 @@ async def test_concurrent_dispatchers_prune_expired_data_once(harness: DispatchH
     assert [(each.count, each.kept) for each in harness.emitted(EventsPruned)] == [(5, 0)]
     assert len(dropped(harness, DayTable.JOURNAL)) == 1
     await assert_consistent(harness.dsn)
+
+
+async def test_pruner_helps_another_only_when_that_one_is_behind(harness):
+    oldest = datetime.now(UTC).date() - timedelta(days=41)
+    for day in (oldest, oldest + timedelta(days=1)):
+        await create_partition(harness.database, "journal", day)
+    now, dropped_by_round = 0.0, []
+
+    async def sleep(seconds):
+        nonlocal now
+        if seconds == pruner.INTERVAL_SECONDS:
+            now += pruner.RETENTION_INTERVAL_SECONDS
+            dropped_by_round.append(sum(isinstance(each, DaysDropped) for each in emitted))
+            if len(dropped_by_round) == 2:
+                raise InterruptedError
+
+    emitted, runtime = [], replace(FAST_RUNTIME, monotonic=lambda: now, sleep=sleep)
+    second = pruner.Pruner(
+        store=Retention(harness.database), windows=RetentionPeriods(), runtime=runtime, emit=emitted.append
+    )
+    async with harness.database.transaction() as first:
+        await first.execute(
+            "select pg_advisory_xact_lock(hashtext('prune_journal_day'), $1::date - date '2000-01-01')", oldest
+        )
+        with pytest.raises(InterruptedError):
+            await second.run()
+    assert dropped_by_round == [0, 1]
 
 
 async def test_configured_retention_windows_are_used(harness: DispatchHarness, receiver: Receiver) -> None:

@@ -36,6 +36,7 @@ class Pruner:
         self._runtime = runtime
         self._emit = emit
         self._is_blocked = False
+        self._left_to_others: set[date] = set()
 
     async def run(self) -> None:
         """Delete expired data until canceled. Raises `StoreUnavailable`.
@@ -61,12 +62,7 @@ class Pruner:
     async def _apply_retention(self) -> bool:
         """Run the hourly retention steps. Return whether all of them completed without lock contention."""
         completed = True
-        for step in (
-            self._expire_dead_letters,
-            self._prune_journal,
-            self._expire_successes,
-            self._delete_secrets,
-        ):
+        for step in (self._expire_dead_letters, self._prune_history, self._delete_secrets):
             try:
                 await step()
             except StoreBusy as error:
@@ -86,8 +82,12 @@ class Pruner:
             if not expired.dead_letters:
                 return
 
-    async def _prune_journal(self) -> None:
-        """Remove finished events from each old daily partition. If any is locked, raise `StoreBusy` after the rest."""
+    async def _prune_history(self) -> None:
+        """Remove expired events, and then the others' expired attempts. If a day is locked, raise `StoreBusy` last.
+
+        One pruner at a time is usually enough, and more would slow deliveries. A pruner that meets another therefore
+        stops. It helps with later days only if the other is still at the same day in a later round.
+        """
         busy: list[StoreBusy] = []
         min_days = min(self._windows.delivered_days, self._windows.dead_days)
         for day in await self._store.days_to_prune(min_days):
@@ -96,11 +96,16 @@ class Pruner:
             except StoreBusy as error:
                 busy.append(error)
                 continue
+            if pruned.result is PruneResult.ELSEWHERE and day not in self._left_to_others:
+                self._left_to_others.add(day)
+                break
             if pruned.result is PruneResult.DROPPED:
                 self._emit(DaysDropped(DayTable.JOURNAL, 1))
             if pruned.gone:
                 self._emit(EventsPruned(day.isoformat(), pruned.gone, pruned.kept))
             self._emit_success(pruned.gone)
+        else:
+            await self._expire_successes()
         if busy:
             raise busy[0]
 
