@@ -34,8 +34,14 @@ def test_malformed_key_is_rejected(text):
         signing.check_secret(Profile.ED25519, text)
 
 
-@pytest.mark.parametrize("profile", Profile)
-def test_neither_half_is_an_hmac_secret(profile):
+@pytest.mark.parametrize("profile", [Profile.RELAY, Profile.STRIPE, Profile.GITHUB, Profile.NONE])
+def test_text_secret_can_look_like_a_key(profile):
+    for text in (PUBLIC, KEY.expose()):
+        assert signing.check_secret(profile, text).expose() == text
+
+
+@pytest.mark.parametrize("profile", sorted(signing.STANDARD_PROFILES))
+def test_neither_half_is_a_standard_hmac_secret(profile):
     for text in [PUBLIC] if profile in ("ed25519", "svix") else [PUBLIC, KEY.expose()]:
         with pytest.raises(signing.InvalidSecret):
             signing.check_secret(profile, text)

@@ -25,7 +25,6 @@ Secrets are validated when they are saved, so signing cannot fail:
   `svix` allows up to 75 bytes, as Svix does.
 - A custom secret for any other profile is 16 to 256 printable ASCII characters without leading or trailing spaces. The
   whole string is the key, including any `whsec_` prefix.
-- Neither half of an Ed25519 key pair is accepted as an HMAC secret.
 """
 
 from __future__ import annotations
@@ -59,7 +58,6 @@ _BLOCK_BYTES = 64
 _INNER_PAD = bytes(byte ^ 0x36 for byte in range(256))
 _OUTER_PAD = bytes(byte ^ 0x5C for byte in range(256))
 _TEXT_SECRET = re.compile(r"[!-~][ -~]{14,254}[!-~]")
-_KEY_PAIR_HALF = re.compile(r"wh[ps]k_[A-Za-z0-9+/]{40}")
 
 Headers = tuple[tuple[str, str], ...]
 
@@ -207,10 +205,8 @@ def check_secret(profile: SignatureProfile, text: str) -> Secret:
         return _private_key(text).secret()
     if profile is SignatureProfile.ED25519:
         raise InvalidSecret("the signature profile ed25519 needs a private key, which starts with whsk_")
-    if _KEY_PAIR_HALF.search(text):
-        raise InvalidSecret(
-            "an Ed25519 key cannot be an HMAC secret; use the private key (whsk_) with the signature ed25519 or svix"
-        )
+    if profile is SignatureProfile.STANDARD and is_private_key(profile, text):
+        raise InvalidSecret("a private key (whsk_) needs the signature profile ed25519 or svix")
     _key(profile, text)
     return Secret(text)
 
