@@ -4,6 +4,7 @@ import json
 from base64 import b64encode
 from datetime import UTC, datetime
 
+import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
@@ -186,3 +187,11 @@ def test_portal_shows_only_the_public_half_of_a_key(api, app, organization, serv
     page = portal.get(f"/endpoints/{endpoint['id']}").text
     assert f"<code>{endpoint['public_key']}</code>" in page
     assert seed not in page
+
+
+@pytest.mark.parametrize("name", ["n" * 1_999, " Bob\u00a0"], ids=len)
+def test_native_api_takes_back_any_name_but_checks_a_new_one(api, organization, name):
+    ok(api.post("/app", json={"name": name, "uid": "bob"}))
+    for send in (organization.native.patch, organization.native.put):
+        assert ok(send("/tenants/bob", json={"name": name}))["name"] == name
+        assert send("/tenants/bob", json={"name": f"{name}x"}).status_code == 422

@@ -20,6 +20,7 @@ MAX_PAYLOAD_RETENTION_SECONDS = 3650 * 86_400
 
 ALL_TENANTS = "*"
 
+MAX_APPLICATION_NAME_LENGTH = 2_000
 MAX_UID_LENGTH = 256
 
 # Visible ASCII without the slash, so that a uid fits in a header and in one segment of a path.

@@ -8,7 +8,9 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, Field, field_validator
 
 from relay.domain.auth.portal import PortalSettings
+from relay.domain.auth.source_names import MAX_NAME_LENGTH
 from relay.domain.auth.tenants import (
+    MAX_APPLICATION_NAME_LENGTH,
     MAX_PAYLOAD_RETENTION_SECONDS,
     MAX_UID_LENGTH,
     TenantKind,
@@ -182,7 +184,9 @@ class TenantChange(_TenantFields):
 
     model_config = request_config({"strict_schemas": True}, nullable=_NULLABLE)
 
-    name: Name | None = None
+    name: Annotated[Text, Field(min_length=1, max_length=MAX_APPLICATION_NAME_LENGTH)] | None = Field(
+        None, description=f"The current name, or a new one of up to {MAX_NAME_LENGTH} printable characters."
+    )
 
     _name_not_null = field_validator("name", mode="before")(reject_null)
 

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalSettings
-from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_tenant_id
+from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_name, check_tenant_id
 from relay.domain.auth.tenants import (
     ID_PREFIX,
     InvalidTenant,
@@ -208,6 +208,7 @@ def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
 def with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantChange) -> TenantConfig:
     """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict."""
     require_settable(ctx, config, request.model_fields_set)
+    _check_name_change(config.name, request.name)
     _check_uid_change(config.uid, request.uid)
     given = {name: getattr(request, name) for name in request.model_fields_set - {"id", "limits"}}
     if "limits" in request.model_fields_set:
@@ -235,6 +236,15 @@ def with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantC
         return check_config(changed)
     except InvalidTenant as error:
         raise invalid_field(error.field, str(error)) from None
+
+
+def _check_name_change(old: str, new: str | None) -> None:
+    """Validate only a new name, because the Svix-compatible API accepts more names."""
+    if new is not None and new != old:
+        try:
+            check_name(new)
+        except InvalidName as error:
+            raise invalid_field("name", f"Invalid name: {error}.") from None
 
 
 def _check_uid_change(old: str | None, new: str | None) -> None:

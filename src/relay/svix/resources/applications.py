@@ -7,7 +7,7 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, Field
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ID_PREFIX, check_stored_uid
+from relay.domain.auth.tenants import ID_PREFIX, MAX_APPLICATION_NAME_LENGTH, check_stored_uid
 from relay.domain.svix import ids
 from relay.services.context import Client
 from relay.services.credentials.tenants import remove_tenant
@@ -33,11 +33,9 @@ from relay.web.auth.caller import require_scope
 from relay.web.problems import ProblemError
 from relay.web.responses import HttpResponse
 
-MAX_NAME_LENGTH = 2_000
-
 router = Router()
 
-_Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH)]
+_Name = Annotated[Text, Field(min_length=1, max_length=MAX_APPLICATION_NAME_LENGTH)]
 
 
 class ApplicationPatch(ResourceBody):
