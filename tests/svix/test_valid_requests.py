@@ -195,3 +195,19 @@ def test_native_api_takes_back_any_name_but_checks_a_new_one(api, organization, 
     for send in (organization.native.patch, organization.native.put):
         assert ok(send("/tenants/bob", json={"name": name}))["name"] == name
         assert send("/tenants/bob", json={"name": f"{name}x"}).status_code == 422
+
+
+def test_exported_svix_endpoint_keeps_its_key_type(organization):
+    def apply(**endpoints):
+        return native.post("/config/apply", json={"config": {"endpoints": endpoints}})
+
+    native, hmac, seed = organization.native, {"url": URL, "signature": "svix"}, b64encode(bytes(32)).decode()
+    ok(apply(original={**hmac, "secret": f"whsk_{seed}"}, existing=hmac))
+    entry = ok(native.get("/config"))["endpoints"]["original"]
+    for changes in (2, 0):
+        response = apply(original=entry, existing=entry, new=entry)
+        assert len(ok(response)["changes"]) == changes
+        assert "whsk_" not in response.text
+    assert [each["public_key"][:5] for each in ok(native.get("/endpoints"))["data"]] == ["whpk_"] * 3
+    for conflict in ({"key_type": "rsa"}, {"signature": "relay"}, {"secret": f"whsec_{seed}"}):
+        assert apply(other=entry | conflict).status_code == 422

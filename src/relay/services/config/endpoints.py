@@ -12,6 +12,7 @@ from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile, Transport
+from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
 from relay.domain.filters.warnings import filter_warnings
@@ -23,13 +24,14 @@ from relay.services.dead_letters.service import list_dead_letters
 from relay.services.endpoints import portal, service, validation
 from relay.services.endpoints.defaults import with_defaults, within_limits
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
-from relay.services.endpoints.rotation import rotation_for_profile
+from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
 from relay.services.parsing import invalid_field, parse_body, parse_filter
 from relay.store.endpoints.config import NEWEST
 from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, reject
 
 _PAGE_SIZE = 100
+_ED25519 = "ed25519"
 _MASKED_SECRET = {"secret": MASK}
 _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
 
@@ -48,6 +50,8 @@ async def export_endpoints(ctx: Context) -> Fields:
     exported = {}
     for name, endpoint in (await load_endpoints(ctx)).items():
         exported[name] = export_endpoint(endpoint.config)
+        if endpoint.public_key and endpoint.config.signature is SignatureProfile.SVIX:
+            exported[name]["key_type"] = _ED25519
         await ctx.deps.runtime.sleep(0)  # A large export must not stall other requests.
     return exported
 
@@ -74,7 +78,7 @@ async def plan_endpoints(
     uids = {each.config.uid: name for name, each in existing.items()}
     for name, entry in given.items():
         async with plan.checking("endpoints", name):
-            fields = with_floats(entry)
+            fields = _resolve_key_type(ctx, with_floats(entry), existing.get(name))
             if fields.setdefault("name", name) != name:
                 raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
             if name in existing:
@@ -96,6 +100,21 @@ async def plan_endpoints(
         async with plan.checking("endpoints", name):
             await _require_drained(ctx.client, existing[name])
             plan.add("remove", ("endpoints", name), partial(_remove, plan=plan, endpoint=existing[name]))
+
+
+def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> Fields:
+    """Remove `key_type`, and generate the private key that it asks for if the endpoint would have none."""
+    fields = dict(entry)
+    if (key_type := fields.pop("key_type", None)) is None:
+        return fields
+    if key_type != _ED25519 or fields.get("signature") != SignatureProfile.SVIX:
+        raise invalid_field("key_type", "The only key type is ed25519, with `signature: svix`. Otherwise, omit it.")
+    if fields.get("secret") not in (None, MASK):
+        if not str(fields["secret"]).startswith(PRIVATE_PREFIX):
+            raise invalid_field("secret", "The key type ed25519 needs a whsk_ key. Remove `secret` or `key_type`.")
+    elif current is None or current.public_key is None:
+        fields["secret"] = generate_secret(ctx, ed25519=True).expose()
+    return fields
 
 
 def _plan_creation(ctx: Context, plan: Plan, tenant: TenantConfig, fields: Fields) -> EndpointConfig:
