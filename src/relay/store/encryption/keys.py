@@ -96,7 +96,9 @@ async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]
     return {key_id: found[key_id] for key_id in vault.key_ids if key_id in found}
 
 
-async def store_secret(connection: Connection, vault: Vault, secret_id: UUID | None, secret: Secret) -> UUID:
+async def store_secret(
+    connection: Connection, vault: Vault, secret_id: UUID | None, secret: Secret, *, is_private_key: bool = False
+) -> UUID:
     """Encrypt a secret with the newest key that is not retired, and store it in the caller's transaction.
 
     Return the secret's ID, which the database generates if `secret_id` is None. Raise `KeysRetired` if all keys are
@@ -109,7 +111,7 @@ async def store_secret(connection: Connection, vault: Vault, secret_id: UUID | N
         raise KeysRetired(
             "this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS"
         )
-    ciphertext = vault.encrypt(secret, key_id)
+    ciphertext = vault.encrypt(secret, key_id, is_private_key=is_private_key)
     stored_id: UUID = await connection.fetchval(statements.text("insert_secret"), secret_id, ciphertext, key_id)
     return stored_id
 

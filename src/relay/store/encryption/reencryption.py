@@ -130,9 +130,7 @@ class Reencryption:
             elif key_id == self._vault.newest:  # Only the fingerprint is missing.
                 replacements.append((row["id"], row["ciphertext"], row["ciphertext"]))
             else:
-                replacements.append(
-                    (row["id"], row["ciphertext"], self._vault.encrypt(self._vault.decrypt(row["ciphertext"])))
-                )
+                replacements.append((row["id"], row["ciphertext"], self._vault.reencrypt(row["ciphertext"])))
         written = await self._write(replacements) if replacements else 0
         return ReencryptionBatch(rows[-1]["id"] if rows else None, len(rows), written, tuple(unreadable))
 

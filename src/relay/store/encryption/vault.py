@@ -14,6 +14,9 @@ from cryptography.fernet import Fernet, InvalidToken, MultiFernet
 
 from relay.domain.auth.secret import Secret
 
+_PRIVATE_KEY_TAG = b"private:"
+"""Precedes an Ed25519 key's ciphertext. Version 0.2.0 reveals any signing secret it can decrypt, and rejects this."""
+
 
 class DecryptionFailed(Exception):
     """No key in RELAY_SECRET_KEYS can decrypt this secret."""
@@ -49,14 +52,19 @@ class Vault:
         """The fingerprint of the key used for encryption."""
         return next(iter(self._by_id))
 
-    def encrypt(self, secret: Secret, key_id: bytes | None = None) -> bytes:
+    def encrypt(self, secret: Secret, key_id: bytes | None = None, *, is_private_key: bool = False) -> bytes:
         """Encrypt with the given key, or with the newest key by default."""
-        return self._by_id[key_id or self.newest].encrypt(secret.expose().encode())
+        token = self._by_id[key_id or self.newest].encrypt(secret.expose().encode())
+        return _PRIVATE_KEY_TAG + token if is_private_key else token
+
+    def reencrypt(self, ciphertext: bytes) -> bytes:
+        """Encrypt a stored secret with the newest key. Can raise `DecryptionFailed`."""
+        return self.encrypt(self.decrypt(ciphertext), is_private_key=ciphertext.startswith(_PRIVATE_KEY_TAG))
 
     def decrypt(self, ciphertext: bytes) -> Secret:
         """Decrypt with any matching key. Raise `DecryptionFailed` if none matches."""
         try:
-            return Secret(self._fernet.decrypt(ciphertext).decode())
+            return Secret(self._fernet.decrypt(ciphertext.removeprefix(_PRIVATE_KEY_TAG)).decode())
         except InvalidToken as error:
             raise DecryptionFailed(
                 "no key in RELAY_SECRET_KEYS can decrypt a stored secret; add the key that encrypted it"
@@ -66,7 +74,7 @@ class Vault:
         """Return the fingerprint of the key that decrypts the ciphertext, or None."""
         for key_id, fernet in self._by_id.items():
             try:
-                fernet.decrypt(ciphertext)
+                fernet.decrypt(ciphertext.removeprefix(_PRIVATE_KEY_TAG))
             except InvalidToken:
                 continue
             return key_id

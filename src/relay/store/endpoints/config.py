@@ -111,7 +111,8 @@ class EndpointStore:
         async with self._database.transaction() as connection:
             own_limit = await hold_tenant(connection, tenant)
             limit = default_limit if own_limit is None else own_limit
-            await store_secret(connection, self._vault, secret_id, secret)
+            public = public_key(config.signature, secret)
+            await store_secret(connection, self._vault, secret_id, secret, is_private_key=bool(public))
             credential = DRIVERS[config.transport].token_fingerprint(secret)
             await _require_sendable(connection, config)
             masked, credentials = split_credentials(config)
@@ -125,7 +126,7 @@ class EndpointStore:
                 secret_id,
                 credential,
                 credentials_id,
-                public_key(config.signature, secret),
+                public,
             )
             if state is not EndpointState.ACTIVE:
                 row = await _write_unique(
@@ -304,7 +305,8 @@ class EndpointStore:
             return await self._read_one(connection, row)
 
     async def _rotate(self, connection: Connection, locked: asyncpg.Record, rotation: Rotation) -> asyncpg.Record:
-        await store_secret(connection, self._vault, rotation.secret_id, rotation.secret)
+        public = public_key(SignatureProfile(locked["signature"]), rotation.secret)
+        await store_secret(connection, self._vault, rotation.secret_id, rotation.secret, is_private_key=bool(public))
         row = await connection.fetchrow(
             statements.text("rotate_secret"),
             locked["tenant"],
@@ -312,7 +314,7 @@ class EndpointStore:
             rotation.secret_id,
             rotation.overlap_seconds,
             DRIVERS[Transport(locked["transport"])].token_fingerprint(rotation.secret),
-            public_key(SignatureProfile(locked["signature"]), rotation.secret),
+            public,
         )
         assert row is not None, "the row is locked"
         return row
