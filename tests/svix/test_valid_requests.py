@@ -123,7 +123,7 @@ def test_credentials_follow_the_url_and_stay_hidden(api, app, organization, serv
     url = URL.replace("//", "//ada:private@")
     ok(api.put(ENDPOINT, json={"url": url, "uid": "one"}))
     assert ok(api.get(f"{ENDPOINT}/headers")) == {"headers": {}, "sensitive": []}
-    assert_kept({"url": URL, "headers": {"AUTHORIZATION": "***"}}, native_endpoint(organization), "url", "headers")
+    assert_kept({"url": URL, "headers": {"Authorization": "***"}}, native_endpoint(organization), "url", "headers")
     reader, portal = map(server.client, (server.create_key(organization.id, "read"), organization.portal_token(app)))
     assert ok(reader.get(ENDPOINT))["url"] == ok(portal.patch(ENDPOINT, json={"url": URL}))["url"] == URL
     ok(portal.put(f"{ENDPOINT}/headers", json={"headers": {}}))
@@ -170,9 +170,14 @@ def test_uid_too_large_to_index_with_the_name_is_rejected(api, organization):
     assert organization.native.patch("/tenants/big", json={"uid": bytes(range(128)).hex()}).status_code == 422
 
 
-def test_bearer_header_in_capitals_is_a_custom_header(api, app, organization):
-    endpoint = {"url": URL, "uid": "one", "headers": {"AUTHORIZATION": "Bearer private"}}
-    ok(organization.native.post("/endpoints", json=endpoint, headers={"relay-tenant": "ada"}))
+@pytest.mark.parametrize("header", ["AUTHORIZATION", "Authorization"])
+def test_basic_header_from_the_native_api_is_a_custom_header(api, app, organization, header):
+    url = URL.replace("//", "//ada:private@")
+    ok(api.put(ENDPOINT, json={"url": url, "uid": "one"}))
+    path = f"/endpoints/{native_endpoint(organization)['id']}"
+    for headers, shown in (({"Authorization": "***"}, url), ({header: "Basic YTpi"}, URL)):
+        ok(organization.native.patch(path, json={"headers": headers}, headers={"relay-tenant": "ada"}))
+        assert ok(api.get(ENDPOINT))["url"] == shown
     ok(api.patch(ENDPOINT, json={"url": f"{URL}/moved"}))
     assert [name.lower() for name in ok(api.get(f"{ENDPOINT}/headers"))["sensitive"]] == ["authorization"]
     ok(api.put(f"{ENDPOINT}/headers", json={"headers": {}}))

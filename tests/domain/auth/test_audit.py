@@ -56,7 +56,7 @@ NEW = EndpointConfig(
 
 
 def test_every_changed_field_is_listed() -> None:
-    internal = ("public_only", "portal_fields", "max_in_flight_is_explicit")
+    internal = ("public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials")
     settable = [each.name for each in fields(EndpointConfig) if each.name not in internal]
     assert [each.field for each in config_changes(OLD, NEW)] == settable
 

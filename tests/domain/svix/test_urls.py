@@ -2,7 +2,8 @@
 
 import pytest
 
-from relay.domain.svix.urls import custom_headers, join_url, split_url, with_credentials
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.svix.urls import custom_headers, header_options, join_url, split_url
 
 
 @pytest.mark.parametrize(
@@ -31,10 +32,10 @@ def test_credentials_round_trip(userinfo, encoded):
     text = f"https://{userinfo}@example.com/"
     url, basic = split_url(text)
     assert (url, basic) == ("https://example.com/", f"Basic {encoded}")
-    headers = with_credentials({"A": "1"}, basic)
-    assert (join_url(url, headers), custom_headers(headers)) == (text, {"A": "1"})
+    config = EndpointConfig("a", url, **header_options({"A": "1"}, basic))
+    assert (join_url(config), custom_headers(config)) == (text, {"A": "1"})
 
 
 def test_custom_authorization_wins_and_is_never_shown_in_the_url():
-    headers = with_credentials({"AUTHORIZATION": "Basic YTo="}, "Basic YTpi")
-    assert (headers, join_url("https://a/", headers)) == ({"Authorization": "Basic YTo="}, "https://a/")
+    config = EndpointConfig("a", "https://a/", **header_options({"AUTHORIZATION": "Basic YTo="}, "Basic YTpi"))
+    assert (config.headers, join_url(config)) == ({"AUTHORIZATION": "Basic YTo="}, "https://a/")

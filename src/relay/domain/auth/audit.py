@@ -80,7 +80,7 @@ class FieldChange:
 _SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails"})
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
-_INTERNAL_FIELDS = frozenset({"public_only", "portal_fields", "max_in_flight_is_explicit"})
+_INTERNAL_FIELDS = frozenset({"public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials"})
 """Fields that Relay derives from a change, and that no request sets."""
 
 

@@ -41,8 +41,8 @@ SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
 }
 """The headers that each signature profile sets. They are reserved only on endpoints that use the profile."""
 
-URL_AUTHORIZATION = "AUTHORIZATION"
-"""The stored name of the header that holds a Svix URL's `user:password@`. The capitals tell it from a custom one."""
+URL_AUTHORIZATION = "Authorization"
+"""The header that holds a Svix URL's `user:password@`, if the endpoint `has_url_credentials`."""
 
 PUBLIC_HEADERS = ("content-type", "user-agent")
 """The custom headers whose purpose is known. Any other can hold a credential."""

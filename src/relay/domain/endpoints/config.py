@@ -366,6 +366,8 @@ class EndpointConfig:
     svix_id: str | None = None
     # If true, a change to `adaptive_concurrency` keeps `max_in_flight`.
     max_in_flight_is_explicit: bool = False
+    # Whether the `Authorization` header came from a Svix URL. This is stored with the encrypted credentials.
+    has_url_credentials: bool = False
 
 
 OPTIONS = declared_options(EndpointConfig)

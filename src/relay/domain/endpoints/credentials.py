@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import URL_AUTHORIZATION
 from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import EndpointConfig, Transport
 
@@ -24,6 +25,7 @@ class ReceiverCredentials:
     token_url: str | None = None
     client_secret: Secret | None = None
     token_params: dict[str, str] = field(default_factory=dict)
+    has_url_credentials: bool = False
 
 
 NO_CREDENTIALS = ReceiverCredentials()
@@ -44,6 +46,7 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
         token_url=oauth2.token_url if oauth2 else None,
         client_secret=oauth2.client_secret if oauth2 else None,
         token_params=oauth2.params if oauth2 else {},
+        has_url_credentials=config.has_url_credentials and URL_AUTHORIZATION in config.headers,
     )
     if tls and tls.client_key:
         tls = replace(tls, client_key=MASKED_SECRET)
@@ -69,7 +72,9 @@ def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials
             client_secret=credentials.client_secret,
             params=credentials.token_params,
         )
-    return replace(masked, url=url, headers=headers, tls=tls, oauth2=oauth2)
+    return replace(
+        masked, url=url, headers=headers, tls=tls, oauth2=oauth2, has_url_credentials=credentials.has_url_credentials
+    )
 
 
 def masked_fields(config: EndpointConfig) -> list[str]:

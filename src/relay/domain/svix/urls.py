@@ -14,7 +14,7 @@ from urllib.parse import quote, unquote, unquote_to_bytes
 import idna
 
 from relay.domain.delivery.headers import URL_AUTHORIZATION
-from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import EndpointConfig
 
 _URL = re.compile(r"(?P<scheme>https?):[/\\]*(?P<authority>[^/\\?#]*)(?P<path>[^?#]*)(?P<query>[^#]*)", re.IGNORECASE)
 _PADDING = "".join(map(chr, range(0x21)))
@@ -39,33 +39,31 @@ def split_url(text: str) -> tuple[str, str | None]:
     return f"{parts['scheme']}://{_ascii_host(host)}{colon}{port}{target}", basic
 
 
-def join_url(url: str, headers: Mapping[str, str]) -> str:
+def join_url(config: EndpointConfig) -> str:
     """Put the credentials back in a URL, unless their header is masked."""
-    basic = _BASIC.fullmatch(headers.get(URL_AUTHORIZATION, ""))
+    basic = _BASIC.fullmatch(url_authorization(config) or "")
     if basic is None:
-        return url
+        return config.url
     userinfo = ":".join(quote(part, _PLAIN_IN_USERINFO) for part in b64decode(basic[1]).split(b":", 1))
-    return url.replace("://", f"://{userinfo.removesuffix(':')}@", 1)
+    return config.url.replace("://", f"://{userinfo.removesuffix(':')}@", 1)
 
 
-def url_authorization(headers: Mapping[str, str]) -> str | None:
-    """Return the header value for the URL's credentials, which may be masked. Any scheme but Basic is a custom one."""
-    value = headers.get(URL_AUTHORIZATION, "")
-    return value if value == MASK or _BASIC.fullmatch(value) else None
+def url_authorization(config: EndpointConfig) -> str | None:
+    """Return the header value for the URL's credentials, which may be masked."""
+    return config.headers.get(URL_AUTHORIZATION) if config.has_url_credentials else None
 
 
-def custom_headers(headers: Mapping[str, str]) -> dict[str, str]:
+def custom_headers(config: EndpointConfig) -> dict[str, str]:
     """Return an endpoint's headers without its URL's credentials."""
-    basic = url_authorization(headers)
-    return {name: value for name, value in headers.items() if name != URL_AUTHORIZATION or not basic}
+    basic = url_authorization(config)
+    return {name: value for name, value in config.headers.items() if name != URL_AUTHORIZATION or not basic}
 
 
-def with_credentials(custom: Mapping[str, str], basic: str | None) -> dict[str, str]:
-    """Return the headers to store for these custom headers and a URL's credentials."""
-    headers = {name.title() if name == URL_AUTHORIZATION else name: value for name, value in custom.items()}
-    if basic is None or URL_AUTHORIZATION in map(str.upper, custom):
-        return headers
-    return headers | {URL_AUTHORIZATION: basic}
+def header_options(custom: Mapping[str, str], basic: str | None) -> dict[str, object]:
+    """Return the endpoint options that store these custom headers and a URL's credentials."""
+    if basic is None or URL_AUTHORIZATION in map(str.title, custom):
+        return {"headers": dict(custom), "has_url_credentials": False}
+    return {"headers": {**custom, URL_AUTHORIZATION: basic}, "has_url_credentials": True}
 
 
 def _ascii_host(host: str) -> str:

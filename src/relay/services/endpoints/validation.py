@@ -16,6 +16,7 @@ from pydantic import SecretStr
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.headers import (
+    URL_AUTHORIZATION,
     InvalidHeaders,
     check_custom_headers,
     signature_collisions,
@@ -110,6 +111,8 @@ def _changed(
         values["url"] = restore_url(body.url, newest.url, "url")
     if "headers" in values:
         values["headers"] = _restored(values["headers"], newest.headers)
+        if values["headers"].get(URL_AUTHORIZATION) != newest.headers.get(URL_AUTHORIZATION):
+            values.setdefault("has_url_credentials", False)
     if "tls" in values:
         values["tls"] = read_tls(body.tls, newest.tls)
     if "oauth2" in values:

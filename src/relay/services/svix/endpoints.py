@@ -97,7 +97,7 @@ async def validate_endpoint(ctx: Context, new: EndpointNew) -> str:
     new = with_defaults(await inherited_defaults(ctx), new)
     validation.read_secret(new)
     config = validation.read_new(ctx.deps, new)
-    return join_url(config.url, config.headers)
+    return join_url(config)
 
 
 @query(Scope.ADMIN)

@@ -15,7 +15,7 @@ from relay.store.db.database import Connection
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
-_COLUMNS = tuple(field.name for field in fields(EndpointConfig))
+_COLUMNS = tuple(field.name for field in fields(EndpointConfig) if field.name != "has_url_credentials")
 _JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter")
 
 

@@ -12,7 +12,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.headers import MAX_HEADERS
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.svix.endpoints import patch_headers, split_headers
-from relay.domain.svix.urls import custom_headers, url_authorization, with_credentials
+from relay.domain.svix.urls import custom_headers, header_options, url_authorization
 from relay.services.endpoints import secret, service
 from relay.services.endpoints.models import SecretGiven
 from relay.svix import responses
@@ -87,7 +87,7 @@ async def rotate_secret(request: Request) -> HttpResponse:
 @router.describe(responses.HeadersOut)
 async def get_headers(request: Request) -> HttpResponse:
     _, endpoint = await path_endpoint(request)
-    shown, hidden = split_headers(custom_headers(endpoint.config.headers))
+    shown, hidden = split_headers(custom_headers(endpoint.config))
     return respond({"headers": shown, "sensitive": hidden})
 
 
@@ -111,8 +111,8 @@ async def _set_headers(request: Request, decide: Callable[[dict[str, str]], dict
     """Replace the custom headers with those that `decide` returns for the current ones. The URL's credentials stay."""
 
     def options(config: EndpointConfig) -> dict[str, object]:
-        custom = decide(custom_headers(config.headers))
-        return {"headers": with_credentials(custom, url_authorization(config.headers))}
+        custom = decide(custom_headers(config))
+        return header_options(custom, url_authorization(config))
 
     await change_options(*await path_endpoint(request), options)
     return NO_CONTENT

@@ -92,6 +92,18 @@ class EndpointIn(EndpointUpdate):
     paused: bool = False
 
 
+class _NativeNew(EndpointNew):
+    """Relay's options for a new endpoint, and the marker that only this API sets."""
+
+    has_url_credentials: bool = False
+
+
+class _NativeChange(EndpointChange):
+    """Changes to Relay's options, and the marker that only this API sets."""
+
+    has_url_credentials: bool = False
+
+
 @router.operation(f"GET {ENDPOINTS}", portal=True)
 @router.operation(f"GET {OPERATIONAL_ENDPOINTS}")
 @router.describe(responses.EndpointList, query=ListQuery)
@@ -163,7 +175,7 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
     return {
         "id": config.svix_id or ids.encode(ids.ENDPOINT, endpoint.id),
         "uid": config.uid,
-        "url": urls.join_url(config.url, config.headers) or PULL_URL,
+        "url": urls.join_url(config) or PULL_URL,
         "description": config.description or "",
         "disabled": endpoint.state is not EndpointState.ACTIVE,
         "eventTypes": event_types,
@@ -183,13 +195,13 @@ async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> 
     """Convert a new endpoint to Relay's options, with Svix's retry schedule, timeout and disabling."""
     options = {**rules.BEHAVIOR, "transport": Transport.HTTP, "secret": given.secret}
     url, basic = urls.split_url(given.url)
-    options |= {"url": url, "headers": urls.with_credentials(rules.patch_headers({}, given.headers or {}), basic)}
+    options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), basic)}
     if client.caller.portal is None:
         options |= {
             **rules.LIMITS,
             "timeout_seconds": min(rules.TIMEOUT_SECONDS, client.deps.limits.max_timeout_seconds),
         }
-    return parse_body(EndpointNew, options | await _options(client, dict(given), None, type_prefix))
+    return parse_body(_NativeNew, options | await _options(client, dict(given), None, type_prefix))
 
 
 async def _owner(request: Request) -> Client:
@@ -235,7 +247,7 @@ async def change_options(
 ) -> None:
     """Set the options that `decide` returns. Headers depend on the current ones, so a race makes it decide again."""
     for _ in range(_CHANGE_ATTEMPTS):
-        change = parse_body(EndpointChange, decide(endpoint.config))
+        change = parse_body(_NativeChange, decide(endpoint.config))
         revisions = None if change.headers is None else frozenset({endpoint.revision})
         try:
             await service.change_endpoint(client, endpoint.id, change, revisions)
@@ -253,9 +265,9 @@ def _url_options(text: str | None, current: EndpointConfig) -> dict[str, Any]:
     if text is None:
         return {}
     url, basic = urls.split_url(text)
-    if text == urls.join_url(current.url, current.headers) or basic == urls.url_authorization(current.headers):
+    if text == urls.join_url(current) or basic == urls.url_authorization(current):
         return {"url": url}
-    return {"url": url, "headers": urls.with_credentials(urls.custom_headers(current.headers), basic)}
+    return {"url": url, **urls.header_options(urls.custom_headers(current), basic)}
 
 
 async def _options(

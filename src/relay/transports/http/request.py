@@ -12,7 +12,7 @@ from datetime import UTC, datetime
 from functools import lru_cache
 
 from relay.domain import ids
-from relay.domain.delivery.headers import URL_AUTHORIZATION, encode_header_id, encode_header_value
+from relay.domain.delivery.headers import encode_header_id, encode_header_value
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, RequestOptions, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
@@ -79,8 +79,6 @@ def prepare(
     if destination.previous_secret is not None:
         overlap_signer = create_signer(destination.signature, (*secrets, destination.previous_secret), endpoint_id)
     headers = {"user-agent": ("User-Agent", user_agent)} | {each[0].lower(): each for each in destination.headers}
-    if basic := dict(destination.headers).get(URL_AUTHORIZATION):
-        headers["authorization"] = ("Authorization", basic)
     content_type = headers.pop("content-type", None)
     is_plain = destination.method is HttpMethod.POST and destination.tls is None
     return HttpDestination(
