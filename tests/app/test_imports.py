@@ -29,7 +29,7 @@ GATEWAY = [
 DISPATCHER = [
     (
         ["relay.cli.commands.server.dispatcher", "relay.cli.commands.server.up", "relay.app.dispatcher"],
-        {"anyio", "email", "fastapi", "pydantic"},
+        {"anyio", "email.message", "fastapi", "pydantic"},
     )
 ]
 
