@@ -57,6 +57,7 @@ _RAISED_LIMITS = {
         "maxLength": 65_536,
         "default": "",
     },
+    "/v1/tenants/{id} PATCH request application/json $.name": {"type": "string", "minLength": 1, "maxLength": 2000},
     "/v1/receipts GET parameter query event_id": {"type": "string", "minLength": 1, "maxLength": 256},
     **{f"/v1/event-types/{{type}} {method} parameter path type": _TYPE_IN_PATH for method in ("GET", "PUT", "DELETE")},
     **{f"/v1/schemas/{{type}}/{{version}} {method} parameter path type": _TYPE_IN_PATH for method in ("GET", "PUT")},
