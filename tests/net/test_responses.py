@@ -200,7 +200,8 @@ async def test_stray_bytes_after_response_close_connection() -> None:
     assert [each.body for each in server.requests] == [b"%d" % number for number in range(10)]
 
 
-async def test_delayed_stray_bytes_close_connection() -> None:
+@pytest.mark.parametrize("other_requests", [0, 1])
+async def test_delayed_stray_bytes_close_connection(other_requests: int) -> None:
     first_read, stray_sent = threading.Event(), threading.Event()
 
     def script(peer: Peer) -> None:
@@ -212,9 +213,11 @@ async def test_delayed_stray_bytes_close_connection() -> None:
             stray_sent.set()
         assert peer.wait_for_close() == b""
 
-    with ScriptedServer(script) as server:
+    with ScriptedServer(script) as server, ScriptedServer(responding(OK)) as other:
         async with sending() as harness:
             assert (await harness.post(server.url())).status_code == 200
+            for _ in range(other_requests):
+                assert (await harness.post(other.url())).status_code == 200
             first_read.set()
             assert stray_sent.wait(30)
             assert (await harness.post(server.url())).status_code == 200

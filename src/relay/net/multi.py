@@ -4,7 +4,7 @@ libcurl's sockets are in a private poller, which wakes the event loop. Each wake
 time budget, so that TLS handshakes cannot starve other work. There are no threads, futures or tasks.
 
 Any call into libcurl can finish transfers, so finished transfers are collected after each call. libcurl can also close
-an idle socket without notice, which leaves a stale registration (see `forget_idle`).
+an idle socket without notice, which leaves a stale registration (see `on_new_socket`).
 """
 
 from __future__ import annotations
@@ -117,14 +117,13 @@ class MultiHandle:
         """Return how often a socket has been ready since it was last idle."""
         return self._event_counts.get(fd, 0)
 
-    def forget_idle(self) -> None:
-        """Remove idle connections from the poller. Call this before opening any socket.
+    def on_new_socket(self, fd: int, _purpose: int) -> int:
+        """Forget the socket that last had this descriptor. Set this method as every handle's `SOCKOPTFUNCTION`.
 
-        libcurl can close an idle socket without notice, and a new socket with the same descriptor would be mistaken for
-        it.
+        libcurl can close an idle socket without notice, and the new socket would be mistaken for it.
         """
-        for fd in list(self._idle):
-            self._forget(fd)
+        self._forget(fd)
+        return pycurl.SOCKOPT_OK
 
     def close(self) -> None:
         """Close every transfer and connection without reporting them."""

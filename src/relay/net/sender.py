@@ -110,7 +110,7 @@ class HttpSender(Generic[Token]):
                 self._proxy_resolver = self._open_resolver(resources, allow_any_address)
             self._resources = resources.pop_all()
         self._context = TransferContext(
-            self._policy, self._limits, bundle, self._multi.forget_idle, self._on_error, self._proxy
+            self._policy, self._limits, bundle, self._multi.on_new_socket, self._on_error, self._proxy
         )
         self._open = True
 

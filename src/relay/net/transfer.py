@@ -37,12 +37,12 @@ SUPPRESS_CONNECT_HEADERS = 265
 
 @dataclass(frozen=True, slots=True)
 class TransferContext:
-    """State shared by all of a sender's transfers. `before_open` is called before each socket is created."""
+    """State shared by all of a sender's transfers."""
 
     policy: EgressPolicy
     limits: SendLimits
     ca_bundle: Path
-    before_open: Callable[[], None]
+    on_new_socket: Callable[[int, int], int]
     on_error: OnError
     proxy: ProxyRoute | None = None
 
@@ -293,6 +293,7 @@ class Transfer(Generic[Token]):
         curl.setopt(pycurl.HEADERFUNCTION, self._header_lines.append)
         curl.setopt(pycurl.WRITEFUNCTION, self._on_body)
         curl.setopt(pycurl.OPENSOCKETFUNCTION, self._open_socket)
+        curl.setopt(pycurl.SOCKOPTFUNCTION, self._context.on_new_socket)
         curl.setopt(pycurl.RESOLVER_START_FUNCTION, self._on_resolve)
 
     def _set_times(self, spent: float, spent_connecting: float) -> None:
@@ -331,7 +332,6 @@ class Transfer(Generic[Token]):
             if rejection is not None:
                 self._rejection = rejection
                 return pycurl.SOCKET_BAD
-            self._context.before_open()
             return _AutoClosingSocket(address.family, address.socktype, address.protocol)
         except OSError as exception:
             self._local_error = (
