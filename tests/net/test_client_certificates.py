@@ -52,6 +52,32 @@ async def test_requests_never_present_each_others_certificate(version, headers):
     assert connections == (6 if headers else 3)
 
 
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+async def test_sessions_are_resumed_only_between_requests_with_default_settings(version):
+    def script(peer):
+        peer.read_request()
+        peer.respond(200, b"resumed" if peer.socket.session_reused else b"new", b"Connection: close")
+        peer.socket.unwrap()  # A TLS 1.2 server discards the session unless it shuts down cleanly.
+
+    context = CA.server_context(clients=ssl.CERT_OPTIONAL)
+    context.maximum_version = version
+    same_ca, other_ca = TlsOptions(CA.identity.certificate_pem), TlsOptions(OTHER_CA.identity.certificate_pem)
+    with ScriptedServer(script, tls=context) as server:
+        async with sending(limits=TRUSTING) as harness:
+            for tls, expected in (
+                (same_ca, b"new"),
+                (client("alice"), b"new"),
+                (None, b"new"),
+                (None, b"resumed"),
+                (same_ca, b"new"),
+                (client("bob"), b"new"),
+                (other_ca, ErrorClass.TLS_CERTIFICATE),
+                (None, b"resumed"),
+            ):
+                result = await harness.send(to(server, tls=tls))
+                assert (result.error_class or result.snippet) == expected, tls
+
+
 async def test_endpoint_ca_replaces_the_default_cas_for_its_own_requests_only():
     other = TlsOptions(OTHER_CA.identity.certificate_pem)
     with (
