@@ -34,10 +34,10 @@ def kind(customer: int) -> str:
     return "failing" if customer % 25 == 7 else "healthy"
 
 
-def schedule(customers: int, seconds: float, *, mixed: bool) -> list[tuple[float, int]]:
+def schedule(customers: int, seconds: float, *, mixed: bool, rate: float = LIGHT_RATE) -> list[tuple[float, int]]:
     """Return the time and customer of each event. Customer 1 is the busiest."""
     rng, numbers = random.Random(0), range(1, customers + 1)
-    times = sorted(rng.uniform(0, seconds) for _ in range(round(LIGHT_RATE * seconds)))
+    times = sorted(rng.uniform(0, seconds) for _ in range(round(rate * seconds)))
     events = zip(times, rng.choices(numbers, [1 / number for number in numbers], k=len(times)), strict=True)
     return [(at, customer) for at, customer in events if mixed or kind(customer) == "healthy"]
 
@@ -51,7 +51,7 @@ def _url(receivers: Receivers, customer: int) -> str:
     }[kind(customer)]
 
 
-async def measure(relay: Deployment, *, mixed: bool = False) -> Figures:
+async def measure(relay: Deployment, *, mixed: bool = False, rate: float = LIGHT_RATE, seconds: float = 120) -> Figures:
     count = max(MIN_CUSTOMERS, relay.count(10_000))
     receivers = Receivers(relay, ports=count, tls=True)
     await relay.start()
@@ -62,8 +62,8 @@ async def measure(relay: Deployment, *, mixed: bool = False) -> Figures:
     # Each healthy customer gets a first event. Unmeasured traffic follows, because the aftermath would raise the p99.
     first = [number for number in range(count, 0, -1) if kind(number) == "healthy"]
     settling, measured = (
-        schedule(count, relay.seconds(20), mixed=False),
-        schedule(count, relay.seconds(120), mixed=mixed),
+        schedule(count, relay.seconds(seconds / 6), mixed=False, rate=rate),
+        schedule(count, relay.seconds(seconds), mixed=mixed, rate=rate),
     )
     order = [*first, *(customer for _, customer in settling + measured)]
     traffic = Traffic(relay, receivers, payload_bytes=2_048, headers=lambda number: as_customer(order[number]))
