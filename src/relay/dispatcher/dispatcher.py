@@ -197,7 +197,6 @@ class Dispatcher:
         self._executor = Executor(
             in_flight=self._in_flight,
             recorder=self._recorder,
-            wakeup=self._wakeup,
             max_payload_bytes=config.max_payload_bytes,
             runtime=runtime,
             emit=emit,
@@ -285,6 +284,7 @@ class Dispatcher:
 
     def _on_results(self, results: Sequence[CompletedSend]) -> None:
         self._executor.on_results(results)
+        self._on_capacity_freed()
         if not self._in_flight.sending:
             self._idle.set()
 
@@ -295,8 +295,12 @@ class Dispatcher:
 
     def _on_recorded(self) -> None:
         # Unwritten outcomes count against the claimer's capacity.
-        self._wakeup.notify()
+        self._on_capacity_freed()
         self._sequencer.notify()
+
+    def _on_capacity_freed(self) -> None:
+        # The broker's publisher needs this signal even if the claimer does not.
+        (self._publisher_wakeup if self._claimer.is_idle else self._wakeup).notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
         # While the broker is in use, announced endpoints would pile up in the claimer and delay its fallback poll.

@@ -92,6 +92,8 @@ class Claimer:
         self._emit = emit
         self._rotation = Rotation(in_flight, horizon_seconds=2 * config.poll_seconds)
         self._scan_paused_until = self._delays_marked_at = self._identify_at = 0.0
+        self.is_idle = False
+        """Whether the loop is waiting for deliveries, and so has no use for a free slot."""
         self._scanner = Scanner(
             queue.scans,
             runtime.monotonic,
@@ -122,8 +124,12 @@ class Claimer:
                 is_behind = len(plan.shares) >= LARGE_CLAIM and bool(self._rotation.turns)
                 # Keeping the claim in a variable would keep its payloads in memory.
                 paused_until = started + self._pause_after(await self._take_turns(plan), is_behind=is_behind)
-            elif not (self._rotation.unidentified() or self._rotation.turns.can_take):
-                await self._wait_for_work(started)
+            if not should_continue():
+                return
+            if not self._rotation.is_active:
+                await self._wait_for_work()
+            elif not (plan.shares or self._rotation.unidentified() or self._rotation.turns.can_take):
+                await self._wait_for_slots()
 
     async def poll(self) -> Claim:
         """Scan the next page of the queue, and run one claim."""
@@ -180,8 +186,18 @@ class Claimer:
             return math.inf
         return max(self._scanner.next_page_at, self._scan_paused_until if self._rotation.turns else 0.0)
 
-    async def _wait_for_work(self, now: float) -> None:
-        next_at = min(self._rotation.next_timer, self._next_page_at(), self._scan_requests.scheduled_at)
+    def _next_work_at(self) -> float:
+        return min(self._rotation.next_timer, self._next_page_at(), self._scan_requests.scheduled_at)
+
+    async def _wait_for_work(self) -> None:
+        self.is_idle = True
+        try:
+            await self._wakeup.wait(self._next_work_at() - self._runtime.monotonic())
+        finally:
+            self.is_idle = False
+
+    async def _wait_for_slots(self) -> None:
+        now, next_at = self._runtime.monotonic(), self._next_work_at()
         if self._rotation.turns:
             await self._wakeup.wait(min(next_at - now, DELAYED_SECONDS))
             self._emit(PermitsAwaited(self._runtime.monotonic() - now))

@@ -13,7 +13,6 @@ from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySen
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.delivery.circuit_breaker import early_probe_policy
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import DeadReason
@@ -42,14 +41,12 @@ class Executor:
         *,
         in_flight: InFlightDeliveries,
         recorder: Recorder,
-        wakeup: Wakeup,
         max_payload_bytes: int,
         runtime: Runtime,
         emit: Listener,
     ) -> None:
         self.in_flight = in_flight
         self._recorder = recorder
-        self._wakeup = wakeup
         self._max_payload_bytes = max_payload_bytes
         self._runtime = runtime
         self._emit = emit
@@ -99,7 +96,7 @@ class Executor:
         self.failures.add(delivery.claimed, delivery.endpoint, cause, error)
 
     def on_results(self, results: Sequence[CompletedSend]) -> None:
-        """Classify the results, pass them to the recorder, and wake the claimer to refill their slots."""
+        """Free the deliveries' slots, classify their results, and pass them to the recorder."""
         now = self._runtime.monotonic()
         for delivery, result in results:
             if delivery.is_finished:
@@ -110,7 +107,6 @@ class Executor:
             except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
                 self._discard_result(delivery, error, now)
         self._emit(InFlightChanged(self.in_flight.sending))
-        self._wakeup.notify()
 
     def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: float) -> None:
         """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""
