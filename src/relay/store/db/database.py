@@ -14,7 +14,7 @@ import asyncio
 import math
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager, nullcontext
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, contextmanager
 from enum import Enum
 from functools import partial
 from typing import Any, Literal
@@ -237,7 +237,10 @@ class Database:
             async with asyncio.timeout(effective_timeout):
                 connection = await self._pool.borrow()
                 try:
-                    with reject_canceled_wait(connection) if self._waits_for_standbys else nullcontext():
+                    if self._waits_for_standbys:
+                        with reject_canceled_wait(connection):
+                            yield connection
+                    else:
                         yield connection
                 except BaseException:
                     with _discard_if_interrupted(connection):

@@ -23,12 +23,12 @@ class ConnectionPool:
         self._reuses = 0
         self._waiting = 0
         self._is_closing = False
-        self._sessions: dict[PoolConnectionProxy, int] = {}
+        self._borrowed: set[PoolConnectionProxy] = set()
 
     @property
     def borrowed_sessions(self) -> set[int]:
         """The server process ids of the connections that are in use."""
-        return set(self._sessions.values())
+        return {each.get_server_pid() for each in self._borrowed if not is_closed(each)}
 
     async def borrow(self) -> PoolConnectionProxy:
         connection, self._spare = self._spare, None
@@ -41,11 +41,11 @@ class ConnectionPool:
             finally:
                 self._waiting -= 1
             self._reuses = 0
-        self._sessions[connection] = connection.get_server_pid()
+        self._borrowed.add(connection)
         return connection
 
     async def give_back(self, connection: PoolConnectionProxy) -> None:
-        self._sessions.pop(connection, None)
+        self._borrowed.discard(connection)
         is_wanted = self._spare is None and not self._waiting and not self._is_closing
         is_usable = not is_closed(connection) and not connection.is_in_transaction()
         if is_wanted and is_usable and self._reuses < MAX_REUSES:

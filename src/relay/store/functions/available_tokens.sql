@@ -7,6 +7,6 @@ language sql stable as $$
     select case when s.tokens_at > p_now + interval '1 minute' then e.burst else least(
         e.burst,
         coalesce(s.tokens, e.burst)
-            + e.rate_per_second * greatest(extract(epoch from p_now - s.tokens_at), 0)::double precision
+            + e.rate_per_second * greatest(date_part('epoch', p_now - s.tokens_at), 0)
     ) end
 $$;

@@ -16,6 +16,7 @@ from collections.abc import Callable, Collection, Sequence
 from uuid import UUID
 
 import asyncpg
+from asyncpg.pgproto import pgproto
 
 from relay.store.db import errors
 from relay.store.db.address import connect
@@ -121,7 +122,8 @@ class WakeupListener:
 def _endpoints(payload: str) -> Sequence[UUID]:
     """Parse a wake-up's payload. One in an unknown format still counts as a wake-up."""
     try:
-        return [UUID(each) for each in payload.split()]
+        # Queries return this subclass too. It hashes and compares without calling Python code.
+        return [pgproto.UUID(each) for each in payload.split()]
     except ValueError:
         return ()
 
