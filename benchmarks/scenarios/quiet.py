@@ -9,4 +9,4 @@ from benchmarks.scenarios import customers
 
 
 async def measure(relay: Deployment) -> Figures:
-    return await customers.measure(relay, rate=100, seconds=30)
+    return await customers.measure(relay, rate=100, seconds=20)
