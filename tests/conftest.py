@@ -18,7 +18,13 @@ from hypothesis import settings
 from tests.support import network
 from tests.support.run import Run
 
-pytest_plugins = ["tests.support.database", "tests.support.cluster", "tests.support.pgbouncer", "tests.support.haproxy"]
+pytest_plugins = [
+    "tests.support.database",
+    "tests.support.cluster",
+    "tests.support.pgbouncer",
+    "tests.support.haproxy",
+    "tests.support.aws",
+]
 
 MISSING_TOOL = "missing tool"
 CI = os.environ.get("CI") == "true"
