@@ -13,7 +13,7 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 
 PAYLOAD = b'{"type":"order.paid","amount":4999}'
@@ -60,7 +60,7 @@ def destination(**changes: Any) -> Destination:
         "revision": 1,
         "name": "ledger-writer",
         "url": "http://127.0.0.1:9099/ok",
-        "transport": Transport.HTTP,
+        "transport": "http",
         "signature": SignatureProfile.RELAY,
         "ack": AckMode.RESPONSE,
         "secret": Secret("whsec_" + "A" * 43 + "="),

@@ -9,7 +9,7 @@ from typing import Any
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import SendResult
-from relay.domain.endpoints.config import Destination, SignatureProfile, Transport
+from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
@@ -24,19 +24,19 @@ PLATFORMS = Platforms(
 _CHAT = {"signature": SignatureProfile.NONE, "headers": (), "previous_secret": None}
 TELEGRAM = replace(
     DESTINATION,
-    transport=Transport.TELEGRAM,
+    transport="telegram",
     url="telegram://-1001234567890",
     secret=Secret(BOT),
     **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
 DISCORD = replace(
     DESTINATION,
-    transport=Transport.DISCORD,
+    transport="discord",
     url="discord://4711",
     secret=Secret(HOOK),
     **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
-SLACK = replace(DISCORD, transport=Transport.SLACK, url="slack://T1/B2")
+SLACK = replace(DISCORD, transport="slack", url="slack://T1/B2")
 
 
 def prepared(destination: Destination) -> PreparedDestination:
@@ -60,7 +60,7 @@ def message(destination: Destination, claimed: ClaimedDelivery) -> dict[str, Any
 def message_text(destination: Destination, claimed: ClaimedDelivery) -> str:
     """Return the text that appears in the chat."""
     body_json = message(destination, claimed)
-    text: str = body_json["text" if destination.transport is Transport.TELEGRAM else "content"]
+    text: str = body_json["text" if destination.transport == "telegram" else "content"]
     return text
 
 

@@ -7,7 +7,7 @@ from uuid import UUID
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
 from relay.domain.endpoints.signing import new_secret
 from relay.domain.events.envelope import JournalPosition
 
@@ -21,7 +21,7 @@ DESTINATION = Destination(
     revision=1,
     name="billing",
     url="https://example.com/hook?token=abc",
-    transport=Transport.HTTP,
+    transport="http",
     signature=SignatureProfile.RELAY,
     ack=AckMode.RESPONSE,
     secret=new_secret(bytes(range(32))),

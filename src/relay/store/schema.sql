@@ -128,7 +128,8 @@ CREATE TYPE public.transport AS ENUM (
     'telegram',
     'discord',
     'slack',
-    'pull'
+    'pull',
+    'other'
 );
 
 CREATE TABLE public.endpoints (
@@ -181,6 +182,8 @@ CREATE TABLE public.endpoints (
     previous_public_key text,
     adaptive_concurrency boolean DEFAULT false NOT NULL,
     max_in_flight_is_explicit boolean DEFAULT false NOT NULL,
+    other_transport text,
+    credentials jsonb DEFAULT '{}'::jsonb NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),

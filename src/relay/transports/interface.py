@@ -1,17 +1,24 @@
 """The interface that every transport implements."""
 
+# ruff: noqa: ARG002 - the default methods ignore arguments that some drivers need
+
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from abc import ABC, abstractmethod
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
-from typing import NamedTuple, Protocol
+from enum import Enum, auto
+from types import MappingProxyType
+from typing import Any, NamedTuple, Protocol
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, HttpMethod, RetryOn, SignatureProfile
+from relay.domain.endpoints.signing import check_secret
+from relay.transports.credentials import Credential
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,34 +55,116 @@ class PreparedDestination(Protocol):
         """Interpret an attempt's result and redact credentials from it."""
 
 
-class TransportDriver(Protocol):
-    """A transport's validation and request building. `defaults` overrides the defaults of `EndpointConfig`."""
+class SecretKind(Enum):
+    """The use of an endpoint's `secret`."""
 
+    SIGNING = auto()
+    """It signs each message. Relay can generate it, and a rotation has an overlap."""
+    TOKEN = auto()
+    """It is a platform's token. The user supplies it, and it is never shown."""
+    UNUSED = auto()
+
+
+class CustomerUse(Enum):
+    """Which customers can create a transport's endpoints or change their destinations. An organization always can."""
+
+    ALL = auto()
+    IF_LISTED = auto()
+    """Unrestricted keys. Also portal sessions and restricted keys, if `portal.transports` lists the transport."""
+    UNRESTRICTED_KEYS = auto()
+    NONE = auto()
+
+
+class Extra(NamedTuple):
+    """An optional extra of Relay's package, and a top-level module that it installs."""
+
+    name: str
+    module: str
+
+
+OPTIONAL_FIELDS: Mapping[str, object] = {
+    "headers": None,
+    "ack": AckMode.RESPONSE,
+    "retry_on": RetryOn.TRANSIENT,
+    "method": HttpMethod.POST,
+    "success_statuses": None,
+    "tls": None,
+    "oauth2": None,
+}
+"""The endpoint fields that a transport may lack. It then accepts only an empty value or the one given here."""
+
+
+class TransportDriver(ABC):
+    """A transport's declaration, validation and request building. The attributes' defaults suit a message broker."""
+
+    name: str
+    label: str
+    """The name that users know, such as `Amazon SQS`."""
     description: str
-    defaults: Mapping[str, object]
+    schemes: tuple[str, ...]
+    url_format: str
+    """The form of a URL, for help text, such as `sqs://REGION/ACCOUNT/NAME`."""
+    credentials: tuple[Credential[Any], ...] = ()
+    options: Collection[str] = ()
+    """The `OPTIONAL_FIELDS` that the transport supports."""
+    signatures: Collection[SignatureProfile] = (SignatureProfile.RELAY, SignatureProfile.NONE)
+    defaults: Mapping[str, object] = MappingProxyType({"rate_per_second": 1_000.0, "burst": 1_000})
+    """Overrides for the defaults of `EndpointConfig`."""
+    secret_kind = SecretKind.SIGNING
+    customer_use = CustomerUse.NONE
+    extra: Extra | None = None
+    is_webhook = False
+    """Whether the user's own server receives the payload at the endpoint's URL. Only such a URL can hold a token."""
+    is_pulled = False
+    """Whether a consumer fetches the deliveries. Such an endpoint has no URL, and dispatchers skip it."""
 
-    def defaults_for(self, url: str) -> Mapping[str, object]:  # noqa: ARG002 - Only some drivers use the URL.
+    @property
+    def signs(self) -> bool:
+        return self.secret_kind is SecretKind.SIGNING
+
+    @property
+    def has_token(self) -> bool:
+        return self.secret_kind is SecretKind.TOKEN
+
+    def has_scheme(self, url: str) -> bool:
+        scheme, separator, _ = url.partition("://")
+        return bool(separator) and scheme.lower() in self.schemes
+
+    def recognizes(self, url: str, credentials: Collection[str]) -> bool:
+        """Return whether a request with this URL and these credential objects, but no `transport`, means this one."""
+        return self.has_scheme(url)
+
+    def defaults_for(self, url: str) -> Mapping[str, object]:
         """Return the defaults of a new endpoint with this valid URL."""
         return self.defaults
 
-    def option_errors(self, given: Mapping[str, object]) -> Iterable[tuple[str, str]]:
-        """Return the field name and an error message for each given option that the transport does not support."""
-
+    @abstractmethod
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
-        """Check an endpoint URL against the egress policy. Hostnames are not resolved, because DNS can change."""
+        """Check an endpoint URL against the egress policy. Hostnames are not resolved, because DNS can change.
+
+        Unless the result is an HTTP URL, it is stored and shown unmasked, so reject any part that you do not know.
+        """
+
+    def config_errors(self, config: EndpointConfig) -> Iterable[tuple[str, str]]:
+        """Return a field, such as `login/mechanism`, and a message for each conflict between valid fields."""
+        return ()
 
     def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret | None:
         """Return the user's secret, or None if Relay should generate one. Raise `InvalidSecret` if it is invalid."""
+        return None if text is None else check_secret(signature, text)
 
     def token_fingerprint(self, secret: Secret) -> bytes | None:
         """Return a hash of the chat token, or None if the transport has no token.
 
         Endpoints with the same hash share the platform's rate limit, so a 429 for one applies to all of them.
         """
+        return None
 
-    def server_url(self, url: str, platforms: Platforms) -> str:
-        """Return an HTTP URL on the server that receives an endpoint's requests."""
+    def server_url(self, url: str, platforms: Platforms) -> str | None:
+        """Return an HTTP URL on the receiving server for `relay doctor` to connect to, or None to skip that check."""
+        return None
 
+    @abstractmethod
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
     ) -> PreparedDestination:

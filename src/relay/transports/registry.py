@@ -2,32 +2,54 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Iterator, Mapping
+from typing import Any
 
-from relay.domain.endpoints.config import Destination, Transport
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination
 from relay.domain.endpoints.options import Option, format_value
 from relay.transports.chat.driver import Chat, ChatDriver
+from relay.transports.credentials import Credential
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
-from relay.transports.interface import Platforms, PreparedDestination, TransportDriver
+from relay.transports.interface import OPTIONAL_FIELDS, Platforms, PreparedDestination, TransportDriver
 from relay.transports.pull.driver import PullDriver
 from relay.transports.slack.driver import SlackDriver
 from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
 
-CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {
-    each.name: each for each in (TelegramDriver(), DiscordDriver(), SlackDriver())
+_REGISTERED: tuple[TransportDriver, ...] = (
+    TelegramDriver(),
+    DiscordDriver(),
+    SlackDriver(),
+    PullDriver(),
+)
+
+CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {each.name: each for each in _REGISTERED if isinstance(each, ChatDriver)}
+
+DRIVERS: Mapping[str, TransportDriver] = {
+    each.name: each for each in (HttpDriver(CHAT_TRANSPORTS.values()), *_REGISTERED)
 }
 
-DRIVERS: Mapping[Transport, TransportDriver] = {
-    Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()),
-    **CHAT_TRANSPORTS,
-    Transport.PULL: PullDriver(),
-}
+CREDENTIALS: Mapping[str, Credential[Any]] = {each.name: each for driver in _REGISTERED for each in driver.credentials}
 
 
-def transport_for_url(url: str) -> Transport:
-    """Return the chat transport for a URL's scheme, or `http` for any other scheme."""
-    return next((name for name, chat in CHAT_TRANSPORTS.items() if chat.has_scheme(url)), Transport.HTTP)
+def transport_for_url(url: str, credentials: Collection[str] = ()) -> str:
+    """Return the transport that recognizes a URL, given the names of the credential objects that come with it."""
+    return next((each.name for each in _REGISTERED if each.recognizes(url, credentials)), DEFAULT_TRANSPORT)
+
+
+def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Iterator[tuple[str, str]]:
+    """Yield the field name and an error message for each given option that the transport does not support."""
+    if driver.is_pulled and given.get("url"):
+        yield "url", f"A {driver.name} endpoint has no URL. Omit `url`."
+    if "signature" in given and given["signature"] not in driver.signatures:
+        yield (
+            "signature",
+            f"The {driver.name} transport supports only these signatures: {', '.join(driver.signatures)}.",
+        )
+    supported = {*driver.options, *(each.name for each in driver.credentials)}
+    for name in (*OPTIONAL_FIELDS, *CREDENTIALS):
+        if name not in supported and given.get(name) and given[name] != OPTIONAL_FIELDS.get(name):
+            yield name, f"The {driver.name} transport does not support this option. Omit `{name}`."
 
 
 def is_chat_url(url: str) -> bool:
@@ -38,7 +60,7 @@ def is_chat_url(url: str) -> bool:
 def describe_default(option: Option) -> str:
     """Return a help sentence with an option's default and the transports that override it."""
     overrides: dict[str, list[str]] = {}
-    by_transport = [(str(name), driver.defaults) for name, driver in DRIVERS.items()]
+    by_transport = [(name, driver.defaults) for name, driver in DRIVERS.items()]
     for name, defaults in (*by_transport, ("telegram groups", GROUP_PACING)):
         if option.name in defaults:
             overrides.setdefault(format_value(defaults[option.name]), []).append(name)

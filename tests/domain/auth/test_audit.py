@@ -9,6 +9,7 @@ from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import (
     AckMode,
+    CredentialValues,
     EndpointConfig,
     HttpMethod,
     OAuth2Options,
@@ -17,7 +18,6 @@ from relay.domain.endpoints.config import (
     RetryOn,
     SignatureProfile,
     TlsOptions,
-    Transport,
     WhenDisabled,
 )
 
@@ -42,7 +42,7 @@ NEW = EndpointConfig(
     oauth2=OAuth2Options("https://example.com/token?x=1", "relay", Secret("secret"), ("write",)),
     name="books",
     url="https://example.com/new-token",
-    transport=Transport.TELEGRAM,
+    transport="telegram",
     event_types=("invoice.*",),
     rate_per_second=1.0,
     burst=1,
@@ -56,9 +56,15 @@ NEW = EndpointConfig(
 
 
 def test_every_changed_field_is_listed() -> None:
-    internal = ("public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials")
+    internal = ("public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials", "credentials")
     settable = [each.name for each in fields(EndpointConfig) if each.name not in internal]
     assert [each.field for each in config_changes(OLD, NEW)] == settable
+
+
+def test_declared_credential_is_listed_by_name_without_values() -> None:
+    new = replace(OLD, credentials={"login": CredentialValues({"username": "relay"}, {})})
+    assert config_changes(OLD, new) == config_changes(new, OLD) == (FieldChange("login", hidden=True),)
+    assert config_changes(new, new) == ()
 
 
 def test_unchanged_fields_are_omitted() -> None:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, TlsOptions, Transport
+from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, TlsOptions
 from relay.domain.endpoints.credentials import NO_CREDENTIALS, masked_fields, restore_credentials, split_credentials
 
 CONFIG = EndpointConfig(
@@ -25,7 +25,7 @@ def test_splitting_masks_every_credential_and_is_reversible():
 def test_plain_endpoint_has_nothing_to_encrypt():
     for config in (
         EndpointConfig("plain", "https://example.com/hook", tls=TlsOptions("ca")),
-        EndpointConfig("chat", "discord://1?thread_id=2", Transport.DISCORD),
+        EndpointConfig("chat", "discord://1?thread_id=2", "discord"),
     ):
         assert split_credentials(config) == (config, NO_CREDENTIALS)
         assert restore_credentials(config, NO_CREDENTIALS) == config

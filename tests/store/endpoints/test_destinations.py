@@ -9,7 +9,7 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
-from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
+from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from tests.store.harness import TENANT, Harness, new_id
@@ -52,7 +52,7 @@ async def test_destination_has_all_send_settings(harness: Harness) -> None:
         revision=1,
         name="ledger",
         url=config.url,
-        transport=Transport.HTTP,
+        transport="http",
         signature=SignatureProfile.GITHUB,
         ack=AckMode.EXPLICIT,
         secret=Secret("whsec_one"),

@@ -9,13 +9,13 @@ from hypothesis import strategies as st
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
-from relay.domain.endpoints.config import SignatureProfile, Transport
+from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.chat.driver import MAX_TOKEN_LENGTH, Chat
 from relay.transports.interface import Platforms
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 
-TELEGRAM, DISCORD = Transport.TELEGRAM, Transport.DISCORD
+TELEGRAM, DISCORD = "telegram", "discord"
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0"
 
@@ -58,13 +58,13 @@ INVALID_CHATS = [
 
 
 @pytest.mark.parametrize(("transport", "url", "chat_id"), CHATS)
-def test_chat_url_is_parsed(transport: Transport, url: str, chat_id: str) -> None:
+def test_chat_url_is_parsed(transport: str, url: str, chat_id: str) -> None:
     assert CHAT_TRANSPORTS[transport].parse_url(url) == Chat(chat_id)
 
 
 @pytest.mark.parametrize(("transport", "url", "reason"), INVALID_CHATS)
 def test_invalid_chat_url_is_rejected_with_expected_format(
-    transport: Transport, url: str, reason: EgressRejectionReason
+    transport: str, url: str, reason: EgressRejectionReason
 ) -> None:
     rejected = CHAT_TRANSPORTS[transport].parse_url(url)
     assert isinstance(rejected, EgressRejection)
@@ -75,8 +75,8 @@ def test_invalid_chat_url_is_rejected_with_expected_format(
 @example(TELEGRAM, "-1001234567890")
 @example(TELEGRAM, "@relay_news")
 @example(DISCORD, "4711")
-@example(Transport.SLACK, "T1/B2")
-def test_canonical_chat_url_round_trips(transport: Transport, chat_id: str) -> None:
+@example("slack", "T1/B2")
+def test_canonical_chat_url_round_trips(transport: str, chat_id: str) -> None:
     chat = CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat_id}")
     if isinstance(chat, Chat):
         assert CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat.id}") == Chat(chat.id)
@@ -84,11 +84,11 @@ def test_canonical_chat_url_round_trips(transport: Transport, chat_id: str) -> N
 
 def test_scheme_selects_transport_and_defaults_to_http() -> None:
     urls = ["telegram://1", "Discord://1", "https://x.example", "telegrams://1", "telegram:1", ""]
-    assert [transport_for_url(url) for url in urls] == [TELEGRAM, DISCORD, *[Transport.HTTP] * 4]
+    assert [transport_for_url(url) for url in urls] == [TELEGRAM, DISCORD, *["http"] * 4]
 
 
 @pytest.mark.parametrize(("transport", "token"), [(TELEGRAM, BOT), (TELEGRAM, "1:a"), (DISCORD, HOOK), (DISCORD, "-")])
-def test_well_formed_token_is_accepted(transport: Transport, token: str) -> None:
+def test_well_formed_token_is_accepted(transport: str, token: str) -> None:
     assert CHAT_TRANSPORTS[transport].validate_secret(token, SignatureProfile.NONE).expose() == token
 
 
@@ -97,14 +97,14 @@ def test_well_formed_token_is_accepted(transport: Transport, token: str) -> None
     "text",
     ["", "a b", "1:a/../getMe", "1:a?x", "1:a#", "1:a%2F", "1:a\n", "1:", ":a", "1:\u00e9", "whsec_AAAA="],
 )
-def test_token_that_could_alter_path_is_rejected(transport: Transport, text: str) -> None:
+def test_token_that_could_alter_path_is_rejected(transport: str, text: str) -> None:
     with pytest.raises(InvalidSecret) as rejected:
         CHAT_TRANSPORTS[transport].validate_secret(text, SignatureProfile.NONE)
     assert not text.strip() or text not in str(rejected.value)
 
 
 @pytest.mark.parametrize(("transport", "start"), [(TELEGRAM, "1:"), (DISCORD, "")])
-def test_token_length_is_limited(transport: Transport, start: str) -> None:
+def test_token_length_is_limited(transport: str, start: str) -> None:
     longest = start + "a" * (MAX_TOKEN_LENGTH - len(start))
     assert CHAT_TRANSPORTS[transport].validate_secret(longest, SignatureProfile.NONE) == Secret(longest)
     with pytest.raises(InvalidSecret):
@@ -122,10 +122,10 @@ def test_token_fingerprint_is_per_platform_and_none_for_http() -> None:
         DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT)),
         DRIVERS[TELEGRAM].token_fingerprint(Secret(BOT + "x")),
         DRIVERS[DISCORD].token_fingerprint(Secret(BOT)),
-        DRIVERS[Transport.HTTP].token_fingerprint(Secret(BOT)),
+        DRIVERS["http"].token_fingerprint(Secret(BOT)),
     }
     assert len(fingerprints) == 4
-    assert DRIVERS[Transport.HTTP].token_fingerprint(Secret(BOT)) is None
+    assert DRIVERS["http"].token_fingerprint(Secret(BOT)) is None
 
 
 BASES = Platforms(telegram="no address", discord="http://127.0.0.1:9099/api/")

@@ -106,7 +106,9 @@ def _rejected_by_policy(endpoints: tuple[EndpointAddress, ...], settings: Settin
     """Return the endpoints whose URLs the egress policy rejects before DNS resolution."""
     policy, platforms = egress_policy(settings), chat_platforms(settings)
     return tuple(
-        each for each in endpoints if isinstance(check_url(policy, _request_url(each, platforms)), EgressRejection)
+        each
+        for each in endpoints
+        if (url := _request_url(each, platforms)) and isinstance(check_url(policy, url), EgressRejection)
     )
 
 
@@ -160,13 +162,15 @@ async def _probe_all(
         probe.close()
 
 
-def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str:
+def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str | None:
     return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 
 async def _probe_endpoint(
-    probe: ConnectivityProbe, endpoint: EndpointAddress, url: str, tls: TlsOptions | None
+    probe: ConnectivityProbe, endpoint: EndpointAddress, url: str | None, tls: TlsOptions | None
 ) -> Finding:
+    if url is None:
+        return ok("endpoints", f"{endpoint.name} was not probed. To check a queue or bucket, send it a test event.")
     error = await probe.check(url, tls, public_only=endpoint.public_only)
     check = f"endpoint {endpoint.name}"
     if error is None:

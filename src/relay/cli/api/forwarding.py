@@ -20,7 +20,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery import backoff
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, AckMode, Destination, SignatureProfile
 from relay.domain.endpoints.signing import signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.transports.http.request import prepare
@@ -62,7 +62,7 @@ class Forwarder:
             revision=0,
             name="listen",
             url=url,
-            transport=Transport.HTTP,
+            transport=DEFAULT_TRANSPORT,
             signature=signature,
             ack=AckMode.RESPONSE,
             secret=secret,

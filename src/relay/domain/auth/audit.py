@@ -80,12 +80,16 @@ class FieldChange:
 _SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails"})
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
-_INTERNAL_FIELDS = frozenset({"public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials"})
+_INTERNAL_FIELDS = frozenset(
+    {"public_only", "portal_fields", "max_in_flight_is_explicit", "has_url_credentials", "credentials"}
+)
 """Fields that Relay derives from a change, and that no request sets."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
-    return tuple(_changes(old, new))
+    before, after = old.credentials, new.credentials
+    credentials = (FieldChange(name, hidden=True) for name in before | after if before.get(name) != after.get(name))
+    return (*_changes(old, new), *credentials)
 
 
 def source_changes(old: SourceConfig, new: SourceConfig) -> tuple[FieldChange, ...]:

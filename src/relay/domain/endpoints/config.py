@@ -18,15 +18,7 @@ from relay.domain.endpoints.options import Option, declared_options
 
 _YEAR_SECONDS = 365 * 86_400
 
-
-class Transport(StrEnum):
-    """The protocol used to deliver events to an endpoint."""
-
-    HTTP = "http"
-    TELEGRAM = "telegram"
-    DISCORD = "discord"
-    SLACK = "slack"
-    PULL = "pull"
+DEFAULT_TRANSPORT = "http"
 
 
 class SignatureProfile(StrEnum):
@@ -136,6 +128,14 @@ class OAuth2Options:
 
 
 @dataclass(frozen=True, slots=True)
+class CredentialValues:
+    """The fields that are set in a credential object that a transport declares, such as `login`."""
+
+    plain: dict[str, str | bool]
+    secrets: dict[str, Secret]
+
+
+@dataclass(frozen=True, slots=True)
 class Destination:
     """The endpoint configuration and secrets that a dispatcher needs to send a request."""
 
@@ -145,7 +145,7 @@ class Destination:
     revision: int
     name: str
     url: str
-    transport: Transport
+    transport: str
     signature: SignatureProfile
     ack: AckMode
     secret: Secret
@@ -161,6 +161,7 @@ class Destination:
     method: HttpMethod = HttpMethod.POST
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
+    credentials: dict[str, CredentialValues] = field(default_factory=dict)
     # The tenant's organization, if the tenant is a customer.
     organization: str | None = None
     public_only: bool = False
@@ -179,7 +180,7 @@ class EndpointConfig:
 
     name: str
     url: str
-    transport: Transport = Transport.HTTP
+    transport: str = DEFAULT_TRANSPORT
     event_types: tuple[str, ...] = ("*",)
     rate_per_second: Annotated[
         float,
@@ -355,6 +356,7 @@ class EndpointConfig:
     metadata: dict[str, str] = field(default_factory=dict)
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
+    credentials: dict[str, CredentialValues] = field(default_factory=dict)
     filter: dict[str, object] | None = None
     # Relay maintains these two: see `relay.domain.endpoints.portal`.
     public_only: bool = False

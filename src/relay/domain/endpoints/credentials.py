@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import URL_AUTHORIZATION
 from relay.domain.egress.masking import MASK, mask_url
-from relay.domain.endpoints.config import EndpointConfig, Transport
+from relay.domain.endpoints.config import EndpointConfig
 
 MASKED_SECRET = Secret(MASK)
 
@@ -26,14 +26,16 @@ class ReceiverCredentials:
     client_secret: Secret | None = None
     token_params: dict[str, str] = field(default_factory=dict)
     has_url_credentials: bool = False
+    # The secret fields of each object in `EndpointConfig.credentials`.
+    secrets: dict[str, dict[str, Secret]] = field(default_factory=dict)
 
 
 NO_CREDENTIALS = ReceiverCredentials()
 
 
 def masked_url(config: EndpointConfig) -> str:
-    """Return the endpoint's URL without credentials. A chat endpoint's URL never has any."""
-    return mask_url(config.url) if config.transport is Transport.HTTP else config.url
+    """Return the endpoint's URL without credentials. Only an HTTP URL can have any."""
+    return mask_url(config.url) if config.url.startswith(("https://", "http://")) else config.url
 
 
 def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverCredentials]:
@@ -47,13 +49,19 @@ def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverC
         client_secret=oauth2.client_secret if oauth2 else None,
         token_params=oauth2.params if oauth2 else {},
         has_url_credentials=config.has_url_credentials and URL_AUTHORIZATION in config.headers,
+        secrets={name: each.secrets for name, each in config.credentials.items() if each.secrets},
     )
     if tls and tls.client_key:
         tls = replace(tls, client_key=MASKED_SECRET)
     if oauth2:
         params = dict.fromkeys(oauth2.params, MASK)
         oauth2 = replace(oauth2, token_url=mask_url(oauth2.token_url), client_secret=MASKED_SECRET, params=params)
-    return replace(config, url=url, headers=dict.fromkeys(config.headers, MASK), tls=tls, oauth2=oauth2), credentials
+    declared = {
+        name: replace(each, secrets=dict.fromkeys(each.secrets, MASKED_SECRET))
+        for name, each in config.credentials.items()
+    }
+    headers = dict.fromkeys(config.headers, MASK)
+    return replace(config, url=url, headers=headers, tls=tls, oauth2=oauth2, credentials=declared), credentials
 
 
 def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials) -> EndpointConfig:
@@ -72,8 +80,18 @@ def restore_credentials(masked: EndpointConfig, credentials: ReceiverCredentials
             client_secret=credentials.client_secret,
             params=credentials.token_params,
         )
+    declared = {
+        name: replace(each, secrets=credentials.secrets.get(name, each.secrets))
+        for name, each in masked.credentials.items()
+    }
     return replace(
-        masked, url=url, headers=headers, tls=tls, oauth2=oauth2, has_url_credentials=credentials.has_url_credentials
+        masked,
+        url=url,
+        headers=headers,
+        tls=tls,
+        oauth2=oauth2,
+        credentials=declared,
+        has_url_credentials=credentials.has_url_credentials,
     )
 
 
@@ -85,5 +103,6 @@ def masked_fields(config: EndpointConfig) -> list[str]:
         "headers": MASK in config.headers.values(),
         "tls": tls is not None and tls.client_key == MASKED_SECRET,
         "oauth2": oauth2 is not None and (oauth2.client_secret == MASKED_SECRET or MASK in oauth2.token_url),
+        **{name: MASKED_SECRET in each.secrets.values() for name, each in config.credentials.items()},
     }
     return [name for name, masked in is_masked.items() if masked]

@@ -117,7 +117,9 @@ def changed_by_customer(
     """
     owned = {*access.owned(old), *supplied, *(["url"] if new.url != old.url else [])}
     new_urls = changed_urls(old, new)
-    if any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
+    # A declared credential can name a server too.
+    has_new_credentials = new.credentials != old.credentials
+    if has_new_credentials or any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
         new = replace(
             new,
             headers={name: value for name, value in new.headers.items() if header_field(name) in owned},
@@ -125,7 +127,7 @@ def changed_by_customer(
             oauth2=new.oauth2 if "oauth2" in owned else None,
         )
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
-    public_only = old.public_only or (access.is_restricted and bool(new_urls))
+    public_only = old.public_only or (access.is_restricted and (bool(new_urls) or has_new_credentials))
     return replace(new, public_only=public_only, portal_fields=tuple(dict.fromkeys(fields)))
 
 

@@ -11,7 +11,7 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile, Transport
+from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -21,13 +21,13 @@ from relay.services.config.plan import Plan, diff, differing, with_floats
 from relay.services.context import Client, Context
 from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
-from relay.services.endpoints import portal, service, validation
+from relay.services.endpoints import access, portal, service, validation
 from relay.services.endpoints.defaults import with_defaults, within_limits
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
 from relay.services.parsing import invalid_field, parse_body, parse_filter
 from relay.store.endpoints.config import NEWEST
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
 
 _PAGE_SIZE = 100
@@ -62,10 +62,12 @@ def export_endpoint(config: EndpointConfig) -> Fields:
         name: MASK if value and name.lower() not in PUBLIC_HEADERS else value for name, value in config.headers.items()
     }
     shown = config_fields(replace(config, headers=headers), full_url=False)
-    if config.transport not in (Transport.HTTP, Transport.PULL):
+    driver = DRIVERS[config.transport]
+    if driver.has_token:
         shown |= _MASKED_SECRET  # Relay cannot generate a chat's token.
     fields = {name: shown[name] for name in EndpointNew.model_fields if name in shown and name != "name"}
-    unsupported = {name for name, _ in DRIVERS[config.transport].option_errors(fields)}
+    unsupported = {name for name, _ in option_errors(driver, fields)}
+    unsupported |= CREDENTIALS.keys() - {each.name for each in driver.credentials}
     return {name: to_jsonable_python(value) for name, value in fields.items() if name not in unsupported}
 
 
@@ -122,7 +124,8 @@ def _plan_creation(ctx: Context, plan: Plan, tenant: TenantConfig, fields: Field
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
     new = with_defaults(within_limits(ctx.deps, tenant.endpoint_defaults or {}), parse_body(EndpointNew, fields))
     config = validation.read_new(ctx.deps, new)
-    shares_secret = config.transport is Transport.HTTP and config.signature is not SignatureProfile.ED25519
+    access.check_operator_fields(ctx, config)
+    shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
     if validation.read_secret(new) is None and shares_secret:
         command = "secret" if ctx.is_organization else "rotate-secret"
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
@@ -148,8 +151,8 @@ async def _plan_change(ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fie
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret})
     supplied = None if given is None else validation.read_rotation(new, given)
     rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
-    if names := [name for name in fields if name in visible or getattr(old, name) != getattr(new, name)]:
-        if "signature" in names and old.transport is Transport.HTTP:
+    if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
+        if "signature" in names and DRIVERS[old.transport].signs:
             rotation = rotation_for_profile(ctx, await _read_destination(ctx, endpoint), new.signature, supplied)
         # `adaptive_concurrency` can replace `max_in_flight`. Always send the file's value, or show the new one.
         change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & {*names, "max_in_flight"}})
@@ -163,6 +166,10 @@ async def _plan_change(ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fie
         rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given)
         plan.add("change", ("endpoints", old.name), rotate, rotated)
     return new
+
+
+def _value(config: EndpointConfig, field: str) -> object:
+    return config.credentials.get(field) if field in CREDENTIALS else getattr(config, field)
 
 
 def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -> list[FieldDiff]:

@@ -1,21 +1,23 @@
-"""Request and response models for an endpoint's `tls` and `oauth2` options.
+"""Request and response models for an endpoint's `tls`, `oauth2` and declared credential objects.
 
 A response can be sent back unchanged in an update, because a masked value keeps the stored one.
 """
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
-from pydantic import AfterValidator, ConfigDict, Field, SecretStr, model_validator
+from pydantic import AfterValidator, ConfigDict, Field, SecretStr, StrictBool, create_model, model_validator
 
+from relay.domain.auth.secret import Secret
 from relay.domain.delivery.oauth2 import PUBLIC_PARAMS, RESERVED_PARAMS
 from relay.domain.egress.masking import MASK, mask_url
-from relay.domain.endpoints.config import OAuth2Options, TlsOptions
+from relay.domain.endpoints.config import CredentialValues, OAuth2Options, TlsOptions
 from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
 from relay.services.fields import Text, without_duplicates
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+from relay.transports.credentials import Credential, CredentialField
 
 MAX_PEM_LENGTH = 32_768
 
@@ -122,3 +124,49 @@ class OAuth2Shown(ResponseModel):
         token_url, scopes = mask_url(oauth2.token_url), list(oauth2.scopes)
         params = {name: value if name in PUBLIC_PARAMS else MASK for name, value in oauth2.params.items()}
         return cls(token_url=token_url, client_id=oauth2.client_id, client_secret=MASK, scopes=scopes, params=params)
+
+
+def given_model(credential: Credential[Any]) -> type[RequestModel]:
+    """Build the request model of a declared credential."""
+    fields: dict[str, Any] = {each.name: _given_field(each) for each in credential.fields}
+    return create_model(
+        f"{credential.name.title()}Given",
+        __base__=RequestModel,
+        __doc__=credential.description,
+        __cls_kwargs__={"extra": "forbid"},
+        **fields,
+    )
+
+
+def _given_field(field: CredentialField) -> tuple[object, object]:
+    length = Field(min_length=1, max_length=field.max_length)
+    validated: dict[type, Any] = {
+        str: Annotated[Text, length, AfterValidator(_check_printable)],
+        Secret: Annotated[SecretStr, length, AfterValidator(_check_secret)],
+        bool: StrictBool,
+    }
+    value_type = validated.get(field.value_type, field.value_type)
+    description = field.description + (" `***` keeps the stored value." if field.is_secret else "")
+    if field.is_required:
+        return value_type, Field(description=description)
+    return value_type | None, Field(None, description=description)
+
+
+def shown_model(credential: Credential[Any]) -> type[ResponseModel]:
+    """Build the response model of a declared credential."""
+    fields: dict[str, Any] = {each.name: _shown_field(each) for each in credential.fields}
+    description = f"{credential.description} Secrets appear as `***`."
+    return create_model(f"{credential.name.title()}Shown", __base__=ResponseModel, __doc__=description, **fields)
+
+
+def _shown_field(field: CredentialField) -> tuple[object, object]:
+    value_type = str if field.is_secret else field.value_type
+    return value_type if field.is_required else value_type | None, Field(description=field.description)
+
+
+def shown_values(credential: Credential[Any], values: CredentialValues | None) -> dict[str, object] | None:
+    if values is None:
+        return None
+    return {
+        each.name: MASK if each.name in values.secrets else values.plain.get(each.name) for each in credential.fields
+    }

@@ -5,16 +5,21 @@ The functions here raise `ProblemError` for invalid input.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from typing import Any
+
 from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, TlsOptions
+from relay.domain.endpoints.config import CredentialValues, EndpointConfig, OAuth2Options, TlsOptions
 from relay.domain.endpoints.credentials import MASKED_SECRET
 from relay.services.endpoints.auth_models import OAuth2Given, TlsGiven
 from relay.services.endpoints.pem import is_key_pair
+from relay.transports.credentials import Credential
+from relay.transports.registry import CREDENTIALS
 from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 
 TOKEN_URL_PREFIX = "oauth2.token_url: "  # noqa: S105 - the start of an error message
@@ -55,6 +60,47 @@ def read_oauth2(given: OAuth2Given | None, stored: OAuth2Options | None, policy:
         for name, value in given.params.items()
     }
     return OAuth2Options(target.url, given.client_id, secret, tuple(given.scopes), params)
+
+
+def read_declared(
+    given: Mapping[str, Any], stored: Mapping[str, CredentialValues], policy: EgressPolicy
+) -> dict[str, CredentialValues]:
+    """Return the declared credentials after a request. Each object in `given` replaces the stored one as a whole."""
+    kept = {name: values for name, values in stored.items() if name not in given}
+    return kept | {
+        name: _read_values(CREDENTIALS[name], fields, stored[name].secrets if name in stored else {}, policy)
+        for name, fields in given.items()
+        if fields is not None
+    }
+
+
+def _read_values(
+    credential: Credential[Any], given: Mapping[str, Any], stored: Mapping[str, Secret], policy: EgressPolicy
+) -> CredentialValues:
+    values = CredentialValues({}, {})
+    for field in credential.fields:
+        if not (value := given.get(field.name)):
+            continue
+        path = (credential.name, field.name)
+        if field.is_secret:
+            values.secrets[field.name] = _restore_secret(value, stored.get(field.name), *path)
+        else:
+            values.plain[field.name] = check_server_url(value, policy, *path) if field.is_url else value
+    try:
+        credential.read({credential.name: values})
+    except ValueError as error:
+        raise _error((credential.name,), str(error)) from None
+    return values
+
+
+def check_server_url(url: str, policy: EgressPolicy, *field: str) -> str:
+    """Validate and return a URL in a declared credential. It is stored in plain text, so it cannot have a query."""
+    target = check_url(policy, url)
+    if isinstance(target, EgressRejection):
+        raise reject(ErrorCode.URL_REFUSED, f"{'.'.join(field)}: {target.detail}", reason=str(target.reason))
+    if "?" in url:
+        raise _error(field, "This URL cannot have a query. Remove it.")
+    return url
 
 
 def check_authorization(config: EndpointConfig) -> None:

@@ -11,7 +11,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.parsing import parse_body
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
 FIELDS = ("retry", "success_statuses", *(option.name for option in OPTIONS))
@@ -63,7 +63,7 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
         return new
     defaults = parse_body(EndpointChange, inherited)
     driver = DRIVERS[validation.requested_transport(new)]
-    unsupported = {name for name, _ in driver.option_errors(validation.given_fields(defaults))}
+    unsupported = {name for name, _ in option_errors(driver, validation.given_fields(defaults))}
     missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys()
     return new.model_copy(update={name: getattr(defaults, name) for name in missing})
 

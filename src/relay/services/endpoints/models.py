@@ -6,8 +6,8 @@ limits that depend on settings.
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from enum import Enum
+from collections.abc import Callable, Mapping
+from enum import Enum, StrEnum
 from typing import TYPE_CHECKING, Annotated, Any, Literal, cast
 
 from pydantic import (
@@ -24,13 +24,13 @@ from pydantic_core import PydanticKnownError
 
 from relay.domain.delivery.headers import MAX_BYTES, check_custom_headers, mask_headers
 from relay.domain.endpoints.config import (
+    DEFAULT_TRANSPORT,
     OPTIONS,
     Endpoint,
     EndpointConfig,
     EndpointState,
     Health,
     HealthStatus,
-    Transport,
 )
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
@@ -38,7 +38,15 @@ from relay.domain.endpoints.signing import signed_endpoint_id
 from relay.domain.events.routing import check_pattern
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.ids import ENDPOINT, write
-from relay.services.endpoints.auth_models import OAuth2Given, OAuth2Shown, TlsGiven, TlsShown
+from relay.services.endpoints.auth_models import (
+    OAuth2Given,
+    OAuth2Shown,
+    TlsGiven,
+    TlsShown,
+    given_model,
+    shown_model,
+    shown_values,
+)
 from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
 from relay.services.fields import (
     EndpointText,
@@ -52,6 +60,7 @@ from relay.services.fields import (
 )
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
+from relay.transports.registry import CREDENTIALS, DRIVERS
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
@@ -59,7 +68,15 @@ MAX_PATTERNS = 1_000
 MAX_CHANNELS = 10
 MAX_METADATA_CHARACTERS = 65_536
 _DAY = 86_400.0
-_NULLABLE = ("uid", "retry", "tls", "oauth2", "filter", *(option.name for option in OPTIONS if option.nullable))
+_NULLABLE = (
+    "uid",
+    "retry",
+    "tls",
+    "oauth2",
+    "filter",
+    *CREDENTIALS,
+    *(option.name for option in OPTIONS if option.nullable),
+)
 
 CLOSED_BY_HELP = (
     "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
@@ -77,8 +94,16 @@ SECRET_HELP = "The signing secret. For Ed25519, this repeats `public_key`: the p
 if TYPE_CHECKING:
     # A type checker cannot see the fields that `_with_options` adds, so it takes their types from the declarations.
     _OptionTypes = EndpointConfig
+    Transport = str
 else:
     _OptionTypes = type("_OptionTypes", (), {})
+    Transport = StrEnum("Transport", {name: name for name in DRIVERS})
+    Transport.__doc__ = "The protocol used to deliver events to an endpoint."
+
+_GIVEN_CREDENTIALS = {
+    name: (given_model(each) | None, Field(None, description=each.description)) for name, each in CREDENTIALS.items()
+}
+_SHOWN_CREDENTIALS = {name: (shown_model(each) | None, ...) for name, each in CREDENTIALS.items()}
 
 
 def _check_name(text: str) -> str:
@@ -143,17 +168,21 @@ def _response_field(option: Option) -> tuple[object, object]:
     return option.value_type | None if option.nullable else option.value_type, Field(examples=examples)
 
 
-def _with_options(make_field: Callable[[Option], tuple[object, object]]) -> Callable[[type[M]], type[M]]:
-    """Return a class decorator that adds a field for each option. `make_field` returns its type and default."""
+def _with_options(
+    make_field: Callable[[Option], tuple[object, object]], credentials: Mapping[str, object]
+) -> Callable[[type[M]], type[M]]:
+    """Return a class decorator that adds the `credentials` fields, and a field from `make_field` for each option."""
 
     def decorate(model: type[M]) -> type[M]:
         names = list(model.model_fields)
+        for name in credentials:
+            names.insert(names.index("tls"), name)
         for option in OPTIONS:
             names.insert(names.index(option.api_before) if option.api_before in names else len(names), option.name)
         # Pydantic takes the order of the fields from the last base class.
         placeholders: dict[str, Any] = dict.fromkeys(names, (Any, ...))
         bases = (model, create_model("FieldOrder", **placeholders))
-        fields: dict[str, Any] = {option.name: make_field(option) for option in OPTIONS}
+        fields: dict[str, Any] = {option.name: make_field(option) for option in OPTIONS} | dict(credentials)
         return cast(
             "type[M]",
             create_model(model.__name__, __base__=bases, __doc__=model.__doc__, __module__=__name__, **fields),
@@ -186,7 +215,7 @@ class RetryRule(RequestModel):
         return self
 
 
-@_with_options(_create_field)
+@_with_options(_create_field, _GIVEN_CREDENTIALS)
 class EndpointNew(RequestModel):
     """The parameters for creating an endpoint. Only `url` is required, and a pull endpoint has none."""
 
@@ -209,7 +238,7 @@ class EndpointNew(RequestModel):
         ),
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
-    transport: Transport = Field(Transport.HTTP, description="Inferred from the URL's scheme if omitted.")
+    transport: Transport = Field(Transport(DEFAULT_TRANSPORT), description="Inferred from the URL's scheme if omitted.")
     event_types: Patterns = Field(
         ["*"],
         description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
@@ -241,7 +270,7 @@ class EndpointNew(RequestModel):
         """Drop a pull endpoint's null URL, and make any other endpoint's missing URL fail validation."""
         if not isinstance(given, dict) or given.get("url") is not None:
             return given
-        if given.get("transport") == Transport.PULL:
+        if any(each.is_pulled and given.get("transport") == name for name, each in DRIVERS.items()):
             return {name: value for name, value in given.items() if name != "url"}
         return {**given, "url": None}
 
@@ -253,7 +282,7 @@ class EndpointNew(RequestModel):
         return value
 
 
-@_with_options(_change_field)
+@_with_options(_change_field, _GIVEN_CREDENTIALS)
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls` or
@@ -284,7 +313,7 @@ class EndpointChange(RequestModel):
         return value if info.field_name in _NULLABLE else reject_null(value)
 
 
-@_with_options(_response_field)
+@_with_options(_response_field, _SHOWN_CREDENTIALS)
 class EndpointShown(ResponseModel, _OptionTypes):
     """An endpoint."""
 
@@ -394,6 +423,7 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
         "metadata": config.metadata,
         "tls": TlsShown.of(config.tls) if config.tls else None,
         "oauth2": OAuth2Shown.of(config.oauth2) if config.oauth2 else None,
+        **{name: shown_values(each, config.credentials.get(name)) for name, each in CREDENTIALS.items()},
         **{option.name: getattr(config, option.name) for option in OPTIONS},
         "public_only": config.public_only,
     }

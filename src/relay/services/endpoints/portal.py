@@ -7,13 +7,13 @@ from dataclasses import replace
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressRejection, check_url
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import EndpointConfig, Transport
+from relay.domain.endpoints.config import EndpointConfig
 from relay.services.context import Context
-from relay.services.endpoints import validation
-from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
+from relay.services.endpoints import access, validation
+from relay.services.endpoints.credentials import TOKEN_URL_PREFIX, check_server_url
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew
-from relay.services.parsing import invalid_field, parse_body
+from relay.services.parsing import parse_body
 from relay.store.endpoints.config import ConfigChange
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
@@ -21,21 +21,24 @@ from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     """Return the configuration of a new endpoint, within the rules for the caller."""
     if ctx.is_restricted:
-        _check_public(ctx, {"url": new.url})
+        validation.validate_url(ctx.deps, validation.requested_transport(new), new.url, public_only=True)
     config = validation.read_new(ctx.deps, new)
+    access.check_operator_fields(ctx, config)
     if ctx.customer_access is not None:
         config = portal.created_by_customer(ctx.customer_access, config)
     if ctx.is_restricted:
-        _check_public(ctx, portal.changed_urls(None, config))
+        _check_public(ctx, None, config)
         _check_caps(await _load_caps(ctx), None, config)
     return config
 
 
 async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the latest configuration, within the rules for the caller."""
-    if ctx.is_restricted and body.url is not None and body.url != current.url and MASK not in body.url:
-        require_http(ctx, current.transport, "url")
-        _check_public(ctx, {"url": body.url})
+    allowed = await access.allowed_transports(ctx)
+    if body.url is not None and body.url != current.url and MASK not in body.url:
+        access.require_transport(allowed, current.transport, "url")
+        if ctx.is_restricted:
+            validation.validate_url(ctx.deps, current.transport, body.url, public_only=True)
     change = validation.read_change(ctx.deps, current.transport, body)
     caps = await _load_caps(ctx) if ctx.is_restricted else None
 
@@ -44,23 +47,22 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
             new = portal.changed_by_organization(old, change(old))
         else:
             new = _changed_by_customer(ctx.customer_access, old, change(old), body)
+        if changed := access.destination_changes(old, new):
+            access.require_transport(allowed, new.transport, changed[0])
+            access.check_operator_fields(ctx, new)
+            if ctx.customer_access is not None:
+                access.require_resent_credentials(new, body)
         if caps is not None:
             _check_caps(caps, old, new)
         if new.public_only:
-            _check_public(ctx, portal.changed_urls(old, new))
+            _check_public(ctx, old, new)
         return new
 
     return apply
 
 
-def require_http(ctx: Context, transport: Transport, field: str) -> None:
-    """Keep restricted customers away from chat transports, whose hosts the operator configures."""
-    if ctx.is_restricted and transport is not Transport.HTTP:
-        raise invalid_field(field, "You can set up only HTTP endpoints. Use an https:// URL.")
-
-
 def _changed_by_customer(
-    access: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
+    customer: portal.CustomerAccess, old: EndpointConfig, new: EndpointConfig, body: EndpointChange
 ) -> EndpointConfig:
     supplied = {portal.header_field(name) for name, value in (body.headers or {}).items() if value != MASK}
     if body.tls is not None:
@@ -73,7 +75,7 @@ def _changed_by_customer(
     ):
         if MASK not in body.oauth2.token_url:  # A masked URL keeps a stored credential.
             supplied.add("oauth2")
-    elif access.is_restricted and new.oauth2 not in (None, old.oauth2) and "oauth2" not in access.owned(old):
+    elif customer.is_restricted and new.oauth2 not in (None, old.oauth2) and "oauth2" not in customer.owned(old):
         raise invalid(
             [
                 FieldError(
@@ -84,7 +86,7 @@ def _changed_by_customer(
     # A session sees every header of the organization as masked, not only those that look like credentials.
     stored = {name.lower(): value for name, value in old.headers.items()}
     headers = {name: stored[name.lower()] if value == MASK else value for name, value in new.headers.items()}
-    return portal.changed_by_customer(access, old, replace(new, headers=headers), supplied)
+    return portal.changed_by_customer(customer, old, replace(new, headers=headers), supplied)
 
 
 async def _load_caps(ctx: Context) -> portal.PortalCaps:
@@ -100,9 +102,12 @@ def _check_caps(caps: portal.PortalCaps, old: EndpointConfig | None, new: Endpoi
         raise invalid(errors)
 
 
-def _check_public(ctx: Context, urls: dict[str, str]) -> None:
-    policy = replace(ctx.deps.egress, public_only=True)
-    for name, url in urls.items():
-        if isinstance(result := check_url(policy, url), EgressRejection):
-            prefix = TOKEN_URL_PREFIX if name == "token_url" else ""
-            raise reject(ErrorCode.URL_REFUSED, prefix + result.detail, reason=str(result.reason))
+def _check_public(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
+    policy, urls = replace(ctx.deps.egress, public_only=True), portal.changed_urls(old, new)
+    if "url" in urls:
+        validation.validate_url(ctx.deps, new.transport, new.url, public_only=True)
+    if "token_url" in urls and isinstance(result := check_url(policy, urls["token_url"]), EgressRejection):
+        raise reject(ErrorCode.URL_REFUSED, TOKEN_URL_PREFIX + result.detail, reason=str(result.reason))
+    for name, field, value in access.plain_fields(new):
+        if field.is_url:
+            check_server_url(str(value), policy, name, field.name)

@@ -8,7 +8,6 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.endpoints.config import Transport
 from relay.services.context import Context, query
 from relay.services.endpoints.models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.service import load_endpoint
@@ -16,6 +15,7 @@ from relay.services.fields import EndpointText, Timestamp
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel
 from relay.store.encryption.vault import DecryptionFailed
+from relay.transports.registry import DRIVERS
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, reject
 
@@ -36,7 +36,7 @@ async def get_secret(ctx: Context, endpoint_id: UUID) -> SecretShown:
         detail = "Secrets can be read only in organizations and their customers. Rotate the secret to get a new one."
         raise reject(ErrorCode.SCOPE_MISSING, detail)
     endpoint = await load_endpoint(ctx, endpoint_id)
-    if endpoint.config.transport is not Transport.HTTP:
+    if not DRIVERS[endpoint.config.transport].signs:
         raise reject(ErrorCode.NOT_FOUND, "A chat endpoint has no signing secret, and its token is never shown.")
     try:
         secret = await ctx.endpoints.reveal_secret(ctx.tenant, endpoint_id)

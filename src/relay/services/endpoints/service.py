@@ -20,12 +20,12 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile, Transport
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import portal, validation
+from relay.services.endpoints import access, portal, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -38,6 +38,7 @@ from relay.services.endpoints.models import (
     created_endpoint,
 )
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
+from relay.services.endpoints.verification import verify_credentials
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
@@ -51,6 +52,7 @@ from relay.store.db.errors import (
     StoreUnavailable,
 )
 from relay.store.endpoints.config import NEWEST, Rotation
+from relay.transports.registry import DRIVERS
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
 
@@ -117,12 +119,13 @@ async def store_endpoint(
 ) -> tuple[Endpoint, Secret]:
     """Validate and store a new endpoint, and return it with its secret."""
     new = with_defaults(await inherited_defaults(ctx), new)
-    portal.require_http(ctx, validation.requested_transport(new), "transport")
+    access.require_transport(await access.allowed_transports(ctx), validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
     supplied = validation.read_secret(new)
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
+        await verify_credentials(ctx, None, config)
         secret = supplied or generate_secret(ctx, ed25519=config.signature is SignatureProfile.ED25519)
         try:
             endpoint = await ctx.endpoints.create(
@@ -203,9 +206,11 @@ async def _change(
     if not change.model_fields_set:
         return endpoint
     update = await portal.read_change(ctx, endpoint.config, change)
+    if any(validation.given_credentials(change).values()):
+        await verify_credentials(ctx, endpoint.config, update(endpoint.config))
     signature = validation.given_fields(change).get("signature")
     rotation = None
-    if signature is not None and endpoint.config.transport is Transport.HTTP:
+    if signature is not None and DRIVERS[endpoint.config.transport].signs:
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination
@@ -282,12 +287,13 @@ async def _rotate(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
 ) -> tuple[Endpoint | None, Secret]:
     endpoint = await _load_revision(ctx, endpoint_id, revisions)
-    portal.require_http(ctx, endpoint.config.transport, "secret")
+    signs = DRIVERS[endpoint.config.transport].signs
+    if not signs:
+        access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
     profile = endpoint.config.signature
     if given.secret is not None:
         profile = profile_after_rotation(profile, given.secret.get_secret_value())
     supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
-    signs = endpoint.config.transport is Transport.HTTP
     if supplied and signs:
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
         if isinstance(current, Destination) and (current.revision, current.secret) == (endpoint.revision, supplied):

@@ -6,9 +6,11 @@ Field errors are reported together. A rejected URL has its own error code and is
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
+from importlib.util import find_spec
 from typing import Any
 
 from pydantic import SecretStr
@@ -24,27 +26,30 @@ from relay.domain.delivery.headers import (
 )
 from relay.domain.delivery.pull import DEFAULT_MAX_AGE_SECONDS
 from relay.domain.egress.masking import MASK
-from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import EndpointConfig, SignatureProfile, Transport
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints.credentials import check_authorization, read_oauth2, read_tls, restore_url
+from relay.services.endpoints.credentials import check_authorization, read_declared, read_oauth2, read_tls, restore_url
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
-from relay.transports.interface import ValidUrl
-from relay.transports.registry import DRIVERS, transport_for_url
+from relay.transports.interface import TransportDriver, ValidUrl
+from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
+
+_USERINFO = re.compile(r"[^/]*//[^?]*@")
 
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
     transport, given = requested_transport(body), given_fields(body)
-    if errors := [*_limit_errors(deps, given), *_transport_errors(transport, given)]:
+    _require_extra(DRIVERS[transport])
+    if errors := [*_limit_errors(deps, given), *_transport_errors(transport, body)]:
         raise invalid(errors)
     if _is_masked(transport, body.url):
         raise invalid_field("url", f"The URL contains the placeholder {MASK}. Send it in full.")
-    url, name_prefix = _validate_url(deps, transport, body.url)
+    url, name_prefix = validate_url(deps, transport, body.url)
     values: dict[str, Any] = {**DRIVERS[transport].defaults_for(url), **given}
     in_flight = default_in_flight(deps, adaptive=values.get("adaptive_concurrency", False))
     values |= {
@@ -56,10 +61,10 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         "headers": _restored(body.headers, {}),
         "tls": read_tls(body.tls, None),
         "oauth2": read_oauth2(body.oauth2, None, deps.egress),
+        "credentials": read_declared(given_credentials(body), {}, deps.egress),
     }
     config = _with_max_age(EndpointConfig(**values))
-    check_authorization(config)
-    _check_signature_headers(config)
+    _check_config(config)
     return config
 
 
@@ -69,11 +74,18 @@ def default_in_flight(deps: ServiceDeps, *, adaptive: bool) -> int:
 
 
 def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
-    """Return the `EndpointConfig` fields that a request sets."""
-    given = body.model_dump(exclude_unset=True, exclude={"secret"})
+    """Return the `EndpointConfig` fields that a request sets, except `credentials`."""
+    given = body.model_dump(exclude_unset=True, exclude={"secret", *CREDENTIALS})
     if given.get("filter") == {}:
         given["filter"] = None
     return {name: tuple(value) if isinstance(value, list) else value for name, value in given.items()}
+
+
+def given_credentials(body: EndpointNew | EndpointChange) -> dict[str, Any]:
+    """Return the declared credential objects that a request sets. One that it removes is None."""
+    return {
+        name: value and dict(value) for name, value in body if name in CREDENTIALS and name in body.model_fields_set
+    }
 
 
 def read_secret(body: EndpointNew) -> Secret | None:
@@ -93,20 +105,20 @@ def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
         raise invalid(errors)
 
 
-def read_change(deps: ServiceDeps, transport: Transport, body: EndpointChange) -> ConfigChange:
+def read_change(deps: ServiceDeps, transport: str, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the endpoint's latest configuration."""
     changed = given_fields(body)
-    if errors := _transport_errors(transport, changed):
+    if errors := _transport_errors(transport, body):
         raise invalid(errors)
     if body.url is not None and not _is_masked(transport, body.url):
-        changed["url"] = _validate_url(deps, transport, body.url).url
+        changed["url"] = validate_url(deps, transport, body.url).url
     return partial(_changed, deps=deps, body=body, changed=changed)
 
 
 def _changed(
     newest: EndpointConfig, deps: ServiceDeps, body: EndpointChange, changed: Mapping[str, Any]
 ) -> EndpointConfig:
-    values = dict(changed)
+    values = {**changed, "credentials": read_declared(given_credentials(body), newest.credentials, deps.egress)}
     if body.url is not None and _is_masked(newest.transport, body.url):
         values["url"] = restore_url(body.url, newest.url, "url")
     if "headers" in values:
@@ -122,8 +134,7 @@ def _changed(
     elif "adaptive_concurrency" in values and _has_default_in_flight(deps, newest):
         values["max_in_flight"] = default_in_flight(deps, adaptive=values["adaptive_concurrency"])
     config = _with_max_age(replace(newest, **values))
-    check_authorization(config)
-    _check_signature_headers(config)
+    _check_config(config)
     return config
 
 
@@ -134,12 +145,30 @@ def _has_default_in_flight(deps: ServiceDeps, config: EndpointConfig) -> bool:
 
 
 def _with_max_age(config: EndpointConfig) -> EndpointConfig:
-    is_unbounded = config.transport is Transport.PULL and config.max_age_seconds is None
+    is_unbounded = DRIVERS[config.transport].is_pulled and config.max_age_seconds is None
     return replace(config, max_age_seconds=DEFAULT_MAX_AGE_SECONDS) if is_unbounded else config
 
 
-def _is_masked(transport: Transport, url: str) -> bool:
-    return transport is Transport.HTTP and MASK in url
+def _is_masked(transport: str, url: str) -> bool:
+    return DRIVERS[transport].is_webhook and MASK in url
+
+
+def _require_extra(driver: TransportDriver) -> None:
+    if driver.extra and find_spec(driver.extra.module) is None:
+        detail = f"{driver.label} support is not installed. Install Relay with its `{driver.extra.name}` extra."
+        raise invalid_field("transport", detail)
+
+
+def _check_config(config: EndpointConfig) -> None:
+    """Check the rules that involve several fields."""
+    check_authorization(config)
+    _check_signature_headers(config)
+    driver = DRIVERS[config.transport]
+    for each in driver.credentials:
+        if each.is_required and each.name not in config.credentials:
+            raise invalid_field(each.name, f"{driver.label} needs credentials. Set `{each.name}`.")
+    if errors := [FieldError(f"/{field}", detail) for field, detail in driver.config_errors(config)]:
+        raise invalid(errors)
 
 
 def _check_signature_headers(config: EndpointConfig) -> None:
@@ -158,22 +187,30 @@ def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str,
         raise invalid([FieldError(pointer("headers"), each) for each in error.errors]) from None
 
 
-def requested_transport(body: EndpointNew) -> Transport:
-    return body.transport if "transport" in body.model_fields_set else transport_for_url(body.url)
+def requested_transport(body: EndpointNew) -> str:
+    if "transport" in body.model_fields_set:
+        return str(body.transport)
+    return transport_for_url(body.url, [name for name in CREDENTIALS if getattr(body, name)])
 
 
-def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldError]:
-    return [FieldError(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
+def _transport_errors(transport: str, body: EndpointNew | EndpointChange) -> list[FieldError]:
+    given = {name: getattr(body, name) for name in body.model_fields_set}
+    return [FieldError(pointer(name), detail) for name, detail in option_errors(DRIVERS[transport], given)]
 
 
-def _validate_url(deps: ServiceDeps, transport: Transport, url: str) -> ValidUrl:
-    result = DRIVERS[transport].validate_url(url, deps.egress, deps.platforms)
+def validate_url(deps: ServiceDeps, transport: str, url: str, *, public_only: bool = False) -> ValidUrl:
+    driver = DRIVERS[transport]
+    if driver.credentials and _USERINFO.match(url):
+        detail = f"The URL contains a username or password. Put credentials in `{driver.credentials[0].name}` instead."
+        raise reject(ErrorCode.URL_REFUSED, detail, reason=str(EgressRejectionReason.USERINFO))
+    policy = replace(deps.egress, public_only=True) if public_only else deps.egress
+    result = driver.validate_url(url, policy, deps.platforms)
     if isinstance(result, EgressRejection):
         raise reject(ErrorCode.URL_REFUSED, result.detail, reason=str(result.reason))
     return result
 
 
-def _validate_secret(transport: Transport, secret: SecretStr | None, signature: SignatureProfile) -> Secret | None:
+def _validate_secret(transport: str, secret: SecretStr | None, signature: SignatureProfile) -> Secret | None:
     try:
         return DRIVERS[transport].validate_secret(None if secret is None else secret.get_secret_value(), signature)
     except InvalidSecret as error:

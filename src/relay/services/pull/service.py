@@ -14,7 +14,7 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import Lease, acked_attempt, isolate_after, nacked_attempt
-from relay.domain.endpoints.config import Endpoint, Ordering, Transport
+from relay.domain.endpoints.config import Endpoint, Ordering
 from relay.domain.ids import unix_ms
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
 from relay.services.context import Context, command
@@ -31,6 +31,7 @@ from relay.services.pull.models import (
 )
 from relay.store.queue.acks import AckRequest
 from relay.store.queue.pull import PulledDelivery, dead_lettered
+from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 
@@ -141,7 +142,7 @@ async def _require_pull_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
     if Scope.ADMIN not in ctx.caller.scopes and ctx.caller.endpoint != endpoint_id:
         raise reject(ErrorCode.SCOPE_MISSING, "The key can consume only from its own endpoint.", scope=str(Scope.ADMIN))
     endpoint = await load_endpoint(ctx, endpoint_id)
-    if endpoint.config.transport is not Transport.PULL:
+    if not DRIVERS[endpoint.config.transport].is_pulled:
         raise reject(ErrorCode.INVALID, 'Relay pushes events to this endpoint. Create one with "transport": "pull".')
     return endpoint
 

@@ -15,12 +15,12 @@ from relay.domain.delivery.headers import PUBLIC_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.egress.masking import MASK, mask_tokens
-from relay.domain.endpoints.config import Destination, Transport
+from relay.domain.endpoints.config import Destination
 from relay.services.deps import ServiceDeps
 from relay.services.receipts.models import RequestShown
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
 from relay.transports.http.redaction import mask_signatures
-from relay.transports.registry import prepare
+from relay.transports.registry import DRIVERS, prepare
 
 
 async def reconstruct_requests(
@@ -31,7 +31,7 @@ async def reconstruct_requests(
     if event is None or event.is_erased or not attempts:
         return unknown
     destination = (await deps.destinations.read([delivery.endpoint_id])).get(delivery.endpoint_id)
-    if not isinstance(destination, Destination) or destination.transport is Transport.PULL:
+    if not isinstance(destination, Destination) or DRIVERS[destination.transport].is_pulled:
         return unknown
     prepared = prepare(
         _masked(destination), user_agent=f"Relay/{__version__}", timeout_seconds=0, platforms=deps.platforms
@@ -46,7 +46,7 @@ async def reconstruct_requests(
             method=destination.method,
             url=mask_tokens(attempt.display_url or request.display_url),
             headers=_shown_headers(request.headers),
-            body_is_payload=destination.transport is Transport.HTTP,
+            body_is_payload=DRIVERS[destination.transport].is_webhook,
             endpoint_changed=event.endpoint_updated_at > attempt.at,
         )
 

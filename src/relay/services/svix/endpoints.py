@@ -13,7 +13,7 @@ from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.headers import mask_headers
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointState
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.portal import shown_to
 from relay.domain.events.operational import SVIX_PREFIX
@@ -30,6 +30,7 @@ from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.services.svix.event_types import load_event_type
+from relay.transports.registry import DRIVERS
 
 _PING = NewEvent("svix.ping", b'{"success": true}')
 
@@ -105,7 +106,7 @@ async def has_secret(ctx: Context, endpoint_id: UUID, secret: str) -> bool:
     """Return whether this is the endpoint's current signing secret or public key."""
     endpoint = await load_endpoint(ctx, endpoint_id)
     current = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
-    if not isinstance(current, Destination) or current.transport is not Transport.HTTP:
+    if not isinstance(current, Destination) or not DRIVERS[current.transport].signs:
         return False
     return compare_digest((endpoint.public_key or current.secret.expose()).encode(), secret.encode())
 

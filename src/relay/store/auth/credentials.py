@@ -20,14 +20,15 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_changes
 from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Transport
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
+from relay.store.endpoints.rows import read_transport
 from relay.store.history.signals import delete_tenant_signals
+from relay.transports.registry import DRIVERS
 
 
 class CredentialsChanged(Exception):
@@ -154,7 +155,7 @@ class CredentialStore:
             await connection.execute(statements.text("require_known_scopes"), list(scopes))
             if endpoint is not None:
                 found = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint)
-                if found is None or found["transport"] != Transport.PULL:
+                if found is None or not DRIVERS[read_transport(found)].is_pulled:
                     raise NoSuchPullEndpoint
             source_id = None if source is None else await _source_for_key(connection, tenant, source)
             row = await _write_unique(

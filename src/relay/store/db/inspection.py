@@ -13,7 +13,6 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.endpoints.config import Transport
 from relay.store.db import statements
 from relay.store.db.database import Database
 
@@ -38,7 +37,7 @@ class EndpointAddress:
     id: UUID
     name: str
     url: str
-    transport: Transport
+    transport: str
     public_only: bool
     tenant: str
 
@@ -150,6 +149,4 @@ def tables() -> tuple[str, ...]:
 
 
 def _endpoint_address(row: asyncpg.Record) -> EndpointAddress:
-    return EndpointAddress(
-        row["id"], row["name"], row["url"], Transport(row["transport"]), row["public_only"], row["tenant"]
-    )
+    return EndpointAddress(row["id"], row["name"], row["url"], row["transport"], row["public_only"], row["tenant"])

@@ -60,7 +60,7 @@ order by waiting_for desc, 1;
 -- name: endpoints_to_probe
 -- parameters: max
 -- index: endpoints_page
-select e.id, e.name, e.url, e.transport::text as transport, e.public_only, e.tenant
+select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
 from endpoints e
 where e.removed_at is null and e.status = 'active' and e.transport <> 'pull' and not is_customer(e.tenant)
 order by e.tenant, e.id desc
@@ -69,7 +69,7 @@ limit $1;
 -- name: find_endpoints_to_probe
 -- parameters: name or null, id uuid or null
 -- index: endpoints_page or endpoints_pkey or endpoints_name or endpoints_every_name
-select e.id, e.name, e.url, e.transport::text as transport, e.public_only, e.tenant
+select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
 from endpoints e
 where e.removed_at is null and e.transport <> 'pull' and (e.name = $1 or e.id = $2)
 order by e.tenant, e.id;

@@ -29,7 +29,6 @@ from relay.domain.endpoints.config import (
     EndpointState,
     Health,
     SignatureProfile,
-    Transport,
     WhenDisabled,
 )
 from relay.domain.endpoints.credentials import (
@@ -49,7 +48,7 @@ from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, Endpoi
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.listing import fetch_page
-from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
+from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, read_transport, store_credentials
 from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
@@ -313,7 +312,7 @@ class EndpointStore:
             locked["id"],
             rotation.secret_id,
             rotation.overlap_seconds,
-            DRIVERS[Transport(locked["transport"])].token_fingerprint(rotation.secret),
+            DRIVERS[read_transport(locked)].token_fingerprint(rotation.secret),
             public,
         )
         assert row is not None, "the row is locked"

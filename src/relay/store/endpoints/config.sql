@@ -9,13 +9,13 @@ with inserted as (
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
                            max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
                            public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
-                           max_in_flight_is_explicit, public_key)
+                           max_in_flight_is_explicit, other_transport, credentials, public_key)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
            c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
-           c.max_in_flight_is_explicit, $7
+           c.max_in_flight_is_explicit, c.other_transport, c.credentials, $7
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -130,7 +130,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     method = c.method, description = c.description, metadata = c.metadata, tls = c.tls, oauth2 = c.oauth2,
     filter = c.filter, max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
     when_disabled = c.when_disabled, public_only = c.public_only, portal_fields = c.portal_fields, channels = c.channels, uid = c.uid,
-    ordering = c.ordering, on_dead_letter = c.on_dead_letter,
+    ordering = c.ordering, on_dead_letter = c.on_dead_letter, credentials = c.credentials,
     adaptive_concurrency = c.adaptive_concurrency, max_in_flight_is_explicit = c.max_in_flight_is_explicit,
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c

@@ -106,6 +106,7 @@ class Destinations:
             method=config.method,
             tls=config.tls,
             oauth2=config.oauth2,
+            credentials=config.credentials,
             organization=row["organization"] and sys.intern(row["organization"]),
             public_only=config.public_only,
             svix_id=config.svix_id,

@@ -16,7 +16,9 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
 _COLUMNS = tuple(field.name for field in fields(EndpointConfig) if field.name != "has_url_credentials")
-_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter")
+_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials")
+_ENUM_TRANSPORTS = ("http", "telegram", "discord", "slack", "pull")
+"""The values of the `transport` column that version 0.2.0 reads. Later transports are stored in `other_transport`."""
 
 
 def _to_secret(expected: type, value: object) -> object:
@@ -26,16 +28,24 @@ def _to_secret(expected: type, value: object) -> object:
 _CREDENTIALS = msgspec.json.Decoder(ReceiverCredentials, dec_hook=_to_secret)
 
 
+def read_transport(row: asyncpg.Record) -> str:
+    name: str = row["other_transport"] or row["transport"]
+    return name
+
+
 def read_config(row: asyncpg.Record) -> EndpointConfig:
     """Return the configuration in a row's columns, without decrypting its credentials."""
-    values = {name: row[name] for name in _COLUMNS}
+    values = {name: row[name] for name in _COLUMNS} | {"transport": read_transport(row)}
     values |= {name: msgspec.json.decode(row[name]) for name in _JSON_COLUMNS if row[name] is not None}
     return msgspec.convert(values, EndpointConfig, dec_hook=_to_secret)
 
 
 def config_json(masked: EndpointConfig) -> str:
     """Return the columns of a row as JSON. A `Secret` is written as `***`."""
-    return msgspec.json.encode(masked, enc_hook=str).decode()
+    columns = {name: getattr(masked, name) for name in _COLUMNS}
+    if masked.transport not in _ENUM_TRANSPORTS:
+        columns |= {"transport": "other", "other_transport": masked.transport}
+    return msgspec.json.encode(columns, enc_hook=str).decode()
 
 
 def decrypt_credentials(vault: Vault, ciphertext: bytes) -> ReceiverCredentials:

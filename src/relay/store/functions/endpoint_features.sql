@@ -23,6 +23,7 @@ language sql immutable as $$
         -- Version 0.1.0 knows only `*` and `prefix.*`.
         ('these event type patterns', 66, e ->> 'event_types' ~ '[^".]\*|\*[^"]'),
         ('this transport', 66, e ->> 'transport' in ('pull', 'slack')),
+        ('the ' || (e ->> 'other_transport') || ' transport', 109, e ->> 'other_transport' is not null),
         ('tls', 66, e ->> 'tls' is not null),
         ('when_disabled', 66, e ->> 'when_disabled' <> 'hold')
     ) as f (feature, schema, is_used)

@@ -1,8 +1,9 @@
--- Return whether an HTTP endpoint is active, is not failing, and was neither throttled nor paused in the last 30 seconds.
+-- Return whether an endpoint is active, is not failing, and was neither throttled nor paused in the last 30 seconds.
 --
 -- Only then can a backlog be due to Relay's own limits. A chat endpoint's limits are its platform's, and a pull endpoint
--- has none. Resuming an endpoint sets `held_until`.
+-- has none. Only chat endpoints have a `credential`. Resuming an endpoint sets `held_until`.
 create or replace function is_accepting(e endpoints, s endpoint_state) returns boolean language sql stable as $$
-    select e.transport = 'http' and e.status = 'active' and e.removed_at is null and is_healthy(s)
+    select e.transport <> 'pull' and e.credential is null
+           and e.status = 'active' and e.removed_at is null and is_healthy(s)
            and (s.held_until > now() - interval '30 seconds') is not true
 $$;

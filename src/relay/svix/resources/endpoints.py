@@ -13,7 +13,7 @@ from pydantic import AfterValidator, Field
 
 from relay.domain.delivery.headers import MAX_BYTES
 from relay.domain.egress.url import MAX_URL_CHARACTERS
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig, EndpointState
 from relay.domain.events.operational import SVIX_PREFIX
 from relay.domain.events.routing import ALL
 from relay.domain.svix import endpoints as rules
@@ -193,7 +193,7 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
 
 async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> EndpointNew:
     """Convert a new endpoint to Relay's options, with Svix's retry schedule, timeout and disabling."""
-    options = {**rules.BEHAVIOR, "transport": Transport.HTTP, "secret": given.secret}
+    options = {**rules.BEHAVIOR, "transport": DEFAULT_TRANSPORT, "secret": given.secret}
     url, basic = urls.split_url(given.url)
     options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), basic)}
     if client.caller.portal is None:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 from abc import abstractmethod
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
 from hashlib import sha256
@@ -28,9 +28,16 @@ from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
-from relay.domain.endpoints.config import AckMode, Destination, HttpMethod, RetryOn, SignatureProfile, Transport
+from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
+from relay.transports.interface import (
+    CustomerUse,
+    Platforms,
+    PreparedDestination,
+    SecretKind,
+    TransportDriver,
+    ValidUrl,
+)
 from relay.transports.redaction import Redactor
 
 MAX_TOKEN_LENGTH = 256
@@ -48,8 +55,6 @@ CHAT_DEFAULTS: Mapping[str, object] = {
 }
 """The default options of chat endpoints, chosen to stay within the platforms' rate limits."""
 
-_SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
-
 _parse_base_url = lru_cache(parse_url)
 """Every new HTTP endpoint is compared with the same few base URLs."""
 
@@ -64,7 +69,11 @@ class Chat(NamedTuple):
 class ChatDriver(TransportDriver):
     """The base class of chat transports."""
 
-    name: Transport
+    signatures = (SignatureProfile.NONE,)
+    secret_kind = SecretKind.TOKEN
+    # The operator configures the platforms' hosts, which may be private.
+    customer_use = CustomerUse.UNRESTRICTED_KEYS
+
     public_urls: tuple[str, ...]
     """The platform's public base URLs. URLs on their subdomains are also treated as belonging to the platform."""
     url_help: str
@@ -114,10 +123,6 @@ class ChatDriver(TransportDriver):
         """Return the `User-Agent` header, given Relay's usual `Relay/<version>`."""
         return default
 
-    def has_scheme(self, url: str) -> bool:
-        scheme = _SCHEME.match(url)
-        return scheme is not None and scheme[1].lower() == self.name
-
     def parse_url(self, url: str) -> Chat | EgressRejection:
         """Return the chat and thread in an endpoint's URL. Never raises."""
         if not self.has_scheme(url):
@@ -150,21 +155,6 @@ class ChatDriver(TransportDriver):
                 if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix), query)):
                     return EgressRejection(EgressRejectionReason.CREDENTIAL, error)
         return None
-
-    def option_errors(self, given: Mapping[str, object]) -> Iterator[tuple[str, str]]:
-        if given.get("signature", SignatureProfile.NONE) is not SignatureProfile.NONE:
-            yield "signature", f"Messages to {self.name} are not signed. Omit `signature`."
-        if given.get("headers"):
-            yield "headers", f"Custom headers are not supported for {self.name}. Omit `headers`."
-        if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
-            yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Set `ack` to `response`."
-        if given.get("retry_on", RetryOn.TRANSIENT) is not RetryOn.TRANSIENT:
-            yield "retry_on", f"Relay retries messages to {self.name} by that platform's rules. Omit `retry_on`."
-        if given.get("method", HttpMethod.POST) is not HttpMethod.POST:
-            yield "method", f"Messages to {self.name} are always sent with POST. Omit `method`."
-        for option in ("success_statuses", "tls", "oauth2"):
-            if given.get(option):
-                yield option, f"This option is not supported for {self.name}. Omit `{option}`."
 
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         chat = self.parse_url(url)

@@ -10,7 +10,6 @@ from urllib.parse import parse_qsl
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
-from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import MAX_RETRY_AFTER_SECONDS, json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
@@ -106,7 +105,10 @@ def _is_html(result: SendResult) -> bool:
 class DiscordDriver(ChatDriver):
     """The `discord` transport."""
 
-    name = Transport.DISCORD
+    name = "discord"
+    label = "Discord"
+    schemes = ("discord",)
+    url_format = "discord://WEBHOOK_ID"
     description = "a message to a channel"
     defaults = CHAT_DEFAULTS
     public_urls = ("https://discord.com/api", "https://discordapp.com/api")

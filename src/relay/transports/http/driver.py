@@ -4,29 +4,39 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 
-from relay.domain.auth.secret import Secret
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Destination, SignatureProfile
-from relay.domain.endpoints.signing import check_secret
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.http import request
-from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
+from relay.transports.interface import (
+    OPTIONAL_FIELDS,
+    CustomerUse,
+    Platforms,
+    PreparedDestination,
+    TransportDriver,
+    ValidUrl,
+)
 
 
 class HttpDriver(TransportDriver):
     """The `http` transport. It supports every endpoint option, but rejects chat platform URLs that contain a token."""
 
+    name = "http"
+    label = "HTTP"
     description = "a request to your server"
+    schemes = ("https", "http")
+    url_format = "https://HOST/PATH"
+    options = tuple(OPTIONAL_FIELDS)
+    signatures = tuple(SignatureProfile)
+    customer_use = CustomerUse.ALL
+    is_webhook = True
 
     def __init__(self, chats: Iterable[ChatDriver]) -> None:
         self.defaults = {}
         self._chats = tuple(chats)
-
-    def option_errors(self, given: Mapping[str, object]) -> Iterable[tuple[str, str]]:
-        return ()
 
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         target = check_url(policy, url)
@@ -36,12 +46,6 @@ class HttpDriver(TransportDriver):
             if rejection := chat.reject_token_in_url(target, platforms):
                 return rejection
         return ValidUrl(target.url, target.host)
-
-    def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret | None:
-        return None if text is None else check_secret(signature, text)
-
-    def token_fingerprint(self, secret: Secret) -> None:
-        return None
 
     def server_url(self, url: str, platforms: Platforms) -> str:
         return url

@@ -13,7 +13,6 @@ from collections.abc import Mapping
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
-from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import with_detail
 from relay.transports.chat.text import ELLIPSIS, LengthUnit, render_payload, truncate
@@ -54,7 +53,10 @@ _GONE_BY_NAME = {
 class SlackDriver(ChatDriver):
     """The `slack` transport."""
 
-    name = Transport.SLACK
+    name = "slack"
+    label = "Slack"
+    schemes = ("slack",)
+    url_format = "slack://TEAM_ID/WEBHOOK_ID"
     description = "a message to a channel"
     defaults = _DEFAULTS
     public_urls = ("https://hooks.slack.com",)

@@ -9,7 +9,6 @@ from collections.abc import Mapping
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
-from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, text_length, truncate
@@ -103,7 +102,10 @@ def _interpret(result: SendResult) -> SendResult:
 class TelegramDriver(ChatDriver):
     """The `telegram` transport."""
 
-    name = Transport.TELEGRAM
+    name = "telegram"
+    label = "Telegram"
+    schemes = ("telegram",)
+    url_format = "telegram://CHAT_ID"
     description = "a message to a chat"
     defaults = CHAT_DEFAULTS
     public_urls = ("https://api.telegram.org",)

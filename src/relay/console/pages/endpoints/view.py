@@ -9,11 +9,12 @@ from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import OPTIONS, Transport, WhenDisabled
+from relay.domain.endpoints.config import OPTIONS, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
+from relay.transports.registry import DRIVERS
 from relay.ui.rendering import as_json, format_capped
 from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.timeline import attempt_result
@@ -99,7 +100,7 @@ def dead_letters_url(consumer: str) -> str:
 def redacted_url(endpoint: EndpointShown) -> str:
     """Return the endpoint's URL without anything that may be a credential."""
     url = endpoint.url or "none (pull)"
-    return mask_url(url) if endpoint.transport == Transport.HTTP else url
+    return mask_url(url) if DRIVERS[endpoint.transport].is_webhook else url
 
 
 def endpoint_status(endpoint: EndpointShown) -> StatusBadge:

@@ -1,0 +1,60 @@
+"""Decide who can use a transport and its declared credentials. The functions here raise `ProblemError`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import EndpointConfig
+from relay.services.context import Context
+from relay.services.endpoints.models import EndpointChange
+from relay.services.parsing import invalid_field
+from relay.transports.credentials import CredentialField
+from relay.transports.interface import CustomerUse
+from relay.transports.registry import CREDENTIALS, DRIVERS
+from relay.web.problems import ErrorCode, reject
+
+
+async def allowed_transports(ctx: Context) -> list[str]:
+    """Return the transports whose destinations the caller can choose."""
+    if ctx.customer_access is None:
+        return list(DRIVERS)
+    if not ctx.is_restricted:
+        return [name for name, each in DRIVERS.items() if each.customer_use is not CustomerUse.NONE]
+    return [name for name, each in DRIVERS.items() if each.customer_use is CustomerUse.ALL]
+
+
+def require_transport(allowed: list[str], transport: str, field: str) -> None:
+    if transport not in allowed:
+        labels = ", ".join(DRIVERS[name].label for name in allowed)
+        raise invalid_field(field, f"You cannot set up {DRIVERS[transport].label} endpoints. Allowed: {labels}.")
+
+
+def destination_changes(old: EndpointConfig, new: EndpointConfig) -> list[str]:
+    """Return the changed fields among those that decide where messages go, and under whose identity."""
+    credentials = [name for name in CREDENTIALS if old.credentials.get(name) != new.credentials.get(name)]
+    return [name for name in ("url", "tls") if getattr(old, name) != getattr(new, name)] + credentials
+
+
+def plain_fields(config: EndpointConfig) -> Iterator[tuple[str, CredentialField, str | bool]]:
+    """Yield the credential's name, the declaration and the value of each credential field that is not secret."""
+    for name, values in config.credentials.items():
+        for field in CREDENTIALS[name].fields:
+            if field.name in values.plain:
+                yield name, field, values.plain[field.name]
+
+
+def check_operator_fields(ctx: Context, config: EndpointConfig) -> None:
+    for name, field, _ in plain_fields(config):
+        if field.is_operator_only and not ctx.is_operator:
+            detail = f"Only an operator can choose a destination with {name}.{field.name}. Use your own credentials."
+            raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR))
+
+
+def require_resent_credentials(config: EndpointConfig, body: EndpointChange) -> None:
+    """Require the request to contain each credential in full, so that a stored one cannot reach a new destination."""
+    for name, values in config.credentials.items():
+        given = getattr(body, name)
+        if given is None or any(getattr(given, field).get_secret_value() == MASK for field in values.secrets):
+            raise invalid_field(name, "Stored credentials do not move to a new destination. Enter them again in full.")

@@ -1,0 +1,18 @@
+"""Verify declared credentials with their provider before they are saved. Transports cannot, because they do no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+
+from relay.domain.endpoints.config import EndpointConfig
+from relay.services.context import Context
+
+_VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] = {}
+"""The check for each credential that has one. It runs outside any transaction, and raises `ProblemError`."""
+
+
+async def verify_credentials(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:
+    """Verify the credentials that are new or changed."""
+    for name, values in new.credentials.items():
+        if name in _VERIFIERS and (old is None or old.credentials.get(name) != values):
+            await _VERIFIERS[name](ctx, new)
