@@ -133,7 +133,7 @@ def _has_space(directory: Path) -> bool:
 
 def _belongs_to(process: Path, path: str) -> bool:
     """Return whether a process belongs to the run that uses this path. Raises `OSError`."""
-    pattern = re.compile(re.escape(path).encode() + rb"(?![\w-])")  # Do not match a longer directory name.
+    pattern = re.compile(re.escape(path).encode() + rb"(?![\w.-])")  # Do not match a longer name.
     if pattern.search((process / "environ").read_bytes()):
         return True
     cwd_matches = pattern.search(os.fsencode((process / "cwd").readlink())) is not None
