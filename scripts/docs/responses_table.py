@@ -27,6 +27,8 @@ _ACTIONS = {
     OutcomeReason.TIMED_OUT: "retried",
     OutcomeReason.CUT_SHORT: "retried; Relay canceled the attempt or lost the process that made it",
     OutcomeReason.REFUSED: "dead-lettered as `refused`; the egress policy does not allow the address",
+    OutcomeReason.INVALID_MESSAGE: "dead-lettered as `permanent_failure`, regardless of `retry_on`",
+    OutcomeReason.UNSENDABLE: "dead-lettered as `permanent_failure`; nothing was sent",
     OutcomeReason.LOCAL: "retried as an [internal failure](#internal-failures); no request was sent",
 }
 

@@ -24,6 +24,7 @@ from relay.domain.delivery.outcome import (
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, PlatformStatus, SendResult
 from relay.domain.endpoints.config import AckMode
+from tests.domain.delivery.test_results import QUEUE_ERRORS
 
 NOW = datetime(2026, 11, 30, 8, 49, 37, tzinfo=UTC)
 TRANSPORT_FAILURES = {
@@ -102,7 +103,9 @@ def test_only_5xx_counts_as_no_response() -> None:
 
 def test_every_error_class_has_reason() -> None:
     assert {error: decide_for(error=error).reason for error in TRANSPORT_FAILURES} == TRANSPORT_FAILURES
-    assert set(TRANSPORT_FAILURES) | EGRESS_REJECTIONS | INTERRUPTIONS | {ErrorClass.LOCAL} == set(ErrorClass)
+    assert set(TRANSPORT_FAILURES) | EGRESS_REJECTIONS | INTERRUPTIONS | QUEUE_ERRORS | {ErrorClass.LOCAL} == set(
+        ErrorClass
+    )
 
 
 def test_transport_failures_are_retried_and_count_toward_breaker() -> None:
@@ -125,6 +128,7 @@ def test_platform_status_overrides_http_status(status: int) -> None:
         for platform_status in PlatformStatus
     }
     assert reasons == {
+        PlatformStatus.CONFIRMED: "accepted",
         PlatformStatus.GONE: "gone",
         PlatformStatus.THROTTLED: "throttled",
         PlatformStatus.THROTTLED_GLOBALLY: "throttled",

@@ -21,6 +21,12 @@ Every result matches exactly one row:
 | no status: aborted by Relay, possibly sent | retryable | cut_short | unknown | retried as an internal failure |
 | blocked by the egress policy | permanent | refused | unknown | dead letter `refused` |
 | local error, nothing sent | deferred | local | unknown | handed back without using an attempt |
+| a queue: confirmed | success | accepted | yes | acked, or received if the endpoint acks explicitly |
+| a queue: throttled | retryable | throttled | yes | retried, and the endpoint is put on hold |
+| a queue: unavailable, unconfirmed | retryable | server_error | no | retried |
+| a queue: misconfigured | retryable | unreachable | no | retried |
+| a queue: message rejected | permanent | invalid_message | yes | dead letter `permanent_failure` |
+| a queue: message unsupported | permanent | unsendable | unknown | dead letter `permanent_failure` |
 | a chat platform: gone | permanent | gone | yes | dead letter `permanent_failure`, and the endpoint is disabled |
 | a chat platform: throttled | retryable | throttled | yes | retried, and the endpoint is put on hold |
 | a chat platform: unproven | retryable | odd_status | yes | retried |
@@ -75,6 +81,8 @@ class OutcomeReason(StrEnum):
     GONE = "gone"
     REDIRECTED = "redirected"
     REJECTED = "rejected"
+    INVALID_MESSAGE = "invalid_message"
+    UNSENDABLE = "unsendable"
     ODD_STATUS = "odd_status"
     UNREACHABLE = "unreachable"
     TLS = "tls"
@@ -218,6 +226,8 @@ _TIMED_OUT = Classification(OutcomeClass.RETRYABLE, OutcomeReason.TIMED_OUT, res
 _CUT_SHORT = Classification(OutcomeClass.RETRYABLE, OutcomeReason.CUT_SHORT, responded=None)
 _REFUSED = Classification(OutcomeClass.PERMANENT, OutcomeReason.REFUSED, responded=None)
 _TOKEN_REJECTED = Classification(OutcomeClass.RETRYABLE, OutcomeReason.REJECTED, responded=True)
+_MESSAGE_REJECTED = Classification(OutcomeClass.PERMANENT, OutcomeReason.INVALID_MESSAGE, responded=True)
+_MESSAGE_UNSUPPORTED = Classification(OutcomeClass.PERMANENT, OutcomeReason.UNSENDABLE, responded=None)
 _LOCAL = Classification(OutcomeClass.DEFERRED, OutcomeReason.LOCAL, responded=None)
 
 _BY_STATUS_CLASS = {2: _ACCEPTED, 3: _REDIRECTED, 4: _REJECTED, 5: _SERVER_ERROR}
@@ -246,9 +256,16 @@ _BY_ERROR = {
     ErrorClass.CUT_SHORT: _CUT_SHORT,
     ErrorClass.LEASE_EXPIRED: _CUT_SHORT,
     ErrorClass.LOCAL: _LOCAL,
+    ErrorClass.THROTTLED: _THROTTLED,
+    ErrorClass.UNAVAILABLE: _SERVER_ERROR,
+    ErrorClass.MISCONFIGURED: _UNREACHABLE,
+    ErrorClass.UNCONFIRMED: _SERVER_ERROR,
+    ErrorClass.MESSAGE_REJECTED: _MESSAGE_REJECTED,
+    ErrorClass.MESSAGE_UNSUPPORTED: _MESSAGE_UNSUPPORTED,
 }
 
 _BY_PLATFORM_STATUS = {
+    PlatformStatus.CONFIRMED: _ACCEPTED,
     PlatformStatus.GONE: _GONE,
     PlatformStatus.THROTTLED: _THROTTLED,
     PlatformStatus.THROTTLED_GLOBALLY: _THROTTLED,
@@ -271,7 +288,7 @@ _RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _
 
 
 def classify_result(result: SendResult) -> Classification:
-    """Classify a send result by its chat platform status, or else its HTTP status, or else its error class."""
+    """Classify a send result by its platform status, or else its HTTP status, or else its error class."""
     if result.platform_status is not None:
         return _BY_PLATFORM_STATUS[result.platform_status]
     if result.status_code is not None:

@@ -13,7 +13,7 @@ from relay.domain.endpoints.config import HttpMethod, TlsOptions
 
 
 class ErrorClass(StrEnum):
-    """The reason why a response was missing or incomplete. It is stored with the attempt."""
+    """The reason for a failure that no HTTP status describes. It is stored with the attempt."""
 
     DNS_FAILED = "dns_failed"
     DNS_TIMEOUT = "dns_timeout"
@@ -37,10 +37,20 @@ class ErrorClass(StrEnum):
     LOCAL = "local"
     """A local error, such as running out of file descriptors or memory, occurred before any byte was sent."""
 
+    # The errors of queues, streams and buckets. `relay.domain.delivery.results` describes them.
+    THROTTLED = "throttled"
+    UNAVAILABLE = "unavailable"
+    MISCONFIGURED = "misconfigured"
+    UNCONFIRMED = "unconfirmed"
+    MESSAGE_REJECTED = "message_rejected"
+    MESSAGE_UNSUPPORTED = "message_unsupported"
+
 
 class PlatformStatus(StrEnum):
-    """The result according to a chat platform's response body, where the HTTP status alone would be misleading."""
+    """The result according to a platform's response, where the HTTP status is missing or misleading."""
 
+    CONFIRMED = "confirmed"
+    """A queue, stream or bucket has stored the message."""
     GONE = "gone"
     """The token, chat or webhook is no longer valid."""
     THROTTLED = "throttled"
@@ -112,7 +122,7 @@ class SendResult(NamedTuple):
     # A one-line description without credentials.
     detail: str = ""
     phases: PhaseTimings = PhaseTimings()
-    # A chat transport may set this from the response body. It overrides `status_code`.
+    # A transport may set this from the response body. It overrides `status_code`.
     platform_status: PlatformStatus | None = None
     # The raw header lines to store with the attempt. For a 2xx response, routine headers are omitted.
     header_lines: bytes = b""

@@ -7,8 +7,8 @@ No setting allows multicast, broadcast or the unspecified address.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
 
 from relay.domain.egress.addresses import (
     Address,
@@ -30,6 +30,7 @@ __all__ = [
     "ParsedUrl",
     "check_address",
     "check_addresses",
+    "check_server",
     "check_url",
 ]
 
@@ -85,6 +86,21 @@ def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
     if isinstance(target, EgressRejection):
         return target
     return _check_scheme_and_port(policy, target) or _check_host(policy, target) or target
+
+
+def check_server(
+    policy: EgressPolicy, server: str, *, tls: bool, standard_ports: Collection[int]
+) -> ParsedUrl | EgressRejection:
+    """Check a broker's `HOST:PORT` like a URL. Its protocol's `standard_ports` are always allowed."""
+    if policy.require_https and not tls:
+        detail = "the connection must use TLS; set RELAY_REQUIRE_HTTPS=false to allow unencrypted connections"
+        return EgressRejection(EgressRejectionReason.SCHEME, detail)
+    target = parse_url(f"https://{server}/")
+    if isinstance(target, EgressRejection) or target.path != "/":
+        return EgressRejection(EgressRejectionReason.HOST, "the server must be a valid hostname or address, and a port")
+    if policy.allowed_ports is not None:
+        policy = replace(policy, allowed_ports=policy.allowed_ports.union(standard_ports))
+    return check_url(policy, target.url)
 
 
 def check_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> EgressRejection | None:

@@ -23,6 +23,12 @@ _LABELS: Mapping[object, str] = {
     ErrorClass.OAUTH2_FAILED: "Could not get an OAuth2 token",
     ErrorClass.REFUSED_URL: "URL not allowed",
     ErrorClass.REFUSED_ADDRESS: "Address is not public",
+    ErrorClass.THROTTLED: "Rate limited or full",
+    ErrorClass.UNAVAILABLE: "Service unavailable",
+    ErrorClass.MISCONFIGURED: "Access denied or destination not found",
+    ErrorClass.UNCONFIRMED: "Message not confirmed",
+    ErrorClass.MESSAGE_REJECTED: "Message rejected",
+    ErrorClass.MESSAGE_UNSUPPORTED: "Message not supported by the destination",
     "rejected": "Rejected",
 }
 
