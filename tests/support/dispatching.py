@@ -35,6 +35,7 @@ from relay.domain.events.envelope import Envelope
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, LoopSucceeded, TelemetryEvent
 from relay.net import HttpSender, ResolverLimits, SendLimits
+from relay.net.dialer import Dialer
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.encryption.vault import Vault, new_key
@@ -255,6 +256,7 @@ class DispatchHarness:
                 ),
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),
                 make_sender=partial(_sender, policy, scripted),
+                dialer=make_dialer(policy, scripted),
                 config=tuning if self.housekeeping else replace(tuning, expiry_wait_seconds=0.0),
                 runtime=runtime or real_runtime(),
                 emit=emit or self.recorder,
@@ -319,6 +321,13 @@ def _prepare_destination(
 ) -> PreparedDestination:
     chosen = platforms if isinstance(platforms, Platforms) else platforms(destination)
     return prepare(destination, user_agent="Relay/test", timeout_seconds=timeout_seconds, platforms=chosen)
+
+
+def make_dialer(policy: EgressPolicy, limits: SendLimits) -> Dialer:
+    def fail(message: str, error: BaseException) -> None:
+        raise AssertionError(message) from error
+
+    return Dialer(policy=policy, limits=limits, clock=time.monotonic, on_error=fail)
 
 
 def _sender(policy: EgressPolicy, limits: SendLimits, deliver: Any) -> HttpSender[InFlightDelivery]:

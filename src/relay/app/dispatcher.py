@@ -45,6 +45,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import Loop, Process
 from relay.net import CaBundleNotFound, HttpSender, ResolverLimits, SendLimits
+from relay.net.dialer import Dialer
 from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
@@ -212,6 +213,7 @@ def _dispatcher(
         ),
         endpoint_cache=EndpointCache(destinations, build_request),
         make_sender=partial(_sender, settings, runtime),
+        dialer=_dialer(settings, runtime),
         config=dispatcher_config(settings, drain_seconds=work.drain_seconds),
         runtime=runtime,
         emit=emit,
@@ -266,6 +268,12 @@ def send_limits(settings: Settings) -> SendLimits:
         connections_per_host=settings.global_concurrency,
         # A hanging lookup outlives its request by up to 15 seconds. One tenant's must not use up everyone's limit.
         resolver=ResolverLimits(max_lookups=max(ResolverLimits().max_lookups, 16 * settings.global_concurrency)),
+    )
+
+
+def _dialer(settings: Settings, runtime: Runtime) -> Dialer:
+    return Dialer(
+        policy=egress_policy(settings), limits=send_limits(settings), clock=runtime.monotonic, on_error=log_sender_bug
     )
 
 

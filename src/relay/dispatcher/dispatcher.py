@@ -55,6 +55,7 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
+from relay.net.dialer import Dialer
 from relay.process.supervisor import LoopBody, supervise
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.endpoints.destinations import Destinations
@@ -153,13 +154,14 @@ class Dispatcher:
     is the address of its metrics server, used only for logging.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - each argument is a separate dependency
         self,
         *,
         process: UUID,
         stores: DispatcherStores,
         endpoint_cache: EndpointCache,
         make_sender: SenderFactory,
+        dialer: Dialer,
         config: DispatcherConfig,
         runtime: Runtime,
         emit: Listener,
@@ -201,7 +203,9 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        self._sender = DeliverySender(make_sender, on_results=self._on_results, clock=runtime.monotonic, emit=emit)
+        self._sender = DeliverySender(
+            make_sender, dialer, on_results=self._on_results, clock=runtime.monotonic, emit=emit
+        )
         self._executor.sender = self._sender
         self._claimer = self._build_claimer(endpoint_cache)
         self._mode = BrokerMode(

@@ -19,6 +19,9 @@ from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, HttpMethod, RetryOn, SignatureProfile
 from relay.domain.endpoints.signing import check_secret
 from relay.transports.credentials import Credential
+from relay.transports.message import Message
+
+Outgoing = OutboundRequest | Message
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +51,7 @@ class PreparedDestination(Protocol):
     def timeout_seconds(self) -> float:
         """The timeout for each attempt."""
 
-    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Outgoing:
         """Build the request for one attempt. `timestamp` is Unix seconds; `entropy` is random bytes for trace IDs."""
 
     def read(self, result: SendResult) -> SendResult:

@@ -15,6 +15,7 @@ import pytest
 
 from relay.dispatcher.pipeline.delivery_sender import DeliverySender
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
+from relay.dispatcher.pipeline.oauth2_connector import OAuth2Connector
 from relay.dispatcher.pipeline.token_cache import TokenCache
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.outcome import OutcomeClass, classify
@@ -24,6 +25,7 @@ from relay.net import HttpSender
 from relay.store.endpoints.tokens import SharedToken
 from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import DEADLINE_SECONDS, LONG_TIMEOUTS, ONE_ADDRESS, request
+from tests.support.dispatching import make_dialer
 from tests.support.oidc_provider import oidc_provider
 from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
 
@@ -91,13 +93,14 @@ async def running_worker(shared_token, token_url, *, secret=SECRET, tls=None, li
     tokens = TokenCache(options, tls, SimpleNamespace(read=read_later, write=shared.write))
     sender = DeliverySender(
         lambda on_results: HttpSender(policy=ONE_ADDRESS, limits=limits, clock=time.monotonic, on_results=on_results),
+        make_dialer(ONE_ADDRESS, limits),
         on_results=lambda batch: [results.put_nowait(result) for _, result in batch],
         clock=lambda: time.monotonic() + skipped[0],
         emit=bugs.append,
     )
 
     async def send(server, count=1, seconds=30.0, public_only=False):
-        endpoint = SimpleNamespace(tokens=tokens)
+        endpoint = SimpleNamespace(endpoint_id=1, organization="acme", connect=partial(OAuth2Connector, tokens))
         deliveries = [
             InFlightDelivery(None, endpoint, requested_at=0, claimed_at=0, lease_seconds=60) for _ in range(count)
         ]

@@ -1,35 +1,46 @@
-"""Send deliveries through the HTTP sender, adding a bearer token for endpoints that use OAuth2.
+"""Send each delivery through the HTTP sender, or through its endpoint's connector if it has one.
 
-Most deliveries pass straight through. An OAuth2 delivery runs as a task, because its attempt can take several requests:
-it gets a token and sends the delivery, and after a 401 it tries a newer token. These requests share the attempt's
-timeout, so the attempt ends within its lease. Token requests use the same sender, and therefore the same egress policy.
+A plain HTTP delivery passes straight through. A connector's attempt runs as a task. A timer reports the result of an
+overdue task without waiting for it, so the attempt ends within its lease even if a client library hangs.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from dataclasses import replace
-from typing import TypeAlias
+from typing import NamedTuple, TypeAlias, cast
 
+from relay.dispatcher.pipeline.connector_pool import DEFAULT_LIMITS, ConnectorPool, PoolEntry, PoolLimits
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
-from relay.dispatcher.pipeline.token_cache import TokenCache, TokenSender
+from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
+from relay.domain.delivery.results import failed
 from relay.domain.telemetry.events import DeliveryMetBug, Listener
 from relay.net import HttpSender
+from relay.net.dialer import Dialer
+from relay.transports.connector import SendFailed
+from relay.transports.interface import Outgoing
 
-UNAUTHORIZED = 401
+GRACE_SECONDS = 0.5
+"""How long a connector has to report its own, more specific result after a deadline. The HTTP sender needs it."""
 
-MAX_TOKENS_PER_ATTEMPT = 3
-"""An attempt may try this process's token, a newer one that another process fetched, and a new one."""
+STALL_SECONDS = 1.0
+"""If a timer runs this late, the process has stalled, and the endpoint is not blamed for the timeout."""
 
 CompletedSend = tuple[InFlightDelivery, SendResult]
 
 Requester: TypeAlias = "InFlightDelivery | asyncio.Future[SendResult]"
-"""The recipient of a request's result: the delivery itself, or a future that an OAuth2 task is waiting for."""
+"""The recipient of a request's result: the delivery itself, or a future that a connector is waiting for."""
 
 OnResults = Callable[[Sequence[tuple[Requester, SendResult]]], None]
 SenderFactory = Callable[[OnResults], HttpSender[Requester]]
+
+
+class _Attempt(NamedTuple):
+    entry: PoolEntry
+    task: asyncio.Task[None]
+    timer: asyncio.TimerHandle
+    started_at: float
 
 
 class DeliverySender:
@@ -38,40 +49,45 @@ class DeliverySender:
     def __init__(
         self,
         make_sender: SenderFactory,
+        dialer: Dialer,
         *,
         on_results: Callable[[Sequence[CompletedSend]], None],
         clock: Callable[[], float],
         emit: Listener,
+        limits: PoolLimits = DEFAULT_LIMITS,
     ) -> None:
         self._sender = make_sender(self._route_results)
+        self._pool = ConnectorPool(dialer, self._request, clock, limits)
         self._on_results = on_results
         self._clock = clock
         self._emit = emit
-        self._tasks: set[asyncio.Task[None]] = set()
-        self._closed = asyncio.Event()
-        self._token_sender = TokenSender(self._send, clock, self._closed)
+        self._attempts: dict[InFlightDelivery, _Attempt] = {}
+        self._completed: list[CompletedSend] = []
 
     async def start(self) -> None:
         await self._sender.start()
 
     async def close(self, timeout: float) -> None:
-        """Wait up to `timeout` seconds for requests in flight, abort the rest, and report every result."""
-        self._closed.set()
+        """Wait up to `timeout` seconds for attempts in flight, abort the rest, and report every result."""
+        deadline = self._clock() + timeout
+        self._pool.shutdown.set()
         await self._sender.close(timeout)
-        if self._tasks:  # They finish promptly, because every request has its result and no new one can start.
-            await asyncio.wait(self._tasks)
+        if tasks := [attempt.task for attempt in self._attempts.values()]:
+            await asyncio.wait(tasks, timeout=max(deadline - self._clock(), GRACE_SECONDS))
+        for delivery in list(self._attempts):
+            self._abort(delivery, failed(ErrorClass.CUT_SHORT, "Relay shut down before the response arrived"))
+        self._flush()
+        await self._pool.close()
 
-    def submit(self, batch: Sequence[tuple[InFlightDelivery, OutboundRequest]]) -> None:
+    def submit(self, batch: Sequence[tuple[InFlightDelivery, Outgoing]]) -> None:
         """Start the deliveries without blocking. Raises `RuntimeError`, and sends nothing, if the sender is closed."""
-        direct = [each for each in batch if each[0].endpoint.tokens is None]
-        self._sender.submit(direct)
+        direct = [each for each in batch if each[0].endpoint.connect is None]
+        self._sender.submit(cast("list[tuple[Requester, OutboundRequest]]", direct))
         if len(direct) == len(batch):
             return
-        for delivery, request in batch:
-            if (tokens := delivery.endpoint.tokens) is not None:
-                task = asyncio.create_task(self._run_attempt(delivery, request, tokens, self._clock()))
-                self._tasks.add(task)
-                task.add_done_callback(self._tasks.discard)
+        for delivery, outgoing in batch:
+            if delivery.endpoint.connect is not None:
+                self._start_attempt(delivery, outgoing)
 
     def _route_results(self, results: Sequence[tuple[Requester, SendResult]]) -> None:
         completed = []
@@ -83,38 +99,63 @@ class DeliverySender:
         if completed:
             self._on_results(completed)
 
-    async def _run_attempt(
-        self, delivery: InFlightDelivery, request: OutboundRequest, tokens: TokenCache, started_at: float
-    ) -> None:
-        deadline = started_at + request.timeout_seconds
+    def _start_attempt(self, delivery: InFlightDelivery, outgoing: Outgoing) -> None:
         try:
-            result = await self._send_with_token(request, tokens, deadline)
-            result = _with_total_time(tokens.redact(result), (self._clock() - started_at) * 1000)
+            entry = self._pool.acquire(delivery.endpoint)
+        except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
+            self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+            self._report(delivery, failed(ErrorClass.LOCAL, describe_exception(error, "loading the connector")))
+            return
+        loop, now, seconds = asyncio.get_running_loop(), self._clock(), outgoing.timeout_seconds
+        task = loop.create_task(self._run_attempt(delivery, entry, outgoing, now + seconds))
+        timer = loop.call_later(seconds + GRACE_SECONDS, self._time_out, delivery, seconds)
+        self._attempts[delivery] = _Attempt(entry, task, timer, now)
+
+    async def _run_attempt(
+        self, delivery: InFlightDelivery, entry: PoolEntry, outgoing: Outgoing, deadline: float
+    ) -> None:
+        try:
+            result = await entry.connector.send(outgoing, deadline=deadline)
+        except SendFailed as failure:
+            result = failure.result
         except Exception as error:  # noqa: BLE001 - the delivery needs a result after any error
             self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
-            result = SendResult(error_class=ErrorClass.CUT_SHORT, detail="an internal error interrupted the request")
-        self._on_results([(delivery, result)])
+            self._pool.discard(entry)
+            result = failed(ErrorClass.CUT_SHORT, "an internal error interrupted the request")
+        if delivery in self._attempts:
+            self._finish(delivery, result)
 
-    async def _send_with_token(self, request: OutboundRequest, tokens: TokenCache, deadline: float) -> SendResult:
-        """Send a request. A 401 is final only if the receiver also rejects a fresh replacement for the token."""
-        headers = [header for header in request.headers if header[0].lower() != "authorization"]
-        rejected, result = None, SendResult()
-        for _ in range(MAX_TOKENS_PER_ATTEMPT):
-            token = await tokens.get(request, self._token_sender, deadline=deadline)
-            if isinstance(token, SendResult):
-                return token
-            if token.value == rejected and not token.is_fresh:  # Some servers issue the same token again.
-                break
-            authorized = (*headers, ("Authorization", f"Bearer {token.value.expose()}"))
-            result = await self._send(replace(request, headers=authorized, timeout_seconds=deadline - self._clock()))
-            if result.status_code != UNAUTHORIZED or (rejected is not None and token.is_fresh):
-                return result
-            rejected = token.value
-            tokens.reject(rejected, self._clock())
-        return tokens.retry_later(result, self._clock())
+    def _time_out(self, delivery: InFlightDelivery, seconds: float) -> None:
+        if self._clock() - self._attempts[delivery].started_at > seconds + GRACE_SECONDS + STALL_SECONDS:
+            result = failed(ErrorClass.CUT_SHORT, "the attempt timed out while the Relay process was unresponsive")
+        else:
+            result = failed(ErrorClass.TOTAL_TIMEOUT, f"there was no confirmation within {seconds:g} s")
+        self._abort(delivery, result)
 
-    async def _send(self, request: OutboundRequest) -> SendResult:
-        if self._closed.is_set():
+    def _abort(self, delivery: InFlightDelivery, result: SendResult) -> None:
+        attempt = self._attempts[delivery]
+        attempt.task.cancel()
+        self._pool.discard(attempt.entry)
+        self._finish(delivery, result)
+
+    def _finish(self, delivery: InFlightDelivery, result: SendResult) -> None:
+        attempt = self._attempts.pop(delivery)
+        attempt.timer.cancel()
+        self._pool.release(attempt.entry)
+        self._report(delivery, _with_total_time(result, (self._clock() - attempt.started_at) * 1000))
+
+    def _report(self, delivery: InFlightDelivery, result: SendResult) -> None:
+        if not self._completed:
+            asyncio.get_running_loop().call_soon(self._flush)
+        self._completed.append((delivery, result))
+
+    def _flush(self) -> None:
+        completed, self._completed = self._completed, []
+        if completed:
+            self._on_results(completed)
+
+    async def _request(self, request: OutboundRequest) -> SendResult:
+        if self._pool.shutdown.is_set():
             return SendResult(error_class=ErrorClass.LOCAL, detail="Relay shut down before the request was sent")
         future: asyncio.Future[SendResult] = asyncio.get_running_loop().create_future()
         self._sender.submit([(future, request)])

@@ -9,21 +9,27 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import lru_cache, partial
+from typing import Any
 from uuid import UUID
 
+from relay.dispatcher.pipeline.oauth2_connector import OAuth2Connector
 from relay.dispatcher.pipeline.token_cache import TokenCache
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
+from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, TlsOptions
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
+from relay.transports.connector import Connector, Network
 from relay.transports.interface import PreparedDestination
+from relay.transports.message import MessageDestination
 
 MAX_CACHED_ENDPOINTS = 150_000
 """Maximum number of cached endpoints. The least recently used ones are evicted beyond this."""
+
+ConnectorFactory = Callable[[Network], Connector[Any]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +48,10 @@ class CachedEndpoint:
     tokens: TokenCache | None = None
     organization: str | None = None
     adaptive_limit: int | None = None
+    # None if each attempt is one HTTP request.
+    connect: ConnectorFactory | None = None
+    tls: TlsOptions | None = None
+    public_only: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,6 +124,7 @@ class EndpointCache:
             prepared = self._prepare(found)
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
+        tokens = self._token_cache(found)
         return CachedEndpoint(
             endpoint,
             found.tenant,
@@ -123,9 +134,12 @@ class EndpointCache:
             found.retry,
             prepared,
             _shared_status_rules(found.retry_on, found.success_statuses, found.signature is SignatureProfile.SVIX),
-            self._token_cache(found),
+            tokens,
             found.organization,
             found.adaptive_limit,
+            _connector_factory(prepared, tokens),
+            found.tls,
+            found.public_only,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:
@@ -137,6 +151,12 @@ class EndpointCache:
         if tokens is not None and (tokens.options, tokens.tls) == (destination.oauth2, destination.tls):
             return tokens
         return TokenCache(destination.oauth2, destination.tls, self._destinations.shared_token(destination))
+
+
+def _connector_factory(prepared: PreparedDestination, tokens: TokenCache | None) -> ConnectorFactory | None:
+    if isinstance(prepared, MessageDestination):
+        return prepared.connect
+    return None if tokens is None else partial(OAuth2Connector, tokens)
 
 
 def _unusable(consumer: str, retry: RetryPolicy, error: Exception | None) -> UnusableEndpoint:

@@ -27,10 +27,11 @@ from relay.domain.delivery.outcome import (
     decide,
     decide_success,
 )
-from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
+from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
+from relay.transports.interface import Outgoing
 
 
 class Executor:
@@ -56,7 +57,7 @@ class Executor:
     def send(self, ready: Sequence[InFlightDelivery]) -> None:
         """Submit admitted deliveries to the sender."""
         entropy = self._runtime.entropy(TRACE_ENTROPY_BYTES * len(ready))
-        requests: list[tuple[InFlightDelivery, OutboundRequest]] = []
+        requests: list[tuple[InFlightDelivery, Outgoing]] = []
         for index, delivery in enumerate(ready):
             trace_entropy = entropy[index * TRACE_ENTROPY_BYTES : (index + 1) * TRACE_ENTROPY_BYTES]
             try:
@@ -70,7 +71,7 @@ class Executor:
             self._submit(requests)
             self._emit(InFlightChanged(self.in_flight.sending))
 
-    def _build_request(self, delivery: InFlightDelivery, entropy: bytes) -> OutboundRequest | None:
+    def _build_request(self, delivery: InFlightDelivery, entropy: bytes) -> Outgoing | None:
         """Build the request and mark the delivery as started. Return None if it must not be sent."""
         now = self._runtime.monotonic()
         if self._reject_unsendable(delivery, now):
@@ -81,7 +82,7 @@ class Executor:
         delivery.started_at = now
         return request
 
-    def _submit(self, requests: list[tuple[InFlightDelivery, OutboundRequest]]) -> None:
+    def _submit(self, requests: list[tuple[InFlightDelivery, Outgoing]]) -> None:
         assert self.sender is not None, "the sender must be set before deliveries are claimed"
         try:
             self.sender.submit(requests)

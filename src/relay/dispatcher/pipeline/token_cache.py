@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import deque
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -25,6 +24,7 @@ from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.tokens import SharedToken
+from relay.transports.connector import Network
 from relay.transports.redaction import Redactor
 
 REDACTED_TOKENS = 4
@@ -35,14 +35,6 @@ CREDENTIALS_REJECTED = frozenset({400, 401, 403})
 
 POLL_SECONDS = 0.1
 """How often to check whether another process has finished its fetch."""
-
-
-class TokenSender(NamedTuple):
-    """The parts of the delivery sender that a fetch needs."""
-
-    send: Callable[[OutboundRequest], Awaitable[SendResult]]
-    clock: Callable[[], float]
-    closed: asyncio.Event
 
 
 class Token(NamedTuple):
@@ -68,18 +60,18 @@ class TokenCache:
         self._recent_tokens: deque[str] = deque(maxlen=REDACTED_TOKENS)
         self._redactor = self._build_redactor()
 
-    async def get(self, request: OutboundRequest, sender: TokenSender, *, deadline: float) -> Token | SendResult:
+    async def get(self, request: OutboundRequest, network: Network, *, deadline: float) -> Token | SendResult:
         """Return a token for `request`, or the attempt's result if no token is available by `deadline`.
 
         This returns a rejected token again if it is too early to replace it.
         """
-        if self._token is not None and self._rejected is None and sender.clock() < self._renew_at:
+        if self._token is not None and self._rejected is None and network.clock() < self._renew_at:
             return Token(self._token)
         if self._fetch_task is None or self._fetch_task.done():
-            self._fetch_task = asyncio.create_task(self._refresh(request, sender))
+            self._fetch_task = asyncio.create_task(self._refresh(request, network))
         task = self._fetch_task
         # A timeout here leaves the fetch running, because other deliveries may have more time to wait for it.
-        await asyncio.wait([task], timeout=max(0.0, deadline - sender.clock()))
+        await asyncio.wait([task], timeout=max(0.0, deadline - network.clock()))
         return task.result() if task.done() else _TIMED_OUT
 
     def reject(self, token: Secret, now: float) -> None:
@@ -106,15 +98,15 @@ class TokenCache:
         )
         return result._replace(headers=headers)
 
-    async def _refresh(self, request: OutboundRequest, sender: TokenSender) -> Token | SendResult:
+    async def _refresh(self, request: OutboundRequest, network: Network) -> Token | SendResult:
         """Take the shared token, wait for another process's fetch, or fetch a token."""
-        deadline = sender.clock() + request.timeout_seconds
+        deadline = network.clock() + request.timeout_seconds
         try:
-            while not sender.closed.is_set():
+            while not network.shutdown.is_set():
                 state, version, now = await self._shared.read()
-                remaining = deadline - sender.clock()
+                remaining = deadline - network.clock()
                 if token := state.usable_token(now, self._rejected):
-                    self._adopt(token, state, clock_offset=sender.clock() - now)
+                    self._adopt(token, state, clock_offset=network.clock() - now)
                     return Token(token)
                 if now < state.retry_at:
                     return _failure(ErrorClass.OAUTH2_FAILED, state.error, retry_after=state.retry_at - now)
@@ -122,22 +114,22 @@ class TokenCache:
                     return _TIMED_OUT
                 fetching = replace(state, fetching_until=now + remaining)
                 if now >= state.fetching_until and await self._shared.write(fetching, version + 1):
-                    state, result = await self._fetch(replace(request, timeout_seconds=remaining), sender, state, now)
+                    state, result = await self._fetch(replace(request, timeout_seconds=remaining), network, state, now)
                     await self._shared.write(state, version + 2)
                     return result
                 with suppress(TimeoutError):
-                    await asyncio.wait_for(sender.closed.wait(), POLL_SECONDS)
+                    await asyncio.wait_for(network.shutdown.wait(), POLL_SECONDS)
         except StoreUnavailable:
             return _failure(ErrorClass.LOCAL, "the database is unavailable")
         return _failure(ErrorClass.LOCAL, "Relay is shutting down")
 
     async def _fetch(
-        self, request: OutboundRequest, sender: TokenSender, state: TokenState, started_at: float
+        self, request: OutboundRequest, network: Network, state: TokenState, started_at: float
     ) -> tuple[TokenState, Token | SendResult]:
         """Request a token, and return the next shared state with the result. `started_at` is the database's time."""
-        clock_offset = sender.clock() - started_at
-        result = await self._request_token(request, sender)
-        now = sender.clock() - clock_offset
+        clock_offset = network.clock() - started_at
+        result = await self._request_token(request, network)
+        now = network.clock() - clock_offset
         if result.error_class is not None or result.status_code is None:
             return state, _failure(result.error_class, result.detail)
         try:
@@ -151,14 +143,14 @@ class TokenCache:
         self._adopt(token.value, state, clock_offset=clock_offset)
         return state, Token(token.value, is_fresh=True)
 
-    async def _request_token(self, request: OutboundRequest, sender: TokenSender) -> SendResult:
+    async def _request_token(self, request: OutboundRequest, network: Network) -> SendResult:
         """Send a token request. If it is rejected, try the other place for the client's credentials."""
-        deadline = sender.clock() + request.timeout_seconds
+        deadline = network.clock() + request.timeout_seconds
         preferred, fallback = self._authentications
-        first = await sender.send(self._token_request(request, preferred, request.timeout_seconds))
+        first = await network.request(self._token_request(request, preferred, request.timeout_seconds))
         if first.status_code not in CREDENTIALS_REJECTED or "retry-after" in dict(first.headers):
             return first
-        second = await sender.send(self._token_request(request, fallback, deadline - sender.clock()))
+        second = await network.request(self._token_request(request, fallback, deadline - network.clock()))
         if second.status_code in CREDENTIALS_REJECTED and "retry-after" not in dict(second.headers):
             return max(first, second, key=lambda result: oauth2.error_specificity(result.snippet))
         if second.status_code is not None and second.status_code < 300:

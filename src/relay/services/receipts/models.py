@@ -231,6 +231,10 @@ class AckShown(ResponseModel):
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
 
+PUBLISH = "PUBLISH"
+"""The `method` of an attempt that sent a message instead of an HTTP request."""
+
+
 class RequestShown(ResponseModel):
     """An attempt's request, reconstructed from the event and the endpoint's current configuration."""
 

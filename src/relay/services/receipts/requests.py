@@ -13,13 +13,16 @@ from uuid import UUID
 from relay import __version__
 from relay.domain.delivery.headers import PUBLIC_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.egress.masking import MASK, mask_tokens
 from relay.domain.endpoints.config import Destination
 from relay.services.deps import ServiceDeps
-from relay.services.receipts.models import RequestShown
+from relay.services.receipts.models import PUBLISH, RequestShown
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
 from relay.transports.http.redaction import mask_signatures
+from relay.transports.message import Message
 from relay.transports.registry import DRIVERS, prepare
 
 
@@ -38,19 +41,27 @@ async def reconstruct_requests(
     )
 
     def rebuild(attempt: AttemptView) -> RequestShown | None:
-        if attempt.status_code is None and attempt.error_class is None:
+        if not _was_sent(attempt):
             return None
         claimed = _claim(delivery, event, attempt, destination.revision)
         request = prepared.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
+        is_message = isinstance(request, Message)
+        headers = tuple(request.attributes.items()) if isinstance(request, Message) else request.headers
         return RequestShown(
-            method=destination.method,
-            url=mask_tokens(attempt.display_url or request.display_url),
-            headers=_shown_headers(request.headers),
+            method=PUBLISH if is_message else destination.method,
+            url=mask_tokens(attempt.display_url or prepared.display_url),
+            headers=_shown_headers(headers),
             body_is_payload=DRIVERS[destination.transport].is_webhook,
             endpoint_changed=event.endpoint_updated_at > attempt.at,
         )
 
     return [rebuild(attempt) for attempt in attempts]
+
+
+def _was_sent(attempt: AttemptView) -> bool:
+    if attempt.error_class is not None:
+        return attempt.error_class != ErrorClass.MESSAGE_UNSUPPORTED
+    return attempt.status_code is not None or attempt.outcome_class is OutcomeClass.SUCCESS
 
 
 def _masked(destination: Destination) -> Destination:

@@ -1,0 +1,184 @@
+"""Keep one connector per endpoint revision, and bound the connections that connectors open.
+
+A connector is closed after its last attempt if its endpoint changed, if it is idle, if its capacity is needed, or at
+shutdown. An organization may open a connection only while it holds fewer than remain free, so it cannot take them all.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Awaitable, Callable, Collection
+from dataclasses import dataclass
+from typing import Any
+from uuid import UUID
+
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
+from relay.domain.delivery import results
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
+from relay.domain.endpoints.config import TlsOptions
+from relay.net.dialer import Dialer, Target
+from relay.transports.connector import AnyProtocol, Connector, SendFailed
+
+
+@dataclass(frozen=True, slots=True)
+class PoolLimits:
+    """The limits of one process. HTTP connections have their own, in `SendLimits`."""
+
+    connections: int = 512
+    idle_connectors: int = 4096
+    idle_seconds: float = 60.0
+    close_seconds: float = 1.0
+
+
+DEFAULT_LIMITS = PoolLimits()
+
+
+class PoolEntry:
+    """A connector with its connections. It is also that connector's `Network`."""
+
+    def __init__(self, pool: ConnectorPool, endpoint: CachedEndpoint) -> None:
+        assert endpoint.connect is not None, "a plain HTTP endpoint has no connector"
+        self.endpoint = endpoint
+        self.owner = endpoint.organization or endpoint.tenant
+        self.shutdown = pool.shutdown
+        self.attempts = 0
+        self._pool = pool
+        self._transports: list[asyncio.Transport] = []
+        self._dialing = 0
+        self._is_disconnected = False
+        self.connector: Connector[Any] = endpoint.connect(self)
+
+    def clock(self) -> float:
+        return self._pool.clock()
+
+    async def request(self, request: OutboundRequest) -> SendResult:
+        return await self._pool.request(request)
+
+    async def connect(
+        self, protocol: Callable[[], AnyProtocol], host: str, port: int, *, tls: bool, standard_ports: Collection[int]
+    ) -> tuple[asyncio.Transport, AnyProtocol]:
+        self._require_usable()
+        self._pool.reserve_connection(self)
+        options = (self.endpoint.tls or TlsOptions()) if tls else None
+        target = Target(host, port, options, standard_ports, self.endpoint.public_only)
+        self._dialing += 1
+        try:
+            transport, connected = await self._pool.dialer.connect(protocol, target)
+        finally:
+            self._dialing -= 1
+        self._transports.append(transport)
+        self._require_usable()
+        return transport, connected
+
+    def count_connections(self) -> int:
+        for transport in [each for each in self._transports if each.is_closing()]:
+            transport.abort()  # It would stay open for as long as the server does not read.
+            self._transports.remove(transport)
+        return len(self._transports) + self._dialing
+
+    def disconnect(self) -> None:
+        """Drop every connection with its unsent data, and allow no new ones."""
+        self._is_disconnected = True
+        while self._transports:
+            self._transports.pop().abort()
+
+    def _require_usable(self) -> None:
+        if self._is_disconnected:
+            self.disconnect()
+            raise SendFailed(results.failed(ErrorClass.RESET, "Relay disconnected after another attempt failed"))
+
+
+class ConnectorPool:
+    """One process's connectors. Follow each `acquire` with a `release`."""
+
+    def __init__(
+        self,
+        dialer: Dialer,
+        request: Callable[[OutboundRequest], Awaitable[SendResult]],
+        clock: Callable[[], float],
+        limits: PoolLimits,
+    ) -> None:
+        self.dialer = dialer
+        self.request = request
+        self.clock = clock
+        self.shutdown = asyncio.Event()
+        self._limits = limits
+        self._current: dict[UUID, PoolEntry] = {}
+        # The longest idle entry comes first.
+        self._idle: dict[PoolEntry, asyncio.TimerHandle] = {}
+        self._connected: set[PoolEntry] = set()
+        self._closing: set[asyncio.Task[None]] = set()
+
+    def acquire(self, endpoint: CachedEndpoint) -> PoolEntry:
+        entry = self._current.get(endpoint.endpoint_id)
+        if entry is not None and entry.endpoint is not endpoint:
+            self._retire(entry)
+            entry = None
+        if entry is None:
+            entry = self._current[endpoint.endpoint_id] = PoolEntry(self, endpoint)
+        elif entry in self._idle:
+            self._idle.pop(entry).cancel()
+        entry.attempts += 1
+        return entry
+
+    def release(self, entry: PoolEntry) -> None:
+        entry.attempts -= 1
+        if entry.attempts:
+            return
+        if self._current.get(entry.endpoint.endpoint_id) is not entry:
+            self._start_closing(entry)
+            return
+        self._idle[entry] = asyncio.get_running_loop().call_later(self._limits.idle_seconds, self._retire, entry)
+        if len(self._idle) > self._limits.idle_connectors:
+            self._retire(next(iter(self._idle)))
+
+    def discard(self, entry: PoolEntry) -> None:
+        """Drop a connector's connections at once. The endpoint's next attempt gets a new connector."""
+        entry.disconnect()
+        self._retire(entry)
+
+    def reserve_connection(self, entry: PoolEntry) -> None:
+        """Make room for one more connection by discarding idle connectors, or raise `SendFailed`."""
+        self._connected.add(entry)
+        counts = {each: each.count_connections() for each in self._connected}
+        held: Counter[str] = Counter()
+        for each, count in counts.items():
+            held[each.owner] += count
+        while held[entry.owner] >= self._limits.connections - held.total():
+            idle = [each for each in self._idle if counts.get(each) and each is not entry]
+            if not idle:
+                detail = "the organization's share of this dispatcher's broker connections is in use"
+                raise SendFailed(results.failed(ErrorClass.LOCAL, detail))
+            evicted = max(idle, key=lambda each: held[each.owner])
+            held[evicted.owner] -= counts[evicted]
+            self.discard(evicted)
+
+    async def close(self) -> None:
+        """Close every connector. All of them must have been released."""
+        for entry in list(self._idle):
+            self._retire(entry)
+        if self._closing:
+            await asyncio.wait(self._closing)
+        self.dialer.close()
+
+    def _retire(self, entry: PoolEntry) -> None:
+        if self._current.get(entry.endpoint.endpoint_id) is entry:
+            del self._current[entry.endpoint.endpoint_id]
+        if entry in self._idle:
+            self._idle.pop(entry).cancel()
+            self._start_closing(entry)
+
+    def _start_closing(self, entry: PoolEntry) -> None:
+        task = asyncio.create_task(self._close_entry(entry))
+        self._closing.add(task)
+        task.add_done_callback(self._closing.discard)
+
+    async def _close_entry(self, entry: PoolEntry) -> None:
+        # This is a separate task, because a client library may ignore cancellation. The loop logs its exception.
+        closing = asyncio.create_task(entry.connector.close())
+        _, overdue = await asyncio.wait([closing], timeout=self._limits.close_seconds)
+        entry.disconnect()
+        self._connected.discard(entry)
+        if overdue:
+            closing.cancel()

@@ -1,0 +1,52 @@
+"""Send an HTTP delivery with a bearer token, and try a newer token after a 401.
+
+The token requests and the delivery share the attempt's timeout and the egress policy.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from relay.dispatcher.pipeline.token_cache import TokenCache
+from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.transports.connector import Network
+
+UNAUTHORIZED = 401
+
+MAX_TOKENS_PER_ATTEMPT = 3
+"""An attempt may try this process's token, a newer one that another process fetched, and a new one."""
+
+
+class OAuth2Connector:
+    """The connector of an HTTP endpoint that uses OAuth2."""
+
+    def __init__(self, tokens: TokenCache, network: Network) -> None:
+        self._tokens = tokens
+        self._network = network
+
+    async def send(self, request: OutboundRequest, /, *, deadline: float) -> SendResult:
+        return self._tokens.redact(await self._send_with_token(request, deadline))
+
+    async def close(self) -> None:
+        """Do nothing, because the token outlives the connector."""
+
+    async def _send_with_token(self, request: OutboundRequest, deadline: float) -> SendResult:
+        """Send a request. A 401 is final only if the receiver also rejects a fresh replacement for the token."""
+        tokens, network = self._tokens, self._network
+        headers = [header for header in request.headers if header[0].lower() != "authorization"]
+        rejected, result = None, SendResult()
+        for _ in range(MAX_TOKENS_PER_ATTEMPT):
+            token = await tokens.get(request, network, deadline=deadline)
+            if isinstance(token, SendResult):
+                return token
+            if token.value == rejected and not token.is_fresh:  # Some servers issue the same token again.
+                break
+            authorized = (*headers, ("Authorization", f"Bearer {token.value.expose()}"))
+            result = await network.request(
+                replace(request, headers=authorized, timeout_seconds=deadline - network.clock())
+            )
+            if result.status_code != UNAUTHORIZED or (rejected is not None and token.is_fresh):
+                return result
+            rejected = token.value
+            tokens.reject(rejected, network.clock())
+        return tokens.retry_later(result, network.clock())

@@ -1,0 +1,83 @@
+"""Map a delivery to a message for a queue, stream or bucket.
+
+The body is the exact payload. The attributes are a subset of an HTTP delivery's headers, with the same values and
+signature. With the `relay` signature profile there are at most ten, which is the limit of SQS.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+
+from relay.domain.delivery.headers import SIGNATURE_HEADERS
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import SendResult
+from relay.domain.endpoints.config import Destination
+from relay.transports.connector import Connector, Network
+from relay.transports.http import request as http
+from relay.transports.redaction import Redactor
+
+_ATTRIBUTES = frozenset({
+    "content-type", "relay-delivery-id", "relay-event-id", "relay-event-type", "relay-journal-position",
+    "relay-ordering-key", "relay-receipt-id", "traceparent",
+}).union(*SIGNATURE_HEADERS.values())  # fmt: skip
+
+
+@dataclass(slots=True)
+class Message:
+    """One attempt's signed message."""
+
+    body: bytes = field(repr=False)
+    attributes: dict[str, str] = field(repr=False)
+    delivery_id: str
+    # It is the same for every retry. A re-drive changes it, or the service would drop the re-drive as a duplicate.
+    deduplication_id: str
+    # The ordering key, or else the delivery ID.
+    group_key: str
+    event_type: str
+    received_at: datetime
+    # The time of the attempt in Unix seconds, by the database's clock.
+    timestamp: int
+    timeout_seconds: float
+
+
+Connect = Callable[[Network], Connector[Message]]
+
+
+@dataclass(frozen=True, slots=True)
+class MessageDestination:
+    """An endpoint whose messages are sent by the connector that `connect` creates."""
+
+    display_url: str
+    timeout_seconds: float
+    connect: Connect = field(repr=False)
+    as_http: http.HttpDestination
+    redactor: Redactor = field(repr=False)
+
+    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Message:
+        headers = http.build(claimed, self.as_http, timestamp=timestamp, entropy=entropy).headers
+        attributes = {name: value for name, value in headers if name.lower() in _ATTRIBUTES}
+        delivery_id = attributes["Relay-Delivery-Id"]
+        return Message(
+            body=claimed.payload,
+            attributes=attributes,
+            delivery_id=delivery_id,
+            deduplication_id=f"{delivery_id}-{claimed.generation}",
+            group_key=attributes.get("Relay-Ordering-Key", delivery_id),
+            event_type=claimed.type,
+            received_at=claimed.received_at,
+            timestamp=timestamp,
+            timeout_seconds=self.timeout_seconds,
+        )
+
+    def read(self, result: SendResult) -> SendResult:
+        return self.as_http.read(self.redactor.redact(result))
+
+
+def prepare_messages(
+    destination: Destination, connect: Connect, *, credentials: Iterable[str], timeout_seconds: float, traces: bool
+) -> MessageDestination:
+    """Prepare an endpoint whose URL contains no credential. `credentials` are redacted from every result."""
+    as_http = http.prepare(replace(destination, url=""), user_agent="", timeout_seconds=timeout_seconds, traces=traces)
+    return MessageDestination(destination.url, as_http.timeout_seconds, connect, as_http, Redactor(credentials))
