@@ -48,6 +48,7 @@ from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal, NewEvent
 from relay.store.maintenance.health import HealthStore
+from relay.store.maintenance.pending_work import PendingWork
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
@@ -252,6 +253,7 @@ class DispatchHarness:
                     SignalRollup(records) if self.housekeeping else _Parked(),
                     WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),
                     destinations,
+                    PendingWork(records) if self.housekeeping else _Parked(),
                     None if broker is None else BrokerDependencies(broker, PublisherElection(announces, gates)),
                 ),
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),

@@ -62,6 +62,7 @@ from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
+from relay.store.maintenance.pending_work import PendingWork
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
@@ -209,6 +210,7 @@ def _dispatcher(
             signal_days=SignalRollup(pools.retention),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),
             destinations=destinations,
+            pending_work=PendingWork(pools.housekeeping),
             fleet=_broker_dependencies(settings, pools, str(process), emit),
         ),
         endpoint_cache=EndpointCache(destinations, build_request),

@@ -5,7 +5,8 @@ Building the request (`relay.transports`) and classifying the response (`relay.d
 Each loop has its own module, and `Dispatcher` starts and stops them all.
 """
 
-from relay.dispatcher.dispatcher import BrokerDependencies, Dispatcher, DispatcherConfig, DispatcherStores
+from relay.dispatcher.config import BrokerDependencies, DispatcherConfig, DispatcherStores
+from relay.dispatcher.dispatcher import Dispatcher
 from relay.dispatcher.pipeline.claimer import ClaimConfig
 from relay.dispatcher.pipeline.endpoint_cache import EndpointCache
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery

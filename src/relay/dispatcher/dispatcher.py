@@ -8,42 +8,26 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Coroutine, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 from uuid import UUID
 
-from relay.broker import Broker
-from relay.dispatcher.broker.consumer import BrokerConsumer, ConsumerTuning
-from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS, BrokerMode
+from relay.dispatcher.broker.consumer import BrokerConsumer
+from relay.dispatcher.broker.mode import BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
-from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
-from relay.dispatcher.maintenance.expiry import Expirer
+from relay.dispatcher.config import BrokerDependencies, DispatcherConfig, DispatcherStores
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
-from relay.dispatcher.maintenance.jobs import (
-    JobRunner,
-    bulk_steps,
-    deletion_steps,
-    erasure_steps,
-    expiry_steps,
-    recovery_steps,
-    replay_steps,
-)
-from relay.dispatcher.maintenance.partitions import PartitionMaintainer
-from relay.dispatcher.maintenance.pruner import Pruner
-from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
-from relay.dispatcher.maintenance.reaper import Reaper
-from relay.dispatcher.maintenance.sequencer import Sequencer
-from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
+from relay.dispatcher.maintenance.loops import Maintenance
 from relay.dispatcher.pipeline.admission import Admission
-from relay.dispatcher.pipeline.claimer import ClaimConfig, Claimer
+from relay.dispatcher.pipeline.claimer import Claimer
 from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySender, SenderFactory
 from relay.dispatcher.pipeline.endpoint_cache import EndpointCache
 from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
-from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, MIN_BUDGET_PAYLOADS
+from relay.dispatcher.pipeline.payloads import MIN_BUDGET_PAYLOADS
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
-from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
+from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
@@ -57,88 +41,9 @@ from relay.domain.telemetry.events import (
 )
 from relay.net.dialer import Dialer
 from relay.process.supervisor import LoopBody, supervise
-from relay.store.dead_letters.jobs import BulkJobStore
-from relay.store.endpoints.destinations import Destinations
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
-from relay.store.history.signal_rollup import SignalRollup
-from relay.store.history.signals import SignalStore
-from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
-from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention, RetentionPeriods
-from relay.store.queue.acks import AckStore
-from relay.store.queue.announcements import PublisherElection
-from relay.store.queue.deliveries import Queue
-from relay.store.queue.expiry import ExpiryStore
-from relay.store.queue.ordering import OrderingStore
-from relay.store.queue.wakeups import WakeupListener
-from relay.store.recoveries.steps import RecoverySteps
-from relay.store.replays.steps import ReplaySteps
 
 RECORD_GRACE_SECONDS = 5.0
 """Time allowed at shutdown for writing the last outcomes."""
-
-
-@dataclass(frozen=True, slots=True)
-class DispatcherConfig:
-    """The dispatcher's settings."""
-
-    claim: ClaimConfig
-    concurrency: int
-    """Maximum number of simultaneous sends."""
-    max_payload_bytes: int
-    heartbeat_seconds: float
-    drain_seconds: float
-    """Time allowed at shutdown for sends in progress to finish."""
-    deadlines: DeliveryDeadlines = DEFAULT_DEADLINES
-    """The ages at which deliveries count as overdue."""
-    windows: RetentionPeriods = DEFAULT_RETENTION
-    quorum: int = 1
-    """Number of database servers that must store an event before it is sent."""
-    quorum_seconds: float = 0.25
-    """How long a batch of deliveries waits for its events to be replicated."""
-    sweep_seconds: float = 15.0
-    """How long a delivery may stay unclaimed before its id is published to the broker again."""
-    quiet_seconds: float = QUIET_SECONDS
-    """Interval at which an idle recorder reports that it is alive."""
-    condense_seconds: float = ROLLUP_INTERVAL_SECONDS
-    """Interval between rollups of per-minute statistics into daily rows."""
-    broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
-    """Minimum time before the broker is used again after a failure."""
-    expiry_wait_seconds: float = 3.0
-    """How long the first claim waits for deliveries that expired while no dispatcher ran to be dead-lettered."""
-    payload_budget_bytes: int = MIN_BUDGET_BYTES
-    """Memory for large payloads, unless `max_payload_bytes` requires more."""
-    consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
-
-
-@dataclass(frozen=True, slots=True)
-class BrokerDependencies:
-    """The broker and the publisher election, which a dispatcher needs in broker mode."""
-
-    broker: Broker
-    election: PublisherElection
-
-
-@dataclass(frozen=True, slots=True)
-class DispatcherStores:
-    """The database stores that a dispatcher uses. If `fleet` is set, it also uses a broker instead of polling."""
-
-    queue: Queue
-    acks: AckStore
-    replays: ReplaySteps
-    recoveries: RecoverySteps
-    bulk_jobs: BulkJobStore
-    expiry: ExpiryStore
-    ordering: OrderingStore
-    health: HealthStore
-    retention: Retention
-    erasures: ErasureStore
-    deletions: CustomerDeletions
-    signals: SignalStore
-    signal_days: SignalRollup
-    wakeups: WakeupListener
-    destinations: Destinations
-    fleet: BrokerDependencies | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -179,13 +84,8 @@ class Dispatcher:
             limit=config.concurrency,
             budget_bytes=max(config.payload_budget_bytes, MIN_BUDGET_PAYLOADS * config.max_payload_bytes),
         )
-        self._sequencer = Sequencer(
-            store=stores.ordering,
-            claimer_wakeup=self._scan_requests,
-            poll_seconds=config.claim.poll_seconds,
-            runtime=runtime,
-            emit=emit,
-        )
+        self._maintenance = Maintenance(stores, config, scan_requests=self._scan_requests, runtime=runtime, emit=emit)
+        self._sequencer = self._maintenance.sequencer
         self._recorder = Recorder(
             queue=stores.queue,
             in_flight=self._in_flight,
@@ -212,9 +112,6 @@ class Dispatcher:
             wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
         )
         self._broker_loops = None if stores.fleet is None else self._build_broker_loops(stores.fleet)
-        self._expirer = Expirer(
-            store=stores.expiry, queue=stores.queue, destinations=stores.destinations, runtime=runtime, emit=emit
-        )
         self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 
@@ -332,7 +229,7 @@ class Dispatcher:
 
     async def _claim_after_expiry(self, claim: LoopBody) -> None:
         """Run the claim loop. Claims do not check `max_age_seconds`, so a new process lets the expirer go first."""
-        await _wait_up_to(self._config.expiry_wait_seconds, self._expirer.caught_up.wait())
+        await _wait_up_to(self._config.expiry_wait_seconds, self._maintenance.expirer.caught_up.wait())
         await claim()
 
     async def _close_broker(self) -> None:
@@ -377,68 +274,18 @@ class Dispatcher:
         return _BrokerLoops(consumer, publisher)
 
     def _background_loops(self, process: UUID) -> dict[Loop, LoopBody]:
-        health, runtime, emit = self._stores.health, self._runtime, self._emit
         heartbeat = Heartbeat(
-            store=health,
+            store=self._stores.health,
             process=process,
             interval_seconds=self._config.heartbeat_seconds,
-            runtime=runtime,
-            emit=emit,
-            on_dispatcher_count=None
-            if self._broker_loops is None
-            else self._broker_loops.consumer.set_dispatcher_count,
-        )
-        reconciler = AckReconciler(
-            acks=self._stores.acks,
-            deadline_seconds=self._config.deadlines.ack_seconds,
-            wakeup=self._scan_requests,
-            runtime=runtime,
-            emit=emit,
-        )
-        replays = [
-            replay_steps(self._stores.replays, self._scan_requests.notify, emit),
-            *recovery_steps(self._stores.recoveries, self._scan_requests.notify, emit),
-            bulk_steps(self._stores.bulk_jobs, self._scan_requests.notify, emit),
-        ]
-        windows, retention = self._config.windows, self._stores.retention
-        maintainer = PartitionMaintainer(store=health, retention=retention, windows=windows, runtime=runtime, emit=emit)
-        pruner = Pruner(store=retention, windows=windows, runtime=runtime, emit=emit)
-        erasures = [
-            erasure_steps(self._stores.erasures, emit),
-            deletion_steps(self._stores.deletions),
-            expiry_steps(self._stores.erasures.expiry),
-        ]
-        reporter = QueueMetricsReporter(
-            store=health,
-            signals=self._stores.signals,
-            deadlines=self._config.deadlines,
-            worker_slots=self._config.concurrency,
-            runtime=runtime,
-            emit=emit,
-        )
-        reaper = Reaper(
-            queue=self._stores.queue,
-            wakeup=self._scan_requests,
-            runtime=runtime,
-            emit=emit,
-            is_recorder_stalled=self._recorder.is_stalled,
-        )
-        rollup = StatsRollup(
-            days=self._stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=self._config.condense_seconds
+            runtime=self._runtime,
+            emit=self._emit,
+            on_dispatcher_count=self._broker_loops.consumer.set_dispatcher_count if self._broker_loops else None,
         )
         return {
             Loop.RECORDER: self._recorder.run,
-            Loop.REAPER: reaper.run,
-            Loop.RECONCILER: reconciler.run,
-            Loop.REPLAYER: JobRunner(Loop.REPLAYER, replays, runtime=runtime, emit=emit).run,
-            Loop.EXPIRER: self._expirer.run,
-            Loop.SEQUENCER: self._sequencer.run,
             Loop.HEARTBEAT: heartbeat.run,
-            Loop.MAINTAINER: maintainer.run,
-            Loop.PRUNER: pruner.run,
-            Loop.ERASER: JobRunner(Loop.ERASER, erasures, runtime=runtime, emit=emit).run,
-            Loop.REPORTER: reporter.run,
-            Loop.CONDENSER: rollup.run,
+            **self._maintenance.loops(is_recorder_stalled=self._recorder.is_stalled),
         }
 
 

@@ -6,17 +6,24 @@ import asyncpg
 import pytest
 
 from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, replay_steps
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp
 from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.jobs import failing_jobs
+from relay.store.maintenance.pending_work import PendingWork
 from tests.api.harness import new_id
 from tests.api.v1.test_replays import start, steps
 from tests.support.installation import eventually
 from tests.support.runtime import fast_runtime
 
 DEADLINE = 20.0
+
+
+async def run_jobs(harness, loop, kinds, runtime, emit):
+    poller = WorkPoller(PendingWork(harness.database), runtime=runtime, emit=emit)
+    await JobRunner(loop, kinds, poller=poller, runtime=runtime, emit=emit).run()
 
 
 async def start_replay(harness, _):
@@ -51,6 +58,8 @@ async def test_stuck_job_shows_its_error_while_others_finish(harness, organizati
             await harness.post_event(Relay_Subject="someone")
         paths[uid] = await start_job(harness, organization.customers[uid])
     organization.act_in("ada")
+    loop = Loop.REPLAYER if start_job is start_replay else Loop.ERASER
+    assert loop not in await PendingWork(harness.database).idle_loops()
     kinds = [
         replay_steps(steps(harness), lambda: None, emitted.append),
         erasure_steps(ErasureStore(harness.database), emitted.append),
@@ -59,7 +68,7 @@ async def test_stuck_job_shows_its_error_while_others_finish(harness, organizati
     holder = await asyncpg.connect(harness.dsn)
     await holder.execute("begin")
     await holder.execute("select from receipts where tenant = $1 for update", ada)
-    runner = asyncio.create_task(JobRunner(Loop.ERASER, kinds, runtime=fast_runtime(0.1), emit=emitted.append).run())
+    runner = asyncio.create_task(run_jobs(harness, Loop.ERASER, kinds, fast_runtime(0.1), emitted.append))
     try:
         await eventually(lambda: remaining(1), DEADLINE, "the other tenant's job")
         await eventually(lambda: failing_jobs(harness.database, 10), DEADLINE, "the error")
@@ -86,9 +95,7 @@ async def test_failing_job_is_reported_and_backs_off_up_to_a_minute(harness):
     await harness.sql("update replays set failures = 5000")
     emitted = asyncio.Queue()
     kinds = [replay_steps(steps(harness), lambda: None, emitted.put_nowait)]
-    runner = asyncio.create_task(
-        JobRunner(Loop.REPLAYER, kinds, runtime=fast_runtime(1), emit=emitted.put_nowait).run()
-    )
+    runner = asyncio.create_task(run_jobs(harness, Loop.REPLAYER, kinds, fast_runtime(1), emitted.put_nowait))
     try:
         async with asyncio.timeout(DEADLINE):
             assert [type(await emitted.get()) for _ in range(2)] == [LoopHeldUp, LoopCrashed]

@@ -9,6 +9,7 @@ from dataclasses import replace
 
 import pytest
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.maintenance.queue_metrics import MAX_INTERVAL_SECONDS, QueueMetricsReporter
 from relay.dispatcher.maintenance.reaper import Reaper
 from relay.dispatcher.pipeline.wakeup import Wakeup
@@ -16,6 +17,7 @@ from relay.domain.telemetry.maintenance import QueueMeasured
 from relay.store.db.database import Database
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, REPORTER_IDLE_TIMEOUT_SECONDS, HealthStore
+from relay.store.maintenance.pending_work import PendingWork
 from relay.store.queue.deliveries import Queue
 from tests.support.runtime import EventRecorder, real_runtime
 
@@ -83,7 +85,11 @@ async def test_reaper_uses_same_pacing(
 
     runtime = replace(real_runtime(), monotonic=lambda: next(clock), sleep=sleep)
     reaper = Reaper(
-        queue=Queue(database, database), wakeup=Wakeup(time.monotonic), runtime=runtime, emit=EventRecorder()
+        queue=Queue(database, database),
+        wakeup=Wakeup(time.monotonic),
+        poller=WorkPoller(PendingWork(database), runtime=runtime, emit=EventRecorder()),
+        runtime=runtime,
+        emit=EventRecorder(),
     )
     running = asyncio.create_task(reaper.run())
     async with asyncio.timeout(30):

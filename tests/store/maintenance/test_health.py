@@ -52,7 +52,7 @@ async def test_stale_heartbeat_is_pruned(harness: Harness, health: HealthStore) 
     await harness.sql(
         "update heartbeats set reported_at = now() - $1 * interval '1 second'", HEARTBEAT_RETENTION_SECONDS + 1
     )
-    await health.record_heartbeat(new_id(), GATEWAY)
+    await HealthStore(harness.database).record_heartbeat(new_id(), GATEWAY)
     assert await health.seconds_since(DISPATCHER) is None
 
 

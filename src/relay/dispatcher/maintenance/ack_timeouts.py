@@ -6,6 +6,7 @@ These deliveries have no retry scheduled, so no other loop handles them. Each is
 
 from __future__ import annotations
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, ReceiptsRedriven
@@ -25,12 +26,20 @@ class AckReconciler:
     """The loop that handles ack timeouts for the whole installation. Several can run concurrently."""
 
     def __init__(
-        self, *, acks: AckStore, deadline_seconds: float, wakeup: Wakeup, runtime: Runtime, emit: Listener
+        self,
+        *,
+        acks: AckStore,
+        deadline_seconds: float,
+        wakeup: Wakeup,
+        poller: WorkPoller,
+        runtime: Runtime,
+        emit: Listener,
     ) -> None:
         self._acks = acks
         self._deadline_seconds = deadline_seconds
         self._interval_seconds = max(min(deadline_seconds / 4, MAX_INTERVAL_SECONDS), MIN_INTERVAL_SECONDS)
         self._wakeup = wakeup
+        self._poller = poller
         self._runtime = runtime
         self._emit = emit
 
@@ -48,3 +57,4 @@ class AckReconciler:
             self._emit(LoopSucceeded(Loop.RECONCILER, moved))
             if moved < BATCH:
                 await self._runtime.sleep(self._interval_seconds)
+                await self._poller.wait_for_work(Loop.RECONCILER)

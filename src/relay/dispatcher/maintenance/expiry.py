@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.domain.delivery.pull import expired_attempt
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
@@ -25,11 +26,19 @@ class Expirer:
     """The loop that enforces endpoints' time limits for the whole installation. Several can run concurrently."""
 
     def __init__(
-        self, *, store: ExpiryStore, queue: Queue, destinations: Destinations, runtime: Runtime, emit: Listener
+        self,
+        *,
+        store: ExpiryStore,
+        queue: Queue,
+        destinations: Destinations,
+        poller: WorkPoller,
+        runtime: Runtime,
+        emit: Listener,
     ) -> None:
         self._store = store
         self._queue = queue
         self._destinations = destinations
+        self._poller = poller
         self._runtime = runtime
         self._emit = emit
         self.caught_up = asyncio.Event()
@@ -52,6 +61,7 @@ class Expirer:
                 )
                 previous_duration = duration
                 await self._runtime.sleep(delay)
+                await self._poller.wait_for_work(Loop.EXPIRER)
 
     async def _step(self) -> int:
         """Process one batch of endpoints and one of deliveries. Return the size of the larger batch."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.maintenance.pruner import IDLE_TO_WORK_RATIO
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.runtime import Runtime
@@ -44,9 +45,12 @@ class JobSteps:
 class JobRunner:
     """A loop that advances jobs for the whole installation, one step at a time. Several can run concurrently."""
 
-    def __init__(self, loop: Loop, kinds: Sequence[JobSteps], *, runtime: Runtime, emit: Listener) -> None:
+    def __init__(
+        self, loop: Loop, kinds: Sequence[JobSteps], *, poller: WorkPoller, runtime: Runtime, emit: Listener
+    ) -> None:
         self._loop = loop
         self._kinds = kinds
+        self._poller = poller
         self._runtime = runtime
         self._emit = emit
 
@@ -55,8 +59,11 @@ class JobRunner:
         while True:
             steps = [work for kind in self._kinds if (work := await self._step(kind)) is not None]
             self._emit(LoopSucceeded(self._loop, sum(steps)))
-            if not steps:
-                await self._runtime.sleep(BACKLOG_WAIT_SECONDS if was_busy else IDLE_SECONDS)
+            if was_busy and not steps:
+                await self._runtime.sleep(BACKLOG_WAIT_SECONDS)
+            elif not steps:
+                await self._runtime.sleep(IDLE_SECONDS)
+                await self._poller.wait_for_work(self._loop)
             was_busy = bool(steps)
 
     async def _step(self, kind: JobSteps) -> int | None:

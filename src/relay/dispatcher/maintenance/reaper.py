@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import LeasesReaped, Listener, Loop, LoopCrashed, LoopSucceeded
@@ -31,6 +32,7 @@ class Reaper:
         *,
         queue: Queue,
         wakeup: Wakeup,
+        poller: WorkPoller,
         runtime: Runtime,
         emit: Listener,
         is_recorder_stalled: Callable[[], bool] = lambda: False,
@@ -39,6 +41,7 @@ class Reaper:
         self._saw_outage = False
         self._queue = queue
         self._wakeup = wakeup
+        self._poller = poller
         self._runtime = runtime
         self._emit = emit
 
@@ -65,6 +68,8 @@ class Reaper:
                 )
                 previous_duration = duration
                 await self._runtime.sleep(delay)
+                if not self._saw_outage:
+                    await self._poller.wait_for_work(Loop.REAPER)
 
     async def _reap_unless_recovering(self) -> int:
         is_stalled = self._is_recorder_stalled()

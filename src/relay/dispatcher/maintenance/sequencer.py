@@ -2,11 +2,12 @@
 
 The loop runs when events arrive and when this process records outcomes. Explicit acks, discards and erasures send no
 notification, so it also polls: often after a release, and less often the longer nothing happens. If no endpoint is
-ordered, it ignores notifications and runs one statement per poll interval.
+ordered, it ignores notifications and waits for the poller.
 """
 
 from __future__ import annotations
 
+from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
@@ -23,11 +24,19 @@ class Sequencer:
     """The loop that releases ordered deliveries for the whole installation. Several can run concurrently."""
 
     def __init__(
-        self, *, store: OrderingStore, claimer_wakeup: Wakeup, poll_seconds: float, runtime: Runtime, emit: Listener
+        self,
+        *,
+        store: OrderingStore,
+        claimer_wakeup: Wakeup,
+        poll_seconds: float,
+        poller: WorkPoller,
+        runtime: Runtime,
+        emit: Listener,
     ) -> None:
         self._store = store
         self._claimer_wakeup = claimer_wakeup
         self._poll_seconds = poll_seconds
+        self._poller = poller
         self._runtime = runtime
         self._emit = emit
         self._wakeup = Wakeup(runtime.monotonic)
@@ -56,3 +65,5 @@ class Sequencer:
             if release.marks not in (None, RELEASE_BATCH):
                 idle_seconds = self._runtime.monotonic() - released_at
                 await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
+            if not self.is_used:
+                await self._poller.wait_for_work(Loop.SEQUENCER)

@@ -71,6 +71,7 @@ class Loop(StrEnum):
     EXPIRER = "expirer"
     SEQUENCER = "sequencer"
     NOTIFIER = "notifier"
+    POLLER = "poller"
 
 
 class Process(StrEnum):

@@ -12,7 +12,7 @@ import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from uuid import UUID
 
 import asyncpg
@@ -50,6 +50,7 @@ PRESENT_SECONDS = 30.0
 """A process counts as running if its last heartbeat is this recent. This is twice the longest heartbeat interval."""
 
 HEARTBEAT_RETENTION_SECONDS = 3600.0
+_HEARTBEAT_PRUNING_INTERVAL = timedelta(minutes=1)
 
 MAX_HEARTBEATS = 100
 
@@ -137,10 +138,10 @@ class QueueReporter:
             deadlines.ack_seconds,
             timeout=timeout,
         )
-        late = await _max_lag(connection, self._lag_scan_size, timeout)
-        dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
-        breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "expected one row, got none"
+        late = await _max_lag(connection, self._lag_scan_size, timeout) if row["pending"] else None
+        dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout) if row["dead"] else []
+        breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
         self.backlog = row["pending"] if row["in_flight"] or late is not None else 0
@@ -202,6 +203,7 @@ class HealthStore:
     ) -> None:
         self._database = database
         self._lag_scan_size = lag_scan_size
+        self._pruned_at: datetime | None = None
         self._silent_seconds = silent_seconds
         self._measuring_seconds = measuring_seconds
 
@@ -257,7 +259,9 @@ class HealthStore:
         """Record a heartbeat and return the database's current time."""
         async with self._database.connection() as connection:
             current_time: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
-            await connection.execute(statements.text("prune_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
+            if self._pruned_at is None or current_time - self._pruned_at >= _HEARTBEAT_PRUNING_INTERVAL:
+                await connection.execute(statements.text("prune_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
+                self._pruned_at = current_time
         return current_time
 
     async def present(self, kind: str) -> int:

@@ -30,7 +30,7 @@ async def read_customer_activity(connection: Connection, organization: str) -> C
 
 async def read_installation_activity(connection: Connection, timeout: float | None = None) -> InstallationActivity:
     organizations = await connection.fetchval(statements.text("organization_ids"), timeout=timeout)
-    return installation_activity(await _groups(connection, organizations, timeout))
+    return installation_activity(await _groups(connection, organizations, timeout) if organizations else {})
 
 
 async def _groups(

@@ -1,0 +1,94 @@
+"""The settings and stores that a dispatcher is built from."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from relay.broker import Broker
+from relay.dispatcher.broker.consumer import ConsumerTuning
+from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS
+from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS
+from relay.dispatcher.pipeline.claimer import ClaimConfig
+from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES
+from relay.dispatcher.pipeline.recorder import QUIET_SECONDS
+from relay.store.dead_letters.jobs import BulkJobStore
+from relay.store.endpoints.destinations import Destinations
+from relay.store.erasure.customers import CustomerDeletions
+from relay.store.erasure.payloads import ErasureStore
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
+from relay.store.maintenance.pending_work import PendingWork
+from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention, RetentionPeriods
+from relay.store.queue.acks import AckStore
+from relay.store.queue.announcements import PublisherElection
+from relay.store.queue.deliveries import Queue
+from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.ordering import OrderingStore
+from relay.store.queue.wakeups import WakeupListener
+from relay.store.recoveries.steps import RecoverySteps
+from relay.store.replays.steps import ReplaySteps
+
+
+@dataclass(frozen=True, slots=True)
+class DispatcherConfig:
+    """The dispatcher's settings."""
+
+    claim: ClaimConfig
+    concurrency: int
+    """Maximum number of simultaneous sends."""
+    max_payload_bytes: int
+    heartbeat_seconds: float
+    drain_seconds: float
+    """Time allowed at shutdown for sends in progress to finish."""
+    deadlines: DeliveryDeadlines = DEFAULT_DEADLINES
+    """The ages at which deliveries count as overdue."""
+    windows: RetentionPeriods = DEFAULT_RETENTION
+    quorum: int = 1
+    """Number of database servers that must store an event before it is sent."""
+    quorum_seconds: float = 0.25
+    """How long a batch of deliveries waits for its events to be replicated."""
+    sweep_seconds: float = 15.0
+    """How long a delivery may stay unclaimed before its id is published to the broker again."""
+    quiet_seconds: float = QUIET_SECONDS
+    """Interval at which an idle recorder reports that it is alive."""
+    condense_seconds: float = ROLLUP_INTERVAL_SECONDS
+    """Interval between rollups of per-minute statistics into daily rows."""
+    broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
+    """Minimum time before the broker is used again after a failure."""
+    expiry_wait_seconds: float = 3.0
+    """How long the first claim waits for deliveries that expired while no dispatcher ran to be dead-lettered."""
+    payload_budget_bytes: int = MIN_BUDGET_BYTES
+    """Memory for large payloads, unless `max_payload_bytes` requires more."""
+    consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
+
+
+@dataclass(frozen=True, slots=True)
+class BrokerDependencies:
+    """The broker and the publisher election, which a dispatcher needs in broker mode."""
+
+    broker: Broker
+    election: PublisherElection
+
+
+@dataclass(frozen=True, slots=True)
+class DispatcherStores:
+    """The database stores that a dispatcher uses. If `fleet` is set, it also uses a broker instead of polling."""
+
+    queue: Queue
+    acks: AckStore
+    replays: ReplaySteps
+    recoveries: RecoverySteps
+    bulk_jobs: BulkJobStore
+    expiry: ExpiryStore
+    ordering: OrderingStore
+    health: HealthStore
+    retention: Retention
+    erasures: ErasureStore
+    deletions: CustomerDeletions
+    signals: SignalStore
+    signal_days: SignalRollup
+    wakeups: WakeupListener
+    destinations: Destinations
+    pending_work: PendingWork
+    fleet: BrokerDependencies | None = None

@@ -1,0 +1,78 @@
+"""Poll once for all background loops, and suspend those that have nothing to do.
+
+The poller only saves work. If its query fails or is slow, every loop runs at its own interval. Each loop keeps its own
+task, so a stuck loop holds up no other.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
+from relay.domain.telemetry.maintenance import poll_delay
+from relay.store.maintenance.pending_work import PendingWork
+
+INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 1.0, 3.0
+
+SLOW_POLL_SECONDS = 0.25
+"""All loops resume when a poll takes this long."""
+
+MAX_SUSPENDED_SECONDS = 50.0
+"""An idle loop still runs after this long, so work that the query overlooks is only delayed."""
+
+
+class WorkPoller:
+    """The loop that tracks which other loops are idle. None is idle while the poller is not running."""
+
+    def __init__(
+        self, store: PendingWork, *, poll_seconds: float = INTERVAL_SECONDS, runtime: Runtime, emit: Listener
+    ) -> None:
+        self._store = store
+        self._interval = min(poll_seconds, INTERVAL_SECONDS)
+        self._runtime = runtime
+        self._emit = emit
+        self._idle: set[Loop] = set()
+        self._suspensions: dict[Loop, asyncio.Future[None]] = {}
+
+    async def wait_for_work(self, loop: Loop) -> None:
+        """Wait until `loop` may have work, for up to `MAX_SUSPENDED_SECONDS`."""
+        if loop not in self._idle:
+            return
+        self._suspensions[loop] = asyncio.ensure_future(self._runtime.sleep(MAX_SUSPENDED_SECONDS))
+        try:
+            await asyncio.wait([self._suspensions[loop]])
+        finally:
+            self._suspensions.pop(loop).cancel()
+
+    async def run(self) -> None:
+        previous_duration = 0.0
+        try:
+            while True:
+                started = self._runtime.monotonic()
+                await self._poll()
+                duration = self._runtime.monotonic() - started
+                delay = poll_delay(
+                    duration, previous_duration=previous_duration, interval=self._interval, maximum=MAX_INTERVAL_SECONDS
+                )
+                previous_duration = duration
+                await self._runtime.sleep(delay)
+        finally:
+            self._resume_all()
+
+    async def _poll(self) -> None:
+        timer = asyncio.get_running_loop().call_later(SLOW_POLL_SECONDS, self._resume_all)
+        try:
+            self._set_idle(await self._store.idle_loops())
+        finally:
+            timer.cancel()
+        for loop in (Loop.POLLER, *self._suspensions):  # The poll stands in for their rounds.
+            self._emit(LoopSucceeded(loop))
+
+    def _resume_all(self) -> None:
+        self._set_idle(set())
+
+    def _set_idle(self, loops: set[Loop]) -> None:
+        self._idle = loops
+        for loop in self._suspensions.keys() - loops:
+            self._suspensions[loop].cancel()

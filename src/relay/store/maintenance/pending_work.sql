@@ -1,0 +1,45 @@
+-- Find the background loops that may have work.
+
+-- name: find_pending_work
+-- parameters:
+-- index: deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running
+-- Each column is named after a loop. It must be true whenever that loop has work, and may be true when it has none.
+-- Each `order by` selects an index, so that a check stops at its first entry.
+select
+    -- The reaper also runs while leases are valid, because it must notice an outage before they expire.
+    (select true from deliveries d where d.status = 'in_flight' order by d.endpoint_id, d.id limit 1)
+    or (select true from endpoints e where e.removed_at is not null order by e.id limit 1)
+    as reaper,
+
+    (select true from deliveries d where d.status = 'in_flight' and d.received_at is not null
+     order by d.received_at limit 1)
+    as reconciler,
+
+    (select true from endpoint_state s where s.failing_since is not null order by s.endpoint_id limit 1)
+    or (select true from endpoints e
+        where e.removed_at is null
+          and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
+        order by e.id limit 1)
+    or (select true from deliveries d where d.status = 'in_flight' and d.lease_until < now()
+        order by d.endpoint_id, d.id limit 1)
+    as expirer,
+
+    (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
+    or (select true from order_marks m order by m.id limit 1)
+    or (select true from order_changes c order by c.id limit 1)
+    as sequencer,
+
+    (select true from replays p where p.status = 'running' or p.listed is not null order by p.next_step_at limit 1)
+    or (select true from recoveries c where c.status = 'running' order by c.next_step_at limit 1)
+    or (select true from recovery_tasks t order by t.id limit 1)
+    or (select true from dead_letter_jobs j where j.status = 'running' order by j.next_step_at limit 1)
+    as replayer,
+
+    (select true from erasures e where e.finished_at is null order by e.stepped_at limit 1)
+    or (select true from customer_deletions d where d.due_at <= now() order by d.due_at limit 1)
+    or (select min(t.payload_retention_seconds) is not null from tenants t)
+    or (select bool_or(t.svix_payload_retention) from tenants t where t.svix_payload_retention)
+    or (select true from payload_expiries x order by x.deadline limit 1)
+    or (select true from payload_scans s order by s.stepped_at limit 1)
+    or exists (select from payload_cursors)
+    as eraser;

@@ -1,0 +1,72 @@
+"""Idle loops are suspended until they have work or the poller cannot tell."""
+
+import asyncio
+
+import pytest
+
+from relay.dispatcher.maintenance.poller import MAX_SUSPENDED_SECONDS, WorkPoller
+from relay.domain.telemetry.events import Loop
+from relay.store.maintenance.pending_work import PendingWork
+from tests.support.runtime import EventRecorder, fast_runtime
+
+POLLED = {Loop.REAPER, Loop.RECONCILER, Loop.EXPIRER, Loop.SEQUENCER, Loop.REPLAYER, Loop.ERASER}
+DEADLINE = MAX_SUSPENDED_SECONDS / 2
+LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
+
+
+@pytest.mark.parametrize(
+    ("change", "busy"),
+    [
+        ("select", set()),
+        (f"{LEASE} + interval '1 hour'", {Loop.REAPER}),
+        (LEASE, {Loop.REAPER, Loop.EXPIRER}),
+        ("update deliveries set status = 'in_flight', received_at = now()", {Loop.REAPER, Loop.RECONCILER}),
+        ("update endpoints set removed_at = now()", {Loop.REAPER}),
+        ("update endpoints set max_age_seconds = 60", {Loop.EXPIRER}),
+        ("update endpoints set status = 'disabled', when_disabled = 'skip'", {Loop.EXPIRER}),
+        ("update endpoint_state set failing_since = now()", {Loop.EXPIRER}),
+        ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
+        ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
+    ],
+)
+async def test_only_loops_without_work_are_idle(harness, receiver, change, busy):
+    await harness.event(await harness.endpoint(receiver.url()))
+    await harness.execute(change)
+    assert await PendingWork(harness.database).idle_loops() == POLLED - busy
+
+
+@pytest.fixture
+async def suspended(harness, receiver):
+    """Yield a poller's task and the wait of a suspended expirer."""
+    await harness.endpoint(receiver.url())
+    emitted = EventRecorder()
+    runtime = fast_runtime(MAX_SUSPENDED_SECONDS)
+    poller = WorkPoller(PendingWork(harness.database), poll_seconds=0.2, runtime=runtime, emit=emitted)
+    polling = asyncio.create_task(poller.run())
+    await emitted.until(lambda: bool(emitted.events), DEADLINE)
+    waiting = asyncio.create_task(poller.wait_for_work(Loop.EXPIRER))
+    await asyncio.sleep(0)
+    assert not waiting.done()
+    yield polling, waiting
+    polling.cancel()
+    await asyncio.wait([polling, waiting])
+
+
+async def test_loop_resumes_when_it_has_work(harness, suspended):
+    _, waiting = suspended
+    await harness.execute("update endpoints set max_age_seconds = 60")
+    await asyncio.wait_for(waiting, DEADLINE)
+
+
+async def test_loop_resumes_while_poll_is_blocked(harness, suspended):
+    polling, waiting = suspended
+    async with harness.database.transaction() as connection:
+        await connection.execute("lock table replays")
+        await asyncio.wait_for(waiting, DEADLINE)
+        assert not polling.done()
+
+
+async def test_loop_resumes_when_poller_stops(suspended):
+    polling, waiting = suspended
+    polling.cancel()
+    await asyncio.wait_for(waiting, DEADLINE)
