@@ -100,21 +100,24 @@ test:  ## Run every check and all tests except the slow ones (about 12 minutes)
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
-SLOW_PARTS := faults database deployment browser xss system components
+SLOW_PARTS := faults database deployment destinations browser xss system components
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/tools/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
+SLOW_PATHS_destinations := tests/system/destinations tests/transports
 SLOW_PATHS_browser := tests/console tests/portal
 SLOW_PATHS_xss := tests/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
 SLOW_PATHS_components := tests
 OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))
 
-# Every part installs all the tools, so that a new or moved test is never skipped for lack of one.
+# Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
+SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq)
 .PHONY: test-slow
 test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)
 	$(if $(SLOW_PATHS_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))
 	@$(MAKE) --no-print-directory --silent -j 3 $(DEV) test-tools .tools/wheels .tools/kubernetes
+	@$(MAKE) --no-print-directory --silent $(DEV) $(SLOW_TOOLS_$(PART))
 	@$(PYTEST) -m slow --durations 10 $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
 
 .PHONY: test-full

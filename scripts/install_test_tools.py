@@ -46,6 +46,7 @@ NPM_PACKAGES = (
     "stripe@23.1.0",
     "svix@2.8.0",
 )
+KAFKA = ("org.apache.kafka:kafka_2.13:4.4.0", "org.slf4j:slf4j-simple:1.7.36")
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
 SVIX_SDK_1 = "svix==1.99.1"
@@ -70,7 +71,7 @@ def run(*command: str | Path, **environment: str) -> None:
             check=True,
         )
     except subprocess.CalledProcessError as error:
-        raise DownloadError(f"{error}\n{error.stderr}") from error
+        raise DownloadError(f"{error}\n{error.stderr or error.stdout}") from error
     except (OSError, subprocess.TimeoutExpired) as error:
         raise DownloadError(str(error)) from error
 
@@ -95,6 +96,19 @@ def unpack_debian(packages: Sequence[str], target: Path) -> None:
         with ThreadPoolExecutor(os.cpu_count()) as pool:
             archives = Path(scratch, "cache/archives").glob("*.deb")
             list(pool.map(lambda archive: run("dpkg-deb", "--extract", archive, target), archives))
+
+
+def download_jars(artifacts: Sequence[str], target: Path) -> None:
+    """Download each `GROUP:ARTIFACT:VERSION` and its dependencies with the machine's Maven."""
+    coordinates = "<groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version>".format
+    dependencies = "".join(f"<dependency>{coordinates(*each.split(':'))}</dependency>" for each in artifacts)
+    pom = target / "pom.xml"
+    pom.write_text(
+        f"<project><modelVersion>4.0.0</modelVersion>{coordinates('relay', 'tools', '0')}"
+        f"<dependencies>{dependencies}</dependencies></project>"
+    )
+    goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+    run("mvn", "--batch-mode", "--quiet", "--file", pom, goal, f"-DoutputDirectory={target}")
 
 
 def npm(*arguments: str | Path) -> None:
@@ -140,11 +154,22 @@ def install_svix(target: Path) -> None:
     run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", target / "oldest", OLDEST_SVIX_SDK)
 
 
+def install_conda(package: str, target: Path) -> None:
+    """Install a conda-forge package. Its files contain their own path, so they are given the directory's final name."""
+    target.rmdir()
+    prefix = ("--prefix", target, "--relocate-prefix", target.with_suffix(""))
+    run("micromamba", "create", "--yes", *prefix, "--override-channels", "--channel", "conda-forge", package)
+
+
 INSTALLERS: dict[str, Callable[[Path], None]] = {
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
+    "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "etcd": partial(unpack_debian, ["etcd-server"]),
+    "kafka": partial(download_jars, KAFKA),
     "kubernetes": install_kubernetes,
+    "minio": partial(install_conda, "minio-server=2025.01.20"),
     "npm": install_npm,
+    "rabbitmq": partial(install_conda, "rabbitmq-server=4.2.5"),
     "sqlalchemy": install_sqlalchemy,
     "svix": install_svix,
     "typescript": install_typescript,
