@@ -249,14 +249,15 @@ screenshots: setup test-tools  ## Regenerate the screenshots in docs/images
 	@$(BIN)/python -m scripts.portal_screenshots
 
 # pip-compile has its own environment. The locks name no registry, so they work with any pip configuration. The
-# development lock is constrained by the runtime lock, so their versions agree.
+# development lock is constrained by the runtime lock, so their versions agree. The runtime lock, and therefore the
+# container images, include the extras for destinations.
 LOCK := CUSTOM_COMPILE_COMMAND="make lock" $(LOCK_VENV)/bin/pip-compile --quiet --generate-hashes --allow-unsafe \
 	--strip-extras --no-emit-index-url --no-emit-trusted-host --no-emit-find-links --no-emit-options
 
 .PHONY: lock
 lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgrade takes newer versions
-	$(LOCK) $(UPGRADE) --output-file requirements.lock pyproject.toml
-	$(LOCK) $(UPGRADE) --extra dev --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
+	$(LOCK) $(UPGRADE) --extra aws --extra kafka --extra rabbitmq --output-file requirements.lock pyproject.toml
+	$(LOCK) $(UPGRADE) --all-extras --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
 	$(LOCK) $(UPGRADE) --output-file requirements-docs.lock requirements-docs.in
 	$(LOCK) $(UPGRADE) --output-file requirements-fuzz.lock requirements-fuzz.in

@@ -14,6 +14,7 @@ from packaging.utils import canonicalize_name
 from tests.docs.tree import ROOT
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+EXTRAS = set(PROJECT["optional-dependencies"])
 PINNED = re.compile(r"^([\w.-]+)==(\S+)", re.MULTILINE)
 
 OLDEST = re.sub(r"^>=", "", PROJECT["requires-python"]) + ".0"
@@ -68,7 +69,7 @@ def _missing(locked: dict[str, str], python: str, extras: set[str], system: str 
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-@pytest.mark.parametrize(("name", "extras"), [("requirements.lock", set()), ("requirements-dev.lock", {"dev"})])
+@pytest.mark.parametrize(("name", "extras"), [("requirements.lock", EXTRAS - {"dev"}), ("requirements-dev.lock", EXTRAS)])
 def test_lock_is_complete_on_each_supported_python(name: str, extras: set[str], python: str) -> None:
     assert _missing(_locked(name), python, extras) == []
 
