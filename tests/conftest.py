@@ -24,6 +24,7 @@ pytest_plugins = [
     "tests.support.pgbouncer",
     "tests.support.haproxy",
     "tests.support.aws",
+    "tests.support.kafka",
 ]
 
 MISSING_TOOL = "missing tool"

@@ -1,0 +1,192 @@
+"""Run a one-node Apache Kafka on loopback, and read its topics with Confluent's client.
+
+A start costs about ten seconds of CPU time, so tests share the `kafka` fixture and each creates its own topic. The
+server creates a missing topic for any client that allows it, as Kafka does by default.
+"""
+
+import shutil
+import subprocess
+import time
+import uuid
+from contextlib import closing, contextmanager
+from typing import NamedTuple
+
+import pytest
+
+from tests.support.certificates import ClientCA, issue
+from tests.support.installation import LOOPBACK, WaitTimeout, free_port
+from tests.support.tools import downloaded
+
+WAIT_SECONDS = 300
+USERNAME, PASSWORD = "relay", "kafka-p@ss:w/rd%7"
+LOGIN = {"username": USERNAME, "password": PASSWORD}
+SCRAM_MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
+
+LISTENERS = {
+    "open": "PLAINTEXT",
+    "login": "SASL_PLAINTEXT",
+    "tls": "SASL_SSL",
+    "mtls": "SSL",
+    # This one advertises `proxy_port`, where a test can run a proxy that fails or hangs.
+    "proxied": "SASL_PLAINTEXT",
+    "controller": "PLAINTEXT",
+}
+
+_JAAS = f"""KafkaServer {{
+    org.apache.kafka.common.security.plain.PlainLoginModule required user_{USERNAME}="{PASSWORD}";
+    org.apache.kafka.common.security.scram.ScramLoginModule required;
+}};
+"""
+
+
+class Record(NamedTuple):
+    """A message as Confluent's client read it. Attribute names are lowercase."""
+
+    body: bytes
+    attributes: dict[str, str]
+    key: str
+    partition: int
+    offset: int
+
+
+class KafkaServer:
+    """A Kafka server that keeps its ports and data when it is killed and started again."""
+
+    def __init__(self, directory):
+        if shutil.which("java") is None:
+            pytest.skip("missing tool: install Java 17 or newer")
+        self.ports = {name: free_port() for name in LISTENERS}
+        self.proxy_port = free_port()
+        self.certificate = issue(directory, LOOPBACK)
+        self.client_ca = ClientCA(directory)
+        self._directory = directory
+        self._process = None
+        self._client_options = {"bootstrap.servers": f"{LOOPBACK}:{self.ports['open']}", "log_level": 0}
+        self._java = [
+            *("java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"),
+            *("-Djava.security.auth.login.config=jaas.conf", "-cp", f"{downloaded('kafka')}/*"),
+        ]
+        self._format()
+
+    def url(self, topic, listener="open"):
+        scheme = "kafkas" if LISTENERS[listener].endswith("SSL") else "kafka"
+        return f"{scheme}://{LOOPBACK}:{self._advertised_port(listener)}/{topic}"
+
+    def start(self):
+        log = self._directory / "kafka.log"
+        with log.open("wb") as output:
+            command = [*self._java, "kafka.Kafka", "server.properties"]
+            self._process = subprocess.Popen(
+                command, cwd=self._directory, stdin=subprocess.DEVNULL, stdout=output, stderr=output
+            )
+        deadline = time.monotonic() + WAIT_SECONDS
+        while b"Kafka Server started" not in log.read_bytes():
+            if self._process.poll() is not None or time.monotonic() > deadline:
+                raise WaitTimeout(f"Kafka did not start: {log.read_text()[-4000:]}")
+            time.sleep(0.2)
+
+    def kill(self):
+        if self._process is not None:
+            self._process.kill()
+            self._process.wait(WAIT_SECONDS)
+
+    def create_topic(self, name=None, *, partitions=1, config=None):
+        """Create a topic, wait until its partitions have a leader, and return its name."""
+        from confluent_kafka.admin import AdminClient, NewTopic  # noqa: PLC0415 - most test runs do not need it
+
+        name = name or f"test-{uuid.uuid4().hex[:12]}"
+        admin = AdminClient(self._client_options)
+        admin.create_topics([NewTopic(name, partitions, 1, config=config or {})])[name].result(WAIT_SECONDS)
+        self.read(name)
+        return name
+
+    def topics(self):
+        with self._consumer() as consumer:
+            return set(consumer.list_topics(timeout=WAIT_SECONDS).topics)
+
+    def read(self, topic):
+        """Return all of a topic's records so far, in order within each partition."""
+        from confluent_kafka import KafkaError, KafkaException, TopicPartition  # noqa: PLC0415
+
+        records, deadline = [], time.monotonic() + WAIT_SECONDS
+        with self._consumer() as consumer:
+            while not (unread := set(consumer.list_topics(topic, WAIT_SECONDS).topics[topic].partitions)):
+                if time.monotonic() > deadline:
+                    raise WaitTimeout(f"{topic} does not exist")
+                time.sleep(0.05)
+            consumer.assign([TopicPartition(topic, partition, 0) for partition in unread])
+            while unread:
+                if (message := consumer.poll(WAIT_SECONDS)) is None:
+                    raise WaitTimeout(f"could not read {topic} to its end")
+                if (error := message.error()) is None:
+                    records.append(_record(message))
+                elif error.code() == KafkaError._PARTITION_EOF:
+                    unread.discard(message.partition())
+                else:
+                    raise KafkaException(error)
+        return records
+
+    def _consumer(self):
+        from confluent_kafka import Consumer  # noqa: PLC0415
+
+        options = {"group.id": "tests", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
+        return closing(Consumer({**self._client_options, **options, "fetch.wait.max.ms": 10}))
+
+    def _advertised_port(self, listener):
+        return self.proxy_port if listener == "proxied" else self.ports[listener]
+
+    def _format(self):
+        directory = self._directory
+        (directory / "jaas.conf").write_text(_JAAS)
+        (directory / "keys.pem").write_text(self.certificate.key.read_text() + self.certificate.certificate.read_text())
+        (directory / "server.properties").write_text("".join(f"{k}={v}\n" for k, v in self._properties().items()))
+        users = [f"--add-scram={each}=[name={USERNAME},password={PASSWORD}]" for each in SCRAM_MECHANISMS]
+        command = [*self._java, "kafka.tools.StorageTool", "format", "-t", "relay", "-c", "server.properties", *users]
+        subprocess.run(command, cwd=directory, timeout=WAIT_SECONDS, check=True)
+
+    def _properties(self):
+        advertised = {name: self._advertised_port(name) for name in LISTENERS}
+        return {
+            "process.roles": "broker,controller",
+            "node.id": 1,
+            "log.dirs": self._directory / "data",
+            "listeners": ",".join(f"{name.upper()}://{LOOPBACK}:{port}" for name, port in self.ports.items()),
+            "advertised.listeners": ",".join(
+                f"{name.upper()}://{LOOPBACK}:{port}" for name, port in advertised.items()
+            ),
+            "listener.security.protocol.map": ",".join(f"{name.upper()}:{kind}" for name, kind in LISTENERS.items()),
+            "inter.broker.listener.name": "OPEN",
+            "controller.listener.names": "CONTROLLER",
+            "controller.quorum.voters": f"1@{LOOPBACK}:{self.ports['controller']}",
+            "offsets.topic.replication.factor": 1,
+            "offsets.topic.num.partitions": 1,
+            "num.network.threads": 1,
+            "log.cleaner.dedupe.buffer.size": 2**21,
+            "sasl.enabled.mechanisms": ",".join(("PLAIN", *SCRAM_MECHANISMS)),
+            "ssl.keystore.type": "PEM",
+            "ssl.keystore.location": "keys.pem",
+            "ssl.truststore.type": "PEM",
+            "ssl.truststore.location": self.client_ca.path,
+            "listener.name.mtls.ssl.client.auth": "required",
+        }
+
+
+def _record(message):
+    attributes = {name.lower(): value.decode() for name, value in message.headers() or ()}
+    return Record(message.value(), attributes, (message.key() or b"").decode(), message.partition(), message.offset())
+
+
+@contextmanager
+def run_kafka(directory):
+    server = KafkaServer(directory)
+    try:
+        server.start()
+        yield server
+    finally:
+        server.kill()
+
+
+@pytest.fixture(scope="session")
+def kafka(tmp_path_factory):
+    with run_kafka(tmp_path_factory.mktemp("kafka")) as server:
+        yield server
