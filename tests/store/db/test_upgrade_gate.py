@@ -64,6 +64,14 @@ async def test_retry_preset_that_an_older_process_lacks_is_gated(harness, databa
                 await harness.sql(choose, preset)
 
 
+async def test_transport_that_an_older_process_lacks_is_gated(harness, database_dsn):
+    await harness.add_endpoints(1)
+    choose = "update endpoints set transport = 'other', other_transport = 'pigeon'"
+    async with session(database_dsn, application_name="relay dispatcher claims"):
+        with pytest.raises(OlderProcessRunning, match="pigeon"):
+            await harness.sql(choose)
+
+
 async def test_values_beyond_older_limits_are_gated(harness, database_dsn):
     url, tenants = "https://example.com/?a=", TenantStore(harness.database)
     await tenants.create("acct_org", TenantConfig("Acme", TenantKind.ORGANIZATION))

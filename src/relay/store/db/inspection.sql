@@ -62,7 +62,7 @@ order by waiting_for desc, 1;
 -- index: endpoints_page
 select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
 from endpoints e
-where e.removed_at is null and e.status = 'active' and e.transport <> 'pull' and not is_customer(e.tenant)
+where e.removed_at is null and e.status = 'active' and not is_pulled(e.transport) and not is_customer(e.tenant)
 order by e.tenant, e.id desc
 limit $1;
 
@@ -71,7 +71,7 @@ limit $1;
 -- index: endpoints_page or endpoints_pkey or endpoints_name or endpoints_every_name
 select e.id, e.name, e.url, coalesce(e.other_transport, e.transport::text) as transport, e.public_only, e.tenant
 from endpoints e
-where e.removed_at is null and e.transport <> 'pull' and (e.name = $1 or e.id = $2)
+where e.removed_at is null and not is_pulled(e.transport) and (e.name = $1 or e.id = $2)
 order by e.tenant, e.id;
 
 -- name: disabled_endpoints

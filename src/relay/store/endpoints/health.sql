@@ -9,7 +9,7 @@ select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_t
        case when s.held_until > now() then s.held_reason end as held_reason,
        (select greatest(d.due_at, unblocked_at(e, s, true), now()) from deliveries d
         where d.endpoint_id = e.id and d.status = 'pending' and d.due_at < parked_at()
-          and e.status = 'active' and e.transport <> 'pull'
+          and e.status = 'active' and not is_pulled(e.transport)
         order by d.due_at limit 1) as next_attempt_at,
        (select count(*) from (select from deliveries_to(e.id, 'pending') limit $3) c) as pending,
        (select count(*) from (select from deliveries_to(e.id, 'in_flight') limit $3) c) as in_flight,

@@ -26,15 +26,16 @@ begin
         -- Only chat endpoints have a credential, so its index skips the HTTP endpoints.
         select array_agg(b.id), array_agg(g.seconds) into global_ids, global_seconds
         from (
-            select a.transport, max(o.hold) as seconds
+            select a.transport, a.other_transport, max(o.hold) as seconds
             from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
                 as o (delivery, token, endpoint, hold, reason)
             join unnest(p_leased, p_lease_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
             join endpoints a on a.id = o.endpoint
             where o.hold < 'infinity' and o.reason = 'global'
-            group by a.transport
+            group by a.transport, a.other_transport
         ) g
-        join endpoints b on b.transport = g.transport and b.credential is not null and b.removed_at is null;
+        join endpoints b on b.transport = g.transport and b.other_transport is not distinct from g.other_transport
+                        and b.credential is not null and b.removed_at is null;
     end if;
 
     -- Also lock the endpoints that share a credential with a held one.

@@ -6,7 +6,7 @@
 create or replace function claimable_at(e endpoints, s endpoint_state, p_due timestamptz, p_breaker boolean)
 returns timestamptz language sql stable as $$
     select case
-        when e.removed_at is not null or e.transport = 'pull' or p_due is null or p_due >= parked_at() then null
+        when e.removed_at is not null or is_pulled(e.transport) or p_due is null or p_due >= parked_at() then null
         when blocking_limit(e, s, p_breaker, now()) is null then p_due
         when p_due <= now() and blocking_limit(e, s, p_breaker, now()) is distinct from s.found_closed_reason then p_due
         when e.status <> 'active' then null

@@ -3,7 +3,7 @@
 -- Only then can a backlog be due to Relay's own limits. A chat endpoint's limits are its platform's, and a pull endpoint
 -- has none. Only chat endpoints have a `credential`. Resuming an endpoint sets `held_until`.
 create or replace function is_accepting(e endpoints, s endpoint_state) returns boolean language sql stable as $$
-    select e.transport <> 'pull' and e.credential is null
+    select not is_pulled(e.transport) and e.credential is null
            and e.status = 'active' and e.removed_at is null and is_healthy(s)
            and (s.held_until > now() - interval '30 seconds') is not true
 $$;

@@ -175,7 +175,7 @@ select extract(epoch from now() - min(g.lag_since))::double precision as late,
 from endpoint_queue l
 left join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
-    select case when e.status = 'active' and e.removed_at is null and e.transport <> 'pull'
+    select case when e.status = 'active' and e.removed_at is null and not is_pulled(e.transport)
                      and (s.failing_since is null or not is_customer(e.tenant)) and not is_full(s)
                 then lag_since(e, s, l.due_at) end as lag_since
     from endpoints e join endpoint_state s on s.endpoint_id = e.id

@@ -47,7 +47,7 @@ with recursive dispatchers as materialized (
         cross join lateral state_of(e.id) s
         cross join lateral (select blocking_limit(e, s, $3, now()) as blocked_by) f
         cross join lateral (select standing_of(s, $3) as standing) d
-        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and e.transport <> 'pull'
+        where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and not is_pulled(e.transport)
         offset 0
     ) g on true
     where l.visits < coalesce(cardinality($7), 512) and l.ready_count < 64

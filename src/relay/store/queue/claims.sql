@@ -26,7 +26,7 @@ with locked as materialized (
         select s.ctid as state_row, s.xmin as state_version, coalesce(s.looked_from, '-infinity') as scan_from,
                available_tokens(e, s, now()) as tokens, is_suspect(s, false, now()) as is_suspect, e.max_in_flight,
                e.revision, (e.previous_secret_expires_at > now()) is true as sign_with_previous,
-               e.status = 'active' and e.removed_at is null and e.transport <> 'pull' and not has_priorities(s)
+               e.status = 'active' and e.removed_at is null and not is_pulled(e.transport) and not has_priorities(s)
                    and (s.held_until > now() or s.tokens < 1) is not true and s.found_closed_at is null
                    and s.past_blocks is null and s.redrive_from is null as is_unblocked
         from endpoints e, endpoint_state s
@@ -102,7 +102,7 @@ with visited as (
                least(e.max_in_flight, r.window_size) - r.busy as slots,
                blocking_limit(e, s, $use_breaker, now()) as blocked_by,
                claimable_at(e, s, d.due_at, $use_breaker) as claimable_at,
-               e.removed_at is null and e.transport <> 'pull' as is_pushed
+               e.removed_at is null and not is_pulled(e.transport) as is_pushed
         from state_of(r.endpoint_id) s
         cross join lateral (
             select p.due_at from deliveries p

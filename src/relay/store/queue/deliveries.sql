@@ -101,7 +101,7 @@ from tripped l where s.endpoint_id = l.endpoint_id;
 with expired as materialized (
     select d.id, d.lease_token from deliveries d
     where d.status = 'in_flight' and d.lease_until < now()
-      and (select e.transport from endpoints e where e.id = d.endpoint_id) is distinct from 'pull'
+      and (select is_pulled(e.transport) from endpoints e where e.id = d.endpoint_id) is not true
     order by d.endpoint_id, d.id limit $1
     for no key update skip locked
 ), reaped as (

@@ -43,7 +43,7 @@ with recursive pending_queue as (
     select d.endpoint_id, count(*) as leased from deliveries d
     where d.status = 'in_flight' and d.lease_until > now()
     group by d.endpoint_id
-    having (select e.transport <> 'pull' from endpoints e where e.id = d.endpoint_id)
+    having (select not is_pulled(e.transport) from endpoints e where e.id = d.endpoint_id)
 )
 select l.*, greatest(t.lease_seconds, 0.001) as lease_seconds,
        coalesce(t.request_seconds, t.lease_seconds) as request_seconds,

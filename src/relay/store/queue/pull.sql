@@ -92,7 +92,7 @@ select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as cons
        (d.batch_token = d.lease_token) is true as is_in_batch
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
-where d.status = 'in_flight' and d.lease_until < now() and e.transport = 'pull'
+where d.status = 'in_flight' and d.lease_until < now() and is_pulled(e.transport)
 order by d.endpoint_id, d.id limit $1;
 
 -- name: find_lapsed_leases
