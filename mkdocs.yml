@@ -34,6 +34,7 @@ nav:
       - guides/files.md
   - Delivering:
       - guides/endpoints.md
+      - guides/destinations.md
       - guides/filters.md
       - guides/ordering.md
       - guides/receiver-authentication.md

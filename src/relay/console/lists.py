@@ -121,7 +121,8 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Col
     """Convert a service's rejection into form errors, keyed by field name. General errors have the key "".
 
     Re-raise `rejection` if the user's input did not cause it. `nested` lists JSON Pointer prefixes, such as `/retry/`,
-    to remove so that the members of a nested object match their form fields.
+    to remove so that the members of a nested object match their form fields. `/login/username` matches
+    `login_username`.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:
@@ -131,7 +132,7 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Col
     for error in listed:
         pointer, message = error["pointer"], error["detail"]
         inner = [pointer.removeprefix(prefix) for prefix in nested if pointer.startswith(prefix)]
-        candidates = (each.lstrip("/").split("/")[0] for each in (*inner, pointer))
+        candidates = (each.lstrip("/").split("/")[0] for each in (*inner, pointer[1:].replace("/", "_"), pointer))
         name = next((each for each in candidates if each in fields), "")
         if pointer and not name:
             message = f"{pointer}: {message}"

@@ -16,6 +16,9 @@ from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.endpoints.error_labels import OUR_ERROR, error_label
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.transports.interface import TransportDriver
+from relay.transports.registry import CREDENTIALS
+from relay.ui import credential_fields
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 
@@ -30,6 +33,7 @@ class Status(NamedTuple):
 NOTICES = {
     "added": "Endpoint added. Copy its signing secret to your server, then send a test event.",
     "added_with_key": "Endpoint added. Copy its public key to your server, then send a test event.",
+    "destination_added": "Endpoint added. Send a test event to check its credentials.",
     "saved": "Endpoint saved.",
     "deleted": "Endpoint deleted.",
     "paused": "Endpoint paused.",
@@ -183,11 +187,11 @@ def problem_message(problem: Problem) -> str:
     return "That did not work. Reload the page and try again."
 
 
-def form_errors(rejection: ProblemError) -> dict[str, str]:
+def form_errors(rejection: ProblemError, driver: TransportDriver | None = None) -> dict[str, str]:
     """Return a message for each invalid field, and a general one under "". Re-raise a rejection of any other kind."""
     problem = rejection.problem
     if problem.code is ErrorCode.URL_REFUSED:
-        return {"url": _URL_PROBLEMS.get(problem.extra["reason"], _PRIVATE_URL)}
+        return _url_error(problem, driver)
     if problem.code is not ErrorCode.INVALID:
         raise rejection
     errors = {}
@@ -196,8 +200,19 @@ def form_errors(rejection: ProblemError) -> dict[str, str]:
         if field == "filter":
             # These messages are about the customer's own JSON.
             errors[field] = f"At /{path}: {error['detail']}" if path else error["detail"]
+        elif field in CREDENTIALS:
+            errors[f"{field}_{path}" if path else field] = error["detail"]
+        elif field == "headers" and driver and field not in driver.options:
+            errors[field] = f"{driver.label} does not support custom headers. Remove them."
         elif field in _FIELD_PROBLEMS:
             errors[field] = _FIELD_PROBLEMS[field]
         else:
             errors[""] = "These settings cannot be used here. Check them, or contact support."
     return errors
+
+
+def _url_error(problem: Problem, driver: TransportDriver | None) -> dict[str, str]:
+    reason, name = problem.extra["reason"], credential_fields.refused_input(problem.detail)
+    if name is None and driver and not driver.is_webhook and reason in _URL_PROBLEMS:
+        return {"url": f"Enter the URL as {driver.url_format}."}
+    return {name or "url": _URL_PROBLEMS.get(reason, _PRIVATE_URL)}

@@ -7,11 +7,11 @@ from typing import Any
 
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.chat.driver import Chat, ChatDriver
+from relay.transports.chat.driver import ChatDriver
 from relay.transports.credentials import Credential
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
-from relay.transports.interface import OPTIONAL_FIELDS, Platforms, PreparedDestination, TransportDriver
+from relay.transports.interface import OPTIONAL_FIELDS, CustomerUse, Platforms, PreparedDestination, TransportDriver
 from relay.transports.pull.driver import PullDriver
 from relay.transports.slack.driver import SlackDriver
 from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
@@ -31,10 +31,22 @@ DRIVERS: Mapping[str, TransportDriver] = {
 
 CREDENTIALS: Mapping[str, Credential[Any]] = {each.name: each for driver in _REGISTERED for each in driver.credentials}
 
+PORTAL_TRANSPORTS = tuple(
+    name for name, each in DRIVERS.items() if each.customer_use in (CustomerUse.ALL, CustomerUse.IF_LISTED)
+)
+"""The transports that `portal.transports` can list."""
+
+URL_FORMATS = tuple(each.url_format for each in DRIVERS.values() if each.url_format)
+
 
 def transport_for_url(url: str, credentials: Collection[str] = ()) -> str:
     """Return the transport that recognizes a URL, given the names of the credential objects that come with it."""
     return next((each.name for each in _REGISTERED if each.recognizes(url, credentials)), DEFAULT_TRANSPORT)
+
+
+def unsupported_fields(driver: TransportDriver) -> list[str]:
+    supported = {*driver.options, *(each.name for each in driver.credentials)}
+    return [name for name in (*OPTIONAL_FIELDS, *CREDENTIALS) if name not in supported]
 
 
 def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Iterator[tuple[str, str]]:
@@ -46,15 +58,9 @@ def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Itera
             "signature",
             f"The {driver.name} transport supports only these signatures: {', '.join(driver.signatures)}.",
         )
-    supported = {*driver.options, *(each.name for each in driver.credentials)}
-    for name in (*OPTIONAL_FIELDS, *CREDENTIALS):
-        if name not in supported and given.get(name) and given[name] != OPTIONAL_FIELDS.get(name):
+    for name in unsupported_fields(driver):
+        if given.get(name) and given[name] != OPTIONAL_FIELDS.get(name):
             yield name, f"The {driver.name} transport does not support this option. Omit `{name}`."
-
-
-def is_chat_url(url: str) -> bool:
-    """Return whether this is a valid chat URL. Such a URL contains no credential."""
-    return any(isinstance(chat.parse_url(url), Chat) for chat in CHAT_TRANSPORTS.values())
 
 
 def describe_default(option: Option) -> str:

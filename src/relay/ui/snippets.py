@@ -13,6 +13,7 @@ from importlib.resources import files
 from typing import Protocol
 
 from relay.domain.endpoints.config import SignatureProfile
+from relay.transports.registry import DRIVERS
 
 SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
 
@@ -76,11 +77,15 @@ class _Endpoint(Protocol):
     signed_endpoint_id: str | None
 
     @property
+    def transport(self) -> str: ...
+    @property
     def signature(self) -> str: ...
 
 
 def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:
     """Return code samples that verify an endpoint's requests, with its public key if it has one."""
+    if not DRIVERS[endpoint.transport].is_webhook:
+        return []
     key, endpoint_id = endpoint.public_key, endpoint.signed_endpoint_id
     if key is None or endpoint_id is None:
         return snippets(endpoint.signature, secret)

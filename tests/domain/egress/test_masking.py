@@ -3,7 +3,15 @@ import string
 
 import pytest
 
-from relay.domain.egress.masking import looks_random, mask_echoes, mask_error, mask_tokens, mask_url, url_credentials
+from relay.domain.egress.masking import (
+    looks_random,
+    mask_echoes,
+    mask_endpoint_url,
+    mask_error,
+    mask_tokens,
+    mask_url,
+    url_credentials,
+)
 
 ORIGIN = "https://a1b2c3d4e5.example.com:8443"
 GUID = "3f2b8c1e-7a4d-4e9b-b6c5-0d1e2f3a4b5c"
@@ -67,7 +75,7 @@ def test_generated_tokens_are_recognized(alphabet, length):
 
 def test_chat_url_has_no_credentials():
     url = "slack://T01A2B3C4D5/B06E7F8G9H0?thread_id=1712345678.000100"
-    assert mask_url(url) == url
+    assert mask_endpoint_url(url) == mask_tokens(url) == mask_echoes(url, url) == url
 
 
 @pytest.mark.parametrize(

@@ -8,13 +8,13 @@ from hypothesis import strategies as st
 
 from relay.domain.delivery.outcome import classify_result
 from relay.domain.delivery.request import PlatformStatus, SendResult
-from relay.domain.egress.masking import mask_url, url_credentials
+from relay.domain.egress.masking import mask_endpoint_url, mask_url
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.egress.rejection import EgressRejection
 from relay.observability.logs.redaction import redact
 from relay.transports.chat.text import ELLIPSIS
 from relay.transports.interface import Platforms
-from relay.transports.registry import DRIVERS, is_chat_url, prepare, transport_for_url
+from relay.transports.registry import DRIVERS, prepare, transport_for_url
 from tests.transports.chats import DISCORD, HOOK, SLACK, TELEGRAM, event, message, prepared, read_response
 
 HTML = ("content-type", "text/html")
@@ -40,7 +40,7 @@ def discord_at(base):
 )
 def test_chat_url_is_normalized_and_never_masked(url, stored):
     assert validate(url).url == stored
-    assert (is_chat_url(stored), mask_url(stored), url_credentials(stored)) == (True, stored, [])
+    assert mask_endpoint_url(stored) == stored
 
 
 @pytest.mark.parametrize(

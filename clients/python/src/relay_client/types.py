@@ -20,6 +20,7 @@ class PortalChange(TypedDict):
     name: NotRequired[str | None]
     logo: NotRequired[str | None]
     color: NotRequired[str | None]
+    transports: NotRequired[list[str] | None]
 
 
 class TenantChange(TypedDict):
@@ -50,6 +51,7 @@ class PortalShown(TypedDict):
     name: str | None
     logo: str | None
     color: str | None
+    transports: list[str]
 
 
 class TenantShown(TypedDict):

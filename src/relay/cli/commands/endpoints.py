@@ -106,7 +106,8 @@ def add(streams: Streams, /, url: str | None, pull: bool, **given: Any) -> None:
     """Add an endpoint at URL. The generated signing secret is shown only once.
 
     URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, discord:// with a webhook ID, or
-    slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic.
+    slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic. For a queue or
+    bucket, use its scheme, such as sqs://, and its credential flags.
     """
     if pull == (url is not None):
         raise click.UsageError("Give either a URL or --pull.")
@@ -149,7 +150,7 @@ def change(
 ) -> None:
     """Change an endpoint. Omitted options keep their values.
 
-    Event types, success statuses, metadata, scopes and the retry policy are replaced entirely.
+    Event types, success statuses, metadata, scopes, the retry policy and a queue's credentials are replaced entirely.
     `--oauth2-param NAME=` removes one parameter.
 
     To change the secret, use `relay endpoints rotate-secret`.
@@ -348,8 +349,8 @@ def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str
             check_overlap(current, "signs")
         rotated = relay.call("POST", f"{path}/rotate-secret", body=body)
     streams.mark_done(
-        "the token was replaced"
-        if current["transport"] != "http"
+        "the secret was replaced"
+        if rotated["previous_secret_expires_at"] is None
         else (
             "the secret was rotated (requests are also signed with the old one until "
             f"{rotated['previous_secret_expires_at']}; to rotate again before then, run `relay endpoints "

@@ -19,7 +19,13 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show
 from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECONDS
 
-_SETTINGS = {"frame_ancestors": "--frame-ancestor", "name": "--name", "logo": "--logo", "color": "--color"}
+_SETTINGS = {
+    "frame_ancestors": "--frame-ancestor",
+    "name": "--name",
+    "logo": "--logo",
+    "color": "--color",
+    "transports": "--transport",
+}
 
 
 @click.group("portal", epilog=example("relay portal session cus_42"))
@@ -80,6 +86,13 @@ def revoke(streams: Streams, customer: str) -> None:
 @click.option("--name", help="The name in the portal's header.")
 @click.option("--logo", metavar="FILE|URL", help="An image file of up to 64 KiB, or an HTTPS URL.")
 @click.option("--color", metavar="#RRGGBB", help="The accent color.")
+@click.option(
+    "--transport",
+    "transports",
+    multiple=True,
+    metavar="NAME",
+    help="A transport that customers can add besides HTTP, such as sqs. Can be repeated. Replaces all earlier ones.",
+)
 @click.option("--reset", multiple=True, type=click.Choice(list(_SETTINGS)), help="Remove a setting. Can be repeated.")
 @json_option
 @click.pass_obj

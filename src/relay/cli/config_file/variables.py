@@ -14,11 +14,12 @@ from itertools import count
 from relay.cli.config_file.yaml_text import Document, Path
 from relay.domain.egress.masking import MASK
 from relay.domain.files.text import InvalidFile
+from relay.transports.registry import CREDENTIALS
 
 _REFERENCE = re.compile(r"\$\$\{|\$\{(?:(?P<name>[A-Za-z_][A-Za-z0-9_]*)(?P<optional>:-\*\*\*)?\})?")
 _WITHOUT_BRACES = re.compile(r"(?<![\w$])\$([A-Za-z_][A-Za-z0-9_]*)")
 _MASK = re.compile(r"(?<!\$)\*\*\*")  # After a `$`, a reference would read as an escape.
-_CREDENTIAL_FIELDS = ("url", "secret", "headers", "oauth2", "tls")
+_CREDENTIAL_FIELDS = ("url", "secret", "headers", "oauth2", "tls", *CREDENTIALS)
 
 
 def escape(value: object) -> object:

@@ -18,7 +18,8 @@ from relay.cli.input.options import parse_pairs
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
-from relay.transports.registry import describe_default
+from relay.transports.credentials import CredentialField
+from relay.transports.registry import CREDENTIALS, describe_default
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -28,6 +29,13 @@ _RETRY_NUMBERS: Mapping[str, type[int | float]] = {
     "max_seconds": float,
     "window_seconds": float,
 }
+
+_DECLARED = {
+    f"--{name}-{field.name}{'-file' if field.is_secret else ''}".replace("_", "-"): (name, field)
+    for name, credential in CREDENTIALS.items()
+    for field in credential.fields
+}
+"""The credential and field that each flag such as `--login-username` sets."""
 
 FIELD_FLAGS = {
     "url": "--url",
@@ -49,6 +57,8 @@ FIELD_FLAGS = {
     "oauth2/client_secret": "--oauth2-client-secret-file",
     "oauth2/scopes": "--oauth2-scope",
     "oauth2/params": "--oauth2-param",
+    **{f"{name}/{field.name}": flag for flag, (name, field) in _DECLARED.items()},
+    **{name: f"--{name}-*" for name in CREDENTIALS},
     **{option.name: option.flag for option in OPTIONS},
 }
 """The flag for each field of the request body."""
@@ -62,6 +72,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     "channels": ("channels", []),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
+    **{name: (name, None) for name, each in CREDENTIALS.items() if not each.is_required},
 }
 """Maps each `--reset` choice to a request field and the value that resets it."""
 
@@ -106,6 +117,20 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             )
             for option in OPTIONS
         ),
+        *_request_flags(),
+        *_credential_flags(),
+    ]
+
+    def decorate(command: F) -> F:
+        for flag in reversed(flags):
+            command = flag(command)
+        return command
+
+    return decorate
+
+
+def _request_flags() -> list[Callable[[F], F]]:
+    return [
         click.option(
             "--header", "headers", multiple=True, metavar="NAME:VALUE", help="A custom header. Can be repeated."
         ),
@@ -141,6 +166,11 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
         click.option(
             "--metadata", multiple=True, metavar="NAME=VALUE", help="A value for your own use. Can be repeated."
         ),
+    ]
+
+
+def _credential_flags() -> list[Callable[[F], F]]:
+    return [
         _file_option("--tls-ca", "PEM file with the certificate authorities to trust for this endpoint."),
         _file_option("--tls-client-certificate", "PEM file with the client certificate for mutual TLS."),
         _file_option("--tls-client-key", "PEM file with the client certificate's private key."),
@@ -157,14 +187,16 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             metavar="NAME=VALUE",
             help="An extra parameter of the token request, such as audience. Can be repeated.",
         ),
+        *(_declared_flag(flag, field) for flag, (_, field) in _DECLARED.items()),
     ]
 
-    def decorate(command: F) -> F:
-        for flag in reversed(flags):
-            command = flag(command)
-        return command
 
-    return decorate
+def _declared_flag(flag: str, field: CredentialField) -> Callable[[F], F]:
+    if field.is_secret:
+        return _file_option(flag, field.description)
+    if field.value_type is bool:
+        return click.option(flag, is_flag=True, help=field.description)
+    return click.option(flag, type=click.Choice(field.choices) if field.choices else str, help=field.description)
 
 
 def secret_option(help_text: str) -> Callable[[F], F]:
@@ -191,6 +223,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "metadata": parse_pairs(given["metadata"], "=", "NAME=VALUE") or None,
         "tls": {name: read_pem(file, streams) for name in _TLS_FIELDS if (file := given[f"tls_{name}"])} or None,
         "oauth2": _oauth2(given, streams) or None,
+        **_declared_credentials(given, streams),
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
     }
     return {name: value for name, value in body.items() if value is not None}
@@ -207,11 +240,19 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
-    others = ("secret_file", "filter_file", "oauth2_client_secret_file", *(f"tls_{name}" for name in _TLS_FIELDS))
+    others = (name for name in given if name.endswith("_file") or name.startswith("tls_"))
     if [*files.values(), *map(given.get, others)].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
     return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
+
+
+def _declared_credentials(given: Mapping[str, Any], streams: Streams) -> dict[str, dict[str, object]]:
+    found: dict[str, dict[str, object]] = {}
+    for flag, (name, field) in _DECLARED.items():
+        if value := given[flag.removeprefix("--").replace("-", "_")]:
+            found.setdefault(name, {})[field.name] = read_secret(value, streams) if field.is_secret else value
+    return found
 
 
 def _oauth2(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:

@@ -87,6 +87,8 @@ class PortalSettings:
     name: str | None = None
     logo: str | None = None
     color: str | None = None
+    transports: tuple[str, ...] = ()
+    """The transports that sessions can use in addition to HTTP."""
 
     @property
     def logo_source(self) -> str | None:

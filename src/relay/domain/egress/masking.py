@@ -16,8 +16,7 @@ MASK = "***"
 
 _URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
 
-# A valid chat URL contains only IDs. Its token is the endpoint's secret.
-_CHAT_URL = re.compile(r"(?:(?:telegram|discord)://[-@]?\w+|slack://\w+/B[A-Z0-9]+)(?:\?thread_id=[0-9.]+)?")
+_OTHER_SCHEME = re.compile(r"(?!https?:)[a-z][a-z0-9+]*://")
 
 # Telegram, Discord, Slack and Zapier put a token after a fixed prefix. Zapier's is too short to look random.
 _SEGMENT = re.compile(
@@ -55,8 +54,15 @@ def mask_url(url: str) -> str:
     return _replace_credentials(url, lambda _: MASK)
 
 
+def mask_endpoint_url(url: str) -> str:
+    """Like `mask_url`, for a URL that its transport has validated. Only an HTTP one can contain a credential."""
+    return url if _OTHER_SCHEME.match(url) else mask_url(url)
+
+
 def mask_tokens(url: str) -> str:
-    """Like `mask_url`, but keep query values that neither look random nor have a name such as `token`."""
+    """Like `mask_endpoint_url`, but keep query values that neither look random nor have a name such as `token`."""
+    if _OTHER_SCHEME.match(url):
+        return url
     path, mark, query = url.partition("?")
     query = _NAMED_CREDENTIAL.sub(rf"\g<name>{MASK}", query)
     values = re.sub(r"[^&=]+", lambda part: MASK if looks_random(part[0]) else part[0], query)
@@ -77,6 +83,8 @@ def url_credentials(url: str) -> list[str]:
 
 def mask_echoes(text: str, url: str) -> str:
     """Replace the tokens in a URL's path wherever they appear in the text."""
+    if _OTHER_SCHEME.match(url):
+        return text
     for value in url_credentials(url.partition("?")[0]):
         text = text.replace(value, MASK)
     return text
@@ -139,8 +147,6 @@ def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
             return replace(parameter)
         return f"{name}={replace(value)}"
 
-    if _CHAT_URL.fullmatch(url):
-        return url
     parts = _URL.fullmatch(url)
     assert parts is not None, "every part of the pattern is optional"
     query = "&".join(map(in_parameter, parts["query"].split("&"))) if parts["query"] else ""

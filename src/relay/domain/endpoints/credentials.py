@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import URL_AUTHORIZATION
-from relay.domain.egress.masking import MASK, mask_url
+from relay.domain.egress.masking import MASK, mask_endpoint_url, mask_url
 from relay.domain.endpoints.config import EndpointConfig
 
 MASKED_SECRET = Secret(MASK)
@@ -34,8 +34,8 @@ NO_CREDENTIALS = ReceiverCredentials()
 
 
 def masked_url(config: EndpointConfig) -> str:
-    """Return the endpoint's URL without credentials. Only an HTTP URL can have any."""
-    return mask_url(config.url) if config.url.startswith(("https://", "http://")) else config.url
+    """Return the endpoint's URL without credentials."""
+    return mask_endpoint_url(config.url)
 
 
 def split_credentials(config: EndpointConfig) -> tuple[EndpointConfig, ReceiverCredentials]:

@@ -25,6 +25,7 @@ from relay.services.endpoints import access, portal, service, validation
 from relay.services.endpoints.defaults import with_defaults, within_limits
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
+from relay.services.endpoints.verification import verify_credentials
 from relay.services.parsing import invalid_field, parse_body, parse_filter
 from relay.store.endpoints.config import NEWEST
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
@@ -87,6 +88,7 @@ async def plan_endpoints(
                 config = await _plan_change(ctx, plan, existing[name], fields)
             else:
                 config = _plan_creation(ctx, plan, tenant, fields)
+            await verify_credentials(ctx, existing[name].config if name in existing else None, config)
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
             plan.warnings += (f"{name}: {each}" for each in filter_warnings(config.filter, config.event_types))

@@ -12,7 +12,7 @@ from relay.services.endpoints.models import EndpointChange
 from relay.services.parsing import invalid_field
 from relay.transports.credentials import CredentialField
 from relay.transports.interface import CustomerUse
-from relay.transports.registry import CREDENTIALS, DRIVERS
+from relay.transports.registry import CREDENTIALS, DRIVERS, PORTAL_TRANSPORTS
 from relay.web.problems import ErrorCode, reject
 
 
@@ -22,7 +22,9 @@ async def allowed_transports(ctx: Context) -> list[str]:
         return list(DRIVERS)
     if not ctx.is_restricted:
         return [name for name, each in DRIVERS.items() if each.customer_use is not CustomerUse.NONE]
-    return [name for name, each in DRIVERS.items() if each.customer_use is CustomerUse.ALL]
+    organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
+    listed = organization.config.portal.transports if organization and organization.config.portal else ()
+    return [name for name in PORTAL_TRANSPORTS if name in listed or DRIVERS[name].customer_use is CustomerUse.ALL]
 
 
 def require_transport(allowed: list[str], transport: str, field: str) -> None:

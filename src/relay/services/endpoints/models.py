@@ -60,7 +60,7 @@ from relay.services.fields import (
 )
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
-from relay.transports.registry import CREDENTIALS, DRIVERS
+from relay.transports.registry import CREDENTIALS, DRIVERS, URL_FORMATS, unsupported_fields
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
@@ -100,8 +100,14 @@ else:
     Transport = StrEnum("Transport", {name: name for name in DRIVERS})
     Transport.__doc__ = "The protocol used to deliver events to an endpoint."
 
+
+def _only_for(field: str) -> str:
+    names = (f"`{name}`" for name, each in DRIVERS.items() if field not in unsupported_fields(each))
+    return f"Only for {', '.join(names)}."
+
+
 _GIVEN_CREDENTIALS = {
-    name: (given_model(each) | None, Field(None, description=each.description)) for name, each in CREDENTIALS.items()
+    name: (given_model(each) | None, Field(None, description=_only_for(name))) for name, each in CREDENTIALS.items()
 }
 _SHOWN_CREDENTIALS = {name: (shown_model(each) | None, ...) for name, each in CREDENTIALS.items()}
 
@@ -231,10 +237,9 @@ class EndpointNew(RequestModel):
     url: Text = Field(
         default_factory=str,
         description=(
-            "Where to send events. The URL must use HTTPS unless the installation allows HTTP. For a chat "
-            "endpoint, use `telegram://` with a chat id or @channel, `discord://` with a webhook id, or `slack://` "
-            "with the two ids in the webhook URL. Add `?thread_id=` to post in a thread or forum topic. Required "
-            "unless `transport` is `pull`."
+            "Where to send events. The URL must use HTTPS unless the installation allows HTTP. Its scheme selects "
+            f"the transport: {', '.join(f'`{each}`' for each in URL_FORMATS)}. For a chat, add `?thread_id=` to post "
+            "in a thread or forum topic. Required unless `transport` is `pull`."
         ),
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
@@ -248,14 +253,14 @@ class EndpointNew(RequestModel):
     uid: Uid | None = Field(None, description="Your own ID for the endpoint in `/api/v1`. Unique within the tenant.")
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
     headers: CustomHeaders = Field(
-        {}, description="Additional request headers, such as Authorization. Not supported for chat endpoints."
+        {}, description=f"Additional request headers, such as Authorization. {_only_for('headers')}"
     )
     success_statuses: Statuses = Field(
-        [], description="Statuses that count as success in addition to 2xx. Not supported for chat endpoints."
+        [], description=f"Statuses that count as success in addition to 2xx. {_only_for('success_statuses')}"
     )
     metadata: Metadata = Field({}, description="Your own names and values. Relay does not send or encrypt them.")
-    tls: TlsGiven | None = Field(None, description="A private CA or mutual TLS. Not supported for chat endpoints.")
-    oauth2: OAuth2Given | None = Field(None, description="OAuth2 client credentials. Not supported for chat endpoints.")
+    tls: TlsGiven | None = Field(None, description=f"A private CA or mutual TLS. {_only_for('tls')}")
+    oauth2: OAuth2Given | None = Field(None, description=f"OAuth2 client credentials. {_only_for('oauth2')}")
     secret: SecretStr | None = Field(
         None,
         description=(
@@ -286,7 +291,7 @@ class EndpointNew(RequestModel):
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls` or
-    `oauth2`.
+    a credential object such as `oauth2`.
     """
 
     model_config = request_config(

@@ -28,7 +28,11 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
         config = portal.created_by_customer(ctx.customer_access, config)
     if ctx.is_restricted:
         _check_public(ctx, None, config)
-        _check_caps(await _load_caps(ctx), None, config)
+        caps = await _load_caps(ctx)
+        # A transport's default rate may exceed the caps.
+        omitted = {"rate_per_second", "burst"} - new.model_fields_set
+        config = replace(config, **{name: getattr(caps.defaults, name) for name in omitted})
+        _check_caps(caps, None, config)
     return config
 
 

@@ -154,6 +154,11 @@ async def get_endpoint_defaults(ctx: Context) -> dict[str, Any]:
 
 
 @query(portal=True)
+async def list_transports(ctx: Context) -> list[str]:
+    return await access.allowed_transports(ctx)
+
+
+@query(portal=True)
 async def list_endpoints(ctx: Context, params: EndpointListQuery) -> EndpointPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, await ctx.resolve_tenants(params.tenant))
     return EndpointPage(data=[_shown(ctx, endpoint) for endpoint in endpoints], next_cursor=cursor)

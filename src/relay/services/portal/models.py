@@ -20,6 +20,7 @@ from relay.domain.auth.portal import (
 from relay.services.fields import Text, Timestamp, request_config, without_duplicates, without_nul
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
+from relay.transports.registry import PORTAL_TRANSPORTS
 
 MAX_FRAME_ANCESTORS = 20
 MAX_NAME_LENGTH = 100
@@ -57,12 +58,23 @@ class PortalSessionCreated(ResponseModel):
     expires_at: Timestamp
 
 
+def _check_transport(name: str) -> str:
+    if name not in PORTAL_TRANSPORTS:
+        raise ValueError(f"The portal cannot offer this transport. Allowed: {', '.join(PORTAL_TRANSPORTS)}")
+    return name
+
+
+Transports = Annotated[
+    list[Annotated[Text, AfterValidator(_check_transport)]], Field(max_length=100), AfterValidator(without_duplicates)
+]
+
+
 class PortalChange(RequestModel):
     """Changes to an organization's portal settings. An omitted setting keeps its value, and null removes it."""
 
     model_config = request_config(
         {"frame_ancestors": ["https://app.example.com"], "name": "Acme", "color": "#4f46e5"},
-        nullable=("frame_ancestors", "name", "logo", "color"),
+        nullable=("frame_ancestors", "name", "logo", "color", "transports"),
     )
 
     frame_ancestors: Origins | None = Field(None, description="The origins that may embed the portal in an iframe.")
@@ -75,11 +87,14 @@ class PortalChange(RequestModel):
     color: Annotated[Text, AfterValidator(check_color)] | None = Field(
         None, description="The accent color, such as `#4f46e5`."
     )
+    transports: Transports | None = Field(
+        None, description="The transports that customers can add in the portal, such as `sqs`. HTTP is always allowed."
+    )
 
     def applied_to(self, settings: PortalSettings) -> PortalSettings:
         given = self.model_dump(exclude_unset=True)
-        if "frame_ancestors" in given:
-            given["frame_ancestors"] = tuple(self.frame_ancestors or ())
+        for name in given.keys() & {"frame_ancestors", "transports"}:
+            given[name] = tuple(given[name] or ())
         return replace(settings, **given)
 
 
@@ -90,6 +105,7 @@ class PortalShown(ResponseModel):
     name: str | None
     logo: str | None
     color: str | None
+    transports: list[str] = Field(examples=[[]])
 
     @classmethod
     def of(cls, settings: PortalSettings) -> PortalShown:

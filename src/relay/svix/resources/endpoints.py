@@ -262,7 +262,7 @@ async def change_options(
 
 def _url_options(text: str | None, current: EndpointConfig) -> dict[str, Any]:
     """Convert a new URL. Sending back the one that was shown keeps its credentials, even if they were hidden."""
-    if text is None:
+    if text is None or (text == PULL_URL and not current.url):
         return {}
     url, basic = urls.split_url(text)
     if text == urls.join_url(current) or basic == urls.url_authorization(current):

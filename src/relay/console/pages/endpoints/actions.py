@@ -36,7 +36,7 @@ from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
-from relay.transports.registry import CHAT_TRANSPORTS
+from relay.transports.registry import DRIVERS
 from relay.ui.rendering import as_json, format_capped
 from relay.ui.snippets import endpoint_snippets
 from relay.web.auth.caller import require_scope
@@ -73,8 +73,8 @@ def etag(endpoint: Versioned[EndpointShown]) -> str:
     return f'"{endpoint.revision}"'
 
 
-def is_chat(endpoint: EndpointShown) -> bool:
-    return endpoint.transport in CHAT_TRANSPORTS
+def has_token(endpoint: EndpointShown) -> bool:
+    return DRIVERS[endpoint.transport].has_token
 
 
 async def show_pause(visit: PageVisit) -> Response:
@@ -134,7 +134,7 @@ async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) ->
 
 
 def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
-    if is_chat(endpoint):
+    if has_token(endpoint):
         yield "The new token replaces the old one, starting with the next message."
         return
     if endpoint.public_key:
@@ -167,7 +167,7 @@ async def rotate(visit: PageVisit) -> Response:
             return await show_rotate(visit, {"": _STALE_FORM})
         return await show_rotate(visit, form_errors(rejection, ("secret",)))
     endpoint = (await current_endpoint(visit)).value
-    if is_chat(endpoint):
+    if has_token(endpoint):
         return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
     until = rotated.previous_secret_expires_at
     title = f"New {'key' if rotated.public_key else 'secret'} for {endpoint.name}"
@@ -183,7 +183,7 @@ def show_secret(
         title=title,
         endpoint=endpoint,
         back=endpoint_url(endpoint.id),
-        secret=None if is_chat(endpoint) else secret,
+        secret=None if has_token(endpoint) else secret,
         snippets=endpoint_snippets(endpoint, secret),
         until=None if endpoint.signature == "github" else until,
     )
@@ -293,7 +293,7 @@ def _confirm(
         confirmation=confirmation,
         seen=seen,
         asks_secret=action == "rotate",
-        is_chat=is_chat(endpoint),
+        has_token=has_token(endpoint),
         test_result=test_result,
         examples=examples,
         errors=errors or {},

@@ -14,10 +14,20 @@ from relay.console.pages.endpoints import advanced_fields
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.delivery.headers import mask_headers
-from relay.domain.egress.masking import MASK, mask_url
+from relay.domain.egress.masking import MASK, mask_endpoint_url, mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default, is_chat_url
+from relay.services.deps import ServiceDeps
+from relay.transports.interface import TransportDriver, ValidUrl
+from relay.transports.registry import (
+    CHAT_TRANSPORTS,
+    DRIVERS,
+    describe_default,
+    option_errors,
+    transport_for_url,
+    unsupported_fields,
+)
+from relay.ui import credential_fields
 
 RETRY_NUMBERS = ("max_attempts", "base_seconds", "max_seconds", "window_seconds")
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
@@ -32,6 +42,7 @@ FIELDS = (
     "headers",
     "secret",
     *advanced_fields.FIELDS,
+    *credential_fields.FIELDS,
 )
 
 DEFAULT, CUSTOM = "", "own"
@@ -53,9 +64,13 @@ _NAME_END = re.compile(r"[\s=]")
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)
 
 
-def _select_choices(option: Option, is_new: bool) -> list[tuple[str, str]]:
-    default = [("", "Default")] if is_new or option.nullable else []
-    return default + [(value, value) for value in option.choices]
+def _select_choices(option: Option, driver: TransportDriver | None) -> list[tuple[str, str]]:
+    """Return an option's menu. `driver` is None for a new endpoint."""
+    default = [("", "Default")] if driver is None or option.nullable else []
+    supported = (
+        each for each in option.choices if driver is None or not any(option_errors(driver, {option.name: each}))
+    )
+    return default + [(value, value) for value in supported]
 
 
 def _describe_default(option: Option, inherited: Mapping[str, object]) -> str:
@@ -66,6 +81,7 @@ def _describe_default(option: Option, inherited: Mapping[str, object]) -> str:
 
 FORM_CONTEXT: Mapping[str, Any] = {
     "options": OPTIONS,
+    "url_formats": [each for each in DRIVERS.values() if not each.is_pulled],
     "describe_default": _describe_default,
     "select_choices": _select_choices,
     "retries": [
@@ -86,10 +102,11 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
-        "url": mask_url(endpoint["url"]),
+        "url": mask_endpoint_url(endpoint["url"]),
         # An input holds one line, so a description's line breaks appear as spaces.
         **{name: " ".join(format_value(endpoint[name]).split()) for name in _OPTION_NAMES},
         **advanced_fields.form_values(endpoint),
+        **credential_fields.form_values(endpoint),
         "event_types": "\n".join(endpoint["event_types"]),
         "retry": rule,
         **{name: format_value(retry.get(name)) for name in RETRY_NUMBERS},
@@ -98,16 +115,18 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     }
 
 
-def submitted_values(form: Form) -> dict[str, str]:
+def submitted_values(form: Form, deps: ServiceDeps) -> dict[str, str]:
     """Return the submitted values for redisplay, without credentials."""
     values = {name: form.text(name) for name in FIELDS} | advanced_fields.cleared_secrets(form)
     values["token_url"] = _redact_url(values["token_url"])
-    return {**values, "url": _redact_url(values["url"]), "headers": "\n".join(_without_credentials(form)), "secret": ""}
+    values |= credential_fields.cleared_secrets(values)
+    driver = DRIVERS[transport_for_url(values["url"])]
+    if driver.is_webhook or not isinstance(driver.validate_url(values["url"], deps.egress, deps.platforms), ValidUrl):
+        values["url"] = _redact_url(values["url"])
+    return {**values, "headers": "\n".join(_without_credentials(form)), "secret": ""}
 
 
 def _redact_url(url: str) -> str:
-    if is_chat_url(url):
-        return url
     redacted = mask_url(_URL_CREDENTIALS.sub(MASK, url))
     return url if redacted == url else redacted.replace(MASK, REENTER)
 
@@ -144,7 +163,7 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     if retry is not None:
         body["retry"] = retry
     advanced, advanced_errors = advanced_fields.edited_body(form, {})
-    body |= advanced
+    body |= advanced | _credentials(form, {})
     errors |= retry_errors | advanced_errors | _url_error(form)
     if not form.text("name"):
         # Names are unique, so requiring one prevents a double submission from creating two endpoints.
@@ -156,8 +175,9 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
     """Return the request body with the edited fields, and any errors by field."""
     before = form_values(endpoint)
     body: dict[str, Any] = {} if form.text("name") == before["name"] else {"name": form.text("name")}
+    hidden = unsupported_fields(DRIVERS[endpoint["transport"]])
     for option in OPTIONS:
-        if (text := form.text(option.name)) != before[option.name]:
+        if option.name not in hidden and (text := form.text(option.name)) != before[option.name]:
             body[option.name] = _parse_option(option, text)
     if (types := _types(form)) != endpoint["event_types"]:
         body["event_types"] = types
@@ -171,7 +191,11 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
         body["url"] = form.text("url")
         errors |= _url_error(form)
     advanced, advanced_errors = advanced_fields.edited_body(form, before)
-    return body | advanced, errors | retry_errors | advanced_errors
+    return body | advanced | _credentials(form, before), errors | retry_errors | advanced_errors
+
+
+def _credentials(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
+    return credential_fields.edited_body({name: form.text(name) for name in FIELDS if form.has(name)}, before)
 
 
 def _url_error(form: Form) -> dict[str, str]:

@@ -29,8 +29,10 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
-from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint_defaults
+from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint_defaults, list_transports
 from relay.services.parsing import parse_body
+from relay.transports.registry import CREDENTIALS, DRIVERS, unsupported_fields
+from relay.ui import credential_fields
 from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError
@@ -42,7 +44,9 @@ _STALE_FORM = "Nothing was saved because the endpoint changed while you were edi
 
 async def show_new(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
-    return await _form(visit, submitted_values(Form({})), {}, inherited=await get_endpoint_defaults(visit.client))
+    return await _form(
+        visit, submitted_values(Form({}), visit.client.deps), {}, inherited=await get_endpoint_defaults(visit.client)
+    )
 
 
 async def create(visit: PageVisit) -> Response:
@@ -55,7 +59,9 @@ async def create(visit: PageVisit) -> Response:
         else:
             return show_secret(visit, created, f"Endpoint {created.name} created", created.secret)
     inherited = await get_endpoint_defaults(visit.client)
-    return await _form(visit, submitted_values(visit.form), with_summary(errors), inherited=inherited)
+    return await _form(
+        visit, submitted_values(visit.form, visit.client.deps), with_summary(errors), inherited=inherited
+    )
 
 
 async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -79,15 +85,19 @@ async def change(visit: PageVisit) -> Response:
             errors = _errors_by_field(rejection)
         else:
             return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_changed")
-    return await _form(visit, submitted_values(visit.form), with_summary(errors), current.value, etag(current))
+    return await _form(
+        visit, submitted_values(visit.form, visit.client.deps), with_summary(errors), current.value, etag(current)
+    )
 
 
 def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
     if rejection.problem.code is ErrorCode.URL_REFUSED:
         # This error has no JSON Pointer to name its field.
         detail = rejection.problem.detail
+        if name := credential_fields.refused_input(detail):
+            return {name: detail}
         return {"token_url" if detail.startswith(TOKEN_URL_PREFIX) else "url": detail.removeprefix(TOKEN_URL_PREFIX)}
-    return form_errors(rejection, (*FIELDS, "tls", "oauth2"), nested=("/retry/", "/tls/", "/oauth2/"))
+    return form_errors(rejection, (*FIELDS, "tls", "oauth2", *CREDENTIALS), nested=("/retry/", "/tls/", "/oauth2/"))
 
 
 async def _form(
@@ -99,6 +109,8 @@ async def _form(
     *,
     inherited: Mapping[str, object] | None = None,
 ) -> Response:
+    driver = DRIVERS[endpoint.transport] if endpoint else None
+    transports = [driver.name] if driver else await list_transports(visit.client)
     return visit.page(
         "endpoints/form.html",
         status=422 if errors else 200,
@@ -107,6 +119,9 @@ async def _form(
         action=NEW if endpoint is None else current_endpoint_url(visit, "edit"),
         back=PATH if endpoint is None else current_endpoint_url(visit),
         seen=seen,
+        driver=driver,
+        unsupported=unsupported_fields(driver) if driver else (),
+        credentials=credential_fields.sections(transports, is_operator=Scope.OPERATOR in visit.caller.scopes),
         inherited=inherited or {},
         fields=fields,
         errors=errors,

@@ -36,6 +36,7 @@ from relay.services.endpoints.service import (
 )
 from relay.services.recoveries.service import get_manual_disabling
 from relay.services.signals.service import find_limited_backlog
+from relay.transports.registry import DRIVERS
 from relay.ui.rendering import format_capped
 from relay.ui.snippets import endpoint_snippets
 from relay.web.problems import ProblemError
@@ -90,6 +91,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         title=endpoint.name,
         endpoint=endpoint,
         url=endpoint_url(endpoint.id),
+        driver=DRIVERS[endpoint.transport],
         address=redacted_url(endpoint),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),

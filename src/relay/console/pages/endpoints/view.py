@@ -8,13 +8,14 @@ from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_url
-from relay.domain.egress.masking import mask_url
+from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.config import OPTIONS, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
-from relay.transports.registry import DRIVERS
+from relay.transports.registry import DRIVERS, unsupported_fields
+from relay.ui import credential_fields
 from relay.ui.rendering import as_json, format_capped
 from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.timeline import attempt_result
@@ -99,8 +100,7 @@ def dead_letters_url(consumer: str) -> str:
 
 def redacted_url(endpoint: EndpointShown) -> str:
     """Return the endpoint's URL without anything that may be a credential."""
-    url = endpoint.url or "none (pull)"
-    return mask_url(url) if DRIVERS[endpoint.transport].is_webhook else url
+    return mask_endpoint_url(endpoint.url) or "none (pull)"
 
 
 def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
@@ -217,19 +217,24 @@ def configuration_rows(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
     """Return the label and value of each setting, in the order of the form."""
     headers = "; ".join(f"{name}: {value}" for name, value in endpoint.headers.items())
     tls, oauth2 = endpoint.tls, endpoint.oauth2
+    unsupported = unsupported_fields(DRIVERS[endpoint.transport])
+    options = [
+        *((each.name, each.label, format_value(getattr(endpoint, each.name)) or _unset(each)) for each in OPTIONS),
+        ("retry", "Retry", describe_retry(endpoint.retry)),
+        ("success_statuses", "Success statuses", ", ".join(["2xx", *map(str, endpoint.success_statuses)])),
+        ("headers", "Headers", headers or "none"),
+        ("tls", "Private CA", "set" if tls and tls.ca else "none"),
+        ("tls", "Client certificate", "set" if tls and tls.client_certificate else "none"),
+        ("oauth2", "OAuth2", f"{oauth2.client_id} at {oauth2.token_url}" if oauth2 else "none"),
+    ]
     return [
         ("URL", redacted_url(endpoint)),
         ("Transport", endpoint.transport),
+        *credential_fields.facts(endpoint.model_dump()),
         ("Event types", ", ".join(endpoint.event_types)),
         ("Filter", json.dumps(endpoint.filter, ensure_ascii=False) if endpoint.filter else "none"),
         ("Channels", ", ".join(endpoint.channels) or "all"),
-        *((option.label, format_value(getattr(endpoint, option.name)) or _unset(option)) for option in OPTIONS),
-        ("Retry", describe_retry(endpoint.retry)),
-        ("Success statuses", ", ".join(["2xx", *map(str, endpoint.success_statuses)])),
-        ("Headers", headers or "none"),
-        ("Private CA", "set" if tls and tls.ca else "none"),
-        ("Client certificate", "set" if tls and tls.client_certificate else "none"),
-        ("OAuth2", f"{oauth2.client_id} at {oauth2.token_url}" if oauth2 else "none"),
+        *((label, value) for name, label, value in options if name not in unsupported),
         *([("OAuth2 scopes", " ".join(oauth2.scopes))] if oauth2 and oauth2.scopes else []),
         ("Metadata", "; ".join(f"{name}={value}" for name, value in endpoint.metadata.items()) or "none"),
     ]

@@ -126,6 +126,7 @@ def _parse_field(name: str, text: str) -> object:
 async def save_branding(visit: PageVisit) -> Response:
     portal: dict[str, object] = {name: visit.form.text(f"portal_{name}") or None for name in _BRANDING}
     portal["frame_ancestors"] = visit.form.text("portal_frame_ancestors").split()
+    portal["transports"] = visit.form.text("portal_transports").replace(",", " ").split()
     reference = parse_tenant_id(visit.request.path_params["id"])
     try:
         tenant = await tenants.change_tenant(visit.own_client, reference, parse_body(TenantChange, {"portal": portal}))
@@ -139,7 +140,10 @@ def _branding_values(tenant: TenantShown) -> dict[str, str]:
     if tenant.portal is None:
         return {}
     values = {f"portal_{name}": getattr(tenant.portal, name) or "" for name in _BRANDING}
-    return values | {"portal_frame_ancestors": "\n".join(tenant.portal.frame_ancestors)}
+    return values | {
+        "portal_frame_ancestors": "\n".join(tenant.portal.frame_ancestors),
+        "portal_transports": ", ".join(tenant.portal.transports),
+    }
 
 
 async def create_tenant(visit: PageVisit) -> Response:

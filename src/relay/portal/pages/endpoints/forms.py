@@ -20,8 +20,10 @@ from relay.portal.wording import form_errors
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.filters import try_filter
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
-from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint
+from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint, list_transports
 from relay.services.parsing import invalid_field, parse_body
+from relay.transports.registry import DRIVERS, transport_for_url
+from relay.ui import credential_fields
 from relay.web.problems import ErrorCode, ProblemError
 
 _EMPTY = dict.fromkeys(("url", "description", "event_types", "filter", "headers"), "")
@@ -46,7 +48,9 @@ async def add(visit: Visit) -> Response:
         if rejection.problem.code is ErrorCode.LIMIT_REACHED:
             message = f"You have reached your endpoint limit of {rejection.problem.extra['limit']}. Delete one first."
             return await _form(visit, None, {"": message})
-        return await _form(visit, None, form_errors(rejection))
+        return await _form(visit, None, _errors(visit, rejection))
+    if not DRIVERS[created.value.transport].is_webhook:
+        return visit.redirect(f"/endpoints/{created.value.id}", "destination_added")
     return visit.redirect(f"/endpoints/{created.value.id}", "added_with_key" if created.value.public_key else "added")
 
 
@@ -63,7 +67,7 @@ async def save(visit: Visit) -> Response:
         change = parse_body(EndpointChange, _changes(visit.form, _values(endpoint)))
         await change_endpoint(visit.client, endpoint_id, change)
     except ProblemError as rejection:
-        return await _form(visit, endpoint, form_errors(rejection))
+        return await _form(visit, endpoint, _errors(visit, rejection))
     return visit.redirect(f"/endpoints/{endpoint.id}", "saved")
 
 
@@ -73,14 +77,27 @@ async def _form(
     errors: Mapping[str, str] | None = None,
     preview: FilterTested | None = None,
 ) -> Response:
+    transports = [
+        each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
+    ]
     return visit.render(
         "endpoints/form.html",
         errors,
         endpoint=endpoint,
-        values={**(_EMPTY if endpoint is None else _values(endpoint)), **visit.form},
+        values={
+            **(_EMPTY if endpoint is None else _values(endpoint)),
+            **visit.form,
+            **credential_fields.cleared_secrets(visit.form),
+        },
+        drivers=[DRIVERS[each] for each in transports],
+        credentials=credential_fields.sections(transports, is_operator=False),
         catalog=(await summarize(await current_event_types(visit))).items(),
         preview=preview,
     )
+
+
+def _errors(visit: Visit, rejection: ProblemError) -> dict[str, str]:
+    return form_errors(rejection, DRIVERS[transport_for_url(visit.form.get("url", ""))])
 
 
 def _values(endpoint: EndpointShown) -> dict[str, str]:
@@ -91,6 +108,7 @@ def _values(endpoint: EndpointShown) -> dict[str, str]:
         "event_types": "" if endpoint.event_types == ["*"] else "\n".join(endpoint.event_types),
         "filter": filter_text(endpoint),
         "headers": "\n".join(f"{name}: {value}" for name, value in endpoint.headers.items()),
+        **credential_fields.form_values(endpoint.model_dump()),
     }
 
 
@@ -103,7 +121,8 @@ def _changes(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, An
         "filter": _parse_filter(form.get("filter", "")),
         "headers": _parse_headers(form.get("headers", "")),
     }
-    return {name: value for name, value in body.items() if form.get(name, before[name]) != before[name]}
+    edited = {name: value for name, value in body.items() if form.get(name, before[name]) != before[name]}
+    return edited | credential_fields.edited_body(form, before)
 
 
 def _parse_filter(text: str) -> object:

@@ -23,6 +23,8 @@ from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
 from relay.services.replays.service import list_replays
+from relay.transports.registry import DRIVERS
+from relay.ui import credential_fields
 from relay.ui.snippets import endpoint_snippets
 
 _RECENT = 10
@@ -63,6 +65,8 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),
         secret=secret,
+        driver=DRIVERS[endpoint.transport],
+        credentials=credential_fields.facts(endpoint.model_dump()),
         snippets=endpoint_snippets(endpoint),
     )
 
