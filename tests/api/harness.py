@@ -90,6 +90,10 @@ URL = "https://example.com/hook"
 Headers = Iterable[tuple[str, str]]
 
 
+async def _no_request(request):
+    raise AssertionError(f"the API sent a request to {request.display_url}")
+
+
 def new_id() -> UUID:
     """Return a UUIDv7 for the current time."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
@@ -316,6 +320,7 @@ class Harness:
                 emit=recorder,
                 egress=EgressPolicy(),
                 platforms=Platforms(),
+                send_request=_no_request,
                 limits=EndpointLimits(in_flight=32, max_in_flight=256, max_timeout_seconds=55.0, retry=DEFAULT),
                 secret_overlap_seconds=3600.0,
                 ready_late_seconds=READY_LATE_SECONDS,

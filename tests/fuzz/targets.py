@@ -14,6 +14,7 @@ from relay.cli.config_file import openapi, yaml_text
 from relay.domain.delivery import retry_after
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
 from relay.domain.delivery.oauth2 import TokenError, parse_token_response
+from relay.domain.delivery.request import SendResult
 from relay.domain.egress.masking import mask_url
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
@@ -25,6 +26,8 @@ from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudeven
 from relay.net.request import header_lines
 from relay.settings import parsers
 from relay.settings.conninfo import parse_conninfo
+from relay.transports.aws.resources import InvalidResource, parse_resource
+from relay.transports.aws.responses import read_response
 from relay.transports.http.redirects import mask_location
 from relay.web.problems import ProblemError
 
@@ -142,6 +145,19 @@ def connection_string(data):
             parse_broker_url(text)
 
 
+def aws_url(data):
+    for scheme in ("sqs", "s3"):
+        try:
+            resource = parse_resource(scheme, _text(data))
+        except InvalidResource:
+            continue
+        assert parse_resource(scheme, resource.url) == resource
+
+
+def aws_response(data):
+    assert read_response(SendResult(400, snippet=data)).confirm("MessageId").error_class is not None
+
+
 def _is_valid(setting_type, text):
     try:
         setting_type.parse(text)
@@ -180,4 +196,6 @@ SEEDS = {
         b"postgresql://a:b%40@one:5432,[::1]:5433/db?sslmode=require&host=a,b&port=1,2",
         b"rediss+sentinel://a:b@one:26379,two:26379/primary/0?socket_timeout=30",
     ],
+    aws_url: [b"arn:aws:sqs:eu-west-1:123456789012:a.fifo", b"s3://abc/a%20b/c?region=eu-west-1"],
+    aws_response: [b'{"Entries": [{"ErrorCode": "a"}]}', b"<Error><Code>a</Code><Message>&#39;</Message></Error>"],
 }

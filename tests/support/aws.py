@@ -22,6 +22,7 @@ from tests.support.installation import LOOPBACK, WaitTimeout, free_port
 
 REGION = "eu-west-1"
 ACCOUNT = "123456789012"
+PRINCIPAL = f"arn:aws:iam::{ACCOUNT}:user/relay"
 READY_SECONDS = 120
 ALLOW_ALL = json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]})
 
@@ -140,6 +141,15 @@ class AwsAccount:
             return Stored(found["Body"].read(), attributes, found | {"Key": key})
 
         return lambda: [get(each["Key"]) for each in s3.list_objects_v2(Bucket=name).get("Contents", [])]
+
+
+def role_credentials(token):
+    """Return the body of an `AssumeRole` response, for a stub."""
+    return (
+        "<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ASIAROLE</AccessKeyId>"
+        f"<SecretAccessKey>role-secret</SecretAccessKey><SessionToken>{token}</SessionToken>"
+        "</Credentials></AssumeRoleResult></AssumeRoleResponse>"
+    ).encode()
 
 
 def _queue_arn(name):

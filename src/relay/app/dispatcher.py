@@ -21,7 +21,7 @@ from relay.app.installation import Installation, check_quorum, check_ready, find
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.dispatcher_http import dispatcher_http
-from relay.app.wiring.egress import chat_platforms, egress_policy
+from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
 from relay.app.wiring.notifier import notifier_loop
@@ -188,7 +188,7 @@ def _dispatcher(
         prepare,
         user_agent=f"Relay/{__version__}",
         timeout_seconds=settings.total_timeout_secs,
-        platforms=chat_platforms(settings),
+        platforms=platform_settings(settings),
         traces=settings.otlp_endpoint is not None,
     )
     process = ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))

@@ -34,7 +34,7 @@ from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.early_health import with_early_health
-from relay.app.wiring.egress import chat_platforms, egress_policy
+from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.key_usage import record_key_usage
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
@@ -42,6 +42,7 @@ from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
+from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
 from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
@@ -317,7 +318,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         runtime=gateway.runtime,
         emit=parts.emit,
         egress=egress_policy(settings),
-        platforms=chat_platforms(settings),
+        platforms=platform_settings(settings),
+        send_request=partial(_send_request, settings, gateway.runtime),
         limits=EndpointLimits(
             in_flight=settings.endpoint_concurrency,
             max_in_flight=settings.global_concurrency // 2,
@@ -332,6 +334,12 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         is_leaving=work.leaving.is_set,
         is_draining=work.stop.is_set,
     )
+
+
+async def _send_request(settings: Settings, runtime: Runtime, request: OutboundRequest) -> SendResult:
+    from relay.app.wiring.sender import send_once  # noqa: PLC0415 - most gateways never need libcurl
+
+    return await send_once(settings, runtime, request)
 
 
 def _load_apis(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:

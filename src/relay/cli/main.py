@@ -41,6 +41,7 @@ COMMANDS = {
     "listen": _CommandEntry("listen", "Forward new events to a receiver on this machine."),
     "top": _CommandEntry("top", "Show a live overview of health and throughput."),
     "endpoints": _CommandEntry("endpoints", "Manage endpoints."),
+    "aws-identity": _CommandEntry("aws_identity", "Show the trust policy for an IAM role."),
     "keys": _CommandEntry("keys", "Manage API keys and re-encrypt stored secrets."),
     "sources": _CommandEntry("sources", "Manage the sources that send events."),
     "tenants": _CommandEntry("tenants", "Manage tenants."),

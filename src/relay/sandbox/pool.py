@@ -45,7 +45,7 @@ OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for sc
 _LIMIT_SIGNALS = frozenset({worker.LIMIT_SIGNAL, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS})
 """Signals that mean a request exhausted the worker's CPU time, stack or memory."""
 
-_PRIVATE_VARIABLES = ("RELAY_", "PG", "DATABASE_URL")
+_PRIVATE_VARIABLES = ("RELAY_", "PG", "DATABASE_URL", "AWS_")
 
 logger = logging.getLogger(__name__)
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from functools import cached_property
 from uuid import UUID
 
 from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.runtime import Runtime
@@ -118,6 +119,7 @@ class ServiceDeps:
     emit: Listener
     egress: EgressPolicy
     platforms: Platforms
+    send_request: Callable[[OutboundRequest], Awaitable[SendResult]]
     limits: EndpointLimits
     secret_overlap_seconds: float
     ready_late_seconds: float

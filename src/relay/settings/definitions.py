@@ -379,6 +379,18 @@ class Settings:
         "https://hooks.slack.com",
         "Base URL of Slack's incoming webhooks. It must pass the same SSRF checks as endpoint URLs.",
     )
+    aws_principal: str | None = optional(
+        parsers.IAM_PRINCIPAL,
+        "AWS endpoints need access keys",
+        "The IAM role or user that gateways and dispatchers run as. Setting it lets Relay use the machine's AWS "
+        "credentials to assume tenants' roles. It needs the `aws` extra.",
+    )
+    aws_url: str | None = optional(
+        parsers.ORIGIN,
+        "AWS's regional hosts",
+        "A server that replaces every AWS service, such as a simulator. It must pass the same SSRF checks as endpoint "
+        "URLs.",
+    )
 
     log_format: LogFormat | None = optional(
         parsers.choice(LogFormat),

@@ -211,6 +211,15 @@ def _path(text: str) -> Path:
 
 PATH: SettingType[Path] = SettingType("a path", _path)
 
+
+def _iam_principal(text: str) -> str:
+    if not re.fullmatch(r"arn:aws[a-z-]*:iam::[0-9]{12}:(role|user)/[!-~]+", text):
+        raise ValueError
+    return text
+
+
+IAM_PRINCIPAL: SettingType[str] = SettingType("an ARN such as arn:aws:iam::123456789012:role/relay", _iam_principal)
+
 TENANT: SettingType[str] = SettingType(
     "a tenant ID, a customer's uid, or *", lambda text: text if text == ALL_TENANTS else check_reference(text)
 )

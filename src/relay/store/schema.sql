@@ -255,6 +255,43 @@ CREATE TABLE public.old_days (
     compacted_bytes bigint
 );
 
+CREATE TABLE public.tenants (
+    id text NOT NULL,
+    name text NOT NULL,
+    partition smallint NOT NULL,
+    strict_schemas boolean DEFAULT false NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    removed_at timestamp with time zone,
+    kind text DEFAULT 'standard'::text NOT NULL,
+    parent text,
+    uid text,
+    metadata jsonb DEFAULT '{}'::jsonb NOT NULL,
+    endpoint_defaults jsonb,
+    unrouted text DEFAULT 'dead_letter'::text NOT NULL,
+    events_per_second double precision,
+    max_endpoints integer,
+    operational_events boolean DEFAULT false NOT NULL,
+    portal jsonb,
+    svix_id text,
+    throttle_rate integer,
+    updated_at timestamp with time zone,
+    restrict_customer_keys boolean DEFAULT false NOT NULL,
+    notification_emails text[] DEFAULT '{}'::text[] NOT NULL,
+    notify_after_seconds integer,
+    payload_retention_seconds integer,
+    svix_payload_retention boolean DEFAULT false NOT NULL,
+    svix_import jsonb,
+    external_id_seed uuid DEFAULT gen_random_uuid() NOT NULL,
+    CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
+    CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
+    CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
+    CONSTRAINT tenants_max_endpoints_check CHECK ((max_endpoints >= 0)),
+    CONSTRAINT tenants_name_check CHECK ((name <> ''::text)),
+    CONSTRAINT tenants_parent_check CHECK (((kind = 'customer'::text) = (parent IS NOT NULL))),
+    CONSTRAINT tenants_partition_check CHECK (((partition >= 0) AND (partition <= 15))),
+    CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
+);
+
 CREATE TABLE public.disabled_periods (
     endpoint_id uuid NOT NULL,
     disabled_at timestamp with time zone NOT NULL,
@@ -1114,42 +1151,6 @@ CREATE TABLE public.subject_key (
 
 CREATE TABLE public.success_expiry (
     reached uuid NOT NULL
-);
-
-CREATE TABLE public.tenants (
-    id text NOT NULL,
-    name text NOT NULL,
-    partition smallint NOT NULL,
-    strict_schemas boolean DEFAULT false NOT NULL,
-    created_at timestamp with time zone DEFAULT now() NOT NULL,
-    removed_at timestamp with time zone,
-    kind text DEFAULT 'standard'::text NOT NULL,
-    parent text,
-    uid text,
-    metadata jsonb DEFAULT '{}'::jsonb NOT NULL,
-    endpoint_defaults jsonb,
-    unrouted text DEFAULT 'dead_letter'::text NOT NULL,
-    events_per_second double precision,
-    max_endpoints integer,
-    operational_events boolean DEFAULT false NOT NULL,
-    portal jsonb,
-    svix_id text,
-    throttle_rate integer,
-    updated_at timestamp with time zone,
-    restrict_customer_keys boolean DEFAULT false NOT NULL,
-    notification_emails text[] DEFAULT '{}'::text[] NOT NULL,
-    notify_after_seconds integer,
-    payload_retention_seconds integer,
-    svix_payload_retention boolean DEFAULT false NOT NULL,
-    svix_import jsonb,
-    CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
-    CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
-    CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
-    CONSTRAINT tenants_max_endpoints_check CHECK ((max_endpoints >= 0)),
-    CONSTRAINT tenants_name_check CHECK ((name <> ''::text)),
-    CONSTRAINT tenants_parent_check CHECK (((kind = 'customer'::text) = (parent IS NOT NULL))),
-    CONSTRAINT tenants_partition_check CHECK (((partition >= 0) AND (partition <= 15))),
-    CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
 CREATE TABLE public.unannounced_schema (

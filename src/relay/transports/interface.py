@@ -26,11 +26,13 @@ Outgoing = OutboundRequest | Message
 
 @dataclass(frozen=True, slots=True)
 class Platforms:
-    """The base URLs of the chat platforms' APIs, without a trailing slash. Each field is named after its transport."""
+    """The operator's settings for other companies' services. A chat's field is the base URL of its API."""
 
     telegram: str = "https://api.telegram.org"
     discord: str = "https://discord.com/api"
     slack: str = "https://hooks.slack.com"
+    aws_url: str | None = None
+    aws_principal: str | None = None
 
 
 class ValidUrl(NamedTuple):

@@ -11,7 +11,7 @@ from uuid import UUID
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.dispatcher import send_limits
 from relay.app.installation import one_line
-from relay.app.wiring.egress import chat_platforms, egress_policy
+from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.sender import log_sender_bug
 from relay.domain import ids
 from relay.domain.egress.policy import check_url
@@ -104,7 +104,7 @@ def _has_default_egress(settings: Settings) -> bool:
 
 def _rejected_by_policy(endpoints: tuple[EndpointAddress, ...], settings: Settings) -> tuple[EndpointAddress, ...]:
     """Return the endpoints whose URLs the egress policy rejects before DNS resolution."""
-    policy, platforms = egress_policy(settings), chat_platforms(settings)
+    policy, platforms = egress_policy(settings), platform_settings(settings)
     return tuple(
         each
         for each in endpoints
@@ -152,7 +152,7 @@ async def _probe_all(
     except (CaBundleNotFound, CannotRun):
         return ()  # The `authorities` check reports this.
     try:
-        platforms = chat_platforms(settings)
+        platforms = platform_settings(settings)
         return tuple(
             await asyncio.gather(
                 *(_probe_endpoint(probe, each, _request_url(each, platforms), tls.get(each.id)) for each in endpoints)

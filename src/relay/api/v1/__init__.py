@@ -1,6 +1,7 @@
 """The routes under `/v1`."""
 
 from relay.api.v1 import (
+    aws,
     config,
     credentials,
     endpoints,
@@ -17,6 +18,7 @@ from relay.api.v1 import (
 
 ROUTERS = (
     endpoints.router,
+    aws.router,
     pull.router,
     replays.router,
     recoveries.router,

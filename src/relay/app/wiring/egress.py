@@ -1,4 +1,4 @@
-"""Build the egress policy and the chat platforms' URLs from the settings.
+"""Build the egress policy and the platforms' URLs from the settings.
 
 The gateway validates URLs when an endpoint is saved, and the dispatcher validates URLs and addresses before each send.
 Both use this module, so the same settings give the same results.
@@ -27,8 +27,14 @@ def egress_policy(settings: Settings) -> EgressPolicy:
     )
 
 
-def chat_platforms(settings: Settings) -> Platforms:
-    return Platforms(telegram=settings.telegram_url, discord=settings.discord_url, slack=settings.slack_url)
+def platform_settings(settings: Settings) -> Platforms:
+    return Platforms(
+        telegram=settings.telegram_url,
+        discord=settings.discord_url,
+        slack=settings.slack_url,
+        aws_url=settings.aws_url,
+        aws_principal=settings.aws_principal,
+    )
 
 
 def _own_addresses(*binds: BindAddress) -> Iterator[Address]:

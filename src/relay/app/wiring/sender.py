@@ -1,10 +1,14 @@
-"""Build the HTTP sender's proxy and private CAs from the settings, and log its bugs."""
+"""Configure the HTTP sender from the settings, and log its bugs."""
 
 from __future__ import annotations
 
+import asyncio
 import logging
 
-from relay.net import ca_bundle
+from relay.app.wiring.egress import egress_policy
+from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.runtime import Runtime
+from relay.net import HttpSender, SendLimits, ca_bundle
 from relay.net.proxy import ProxyAddress
 from relay.process.errors import CannotRun
 from relay.settings import Settings
@@ -28,6 +32,25 @@ def private_cas(settings: Settings) -> str:
         raise CannotRun(
             f"RELAY_CA_FILE ({settings.ca_file}) {error}. Set it to a file with CA certificates in PEM format."
         ) from error
+
+
+async def send_once(settings: Settings, runtime: Runtime, request: OutboundRequest) -> SendResult:
+    """Send one request from a process that has no sender, with the same egress policy and proxy as a delivery."""
+    finished: asyncio.Queue[list[tuple[None, SendResult]]] = asyncio.Queue()
+    sender: HttpSender[None] = HttpSender(
+        policy=egress_policy(settings),
+        limits=SendLimits(private_cas=private_cas(settings), proxy=egress_proxy(settings)),
+        clock=runtime.monotonic,
+        on_results=finished.put_nowait,
+        on_error=log_sender_bug,
+    )
+    await sender.start()
+    try:
+        sender.submit([(None, request)])
+        [(_, result)] = await finished.get()
+        return result
+    finally:
+        await sender.close(0)
 
 
 def log_sender_bug(detail: str, bug: BaseException) -> None:

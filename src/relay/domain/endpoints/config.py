@@ -168,6 +168,8 @@ class Destination:
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None
+    # The tenant's identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
+    external_id: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,8 +6,10 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from relay.domain.endpoints.config import EndpointConfig
 from relay.services.context import Context
+from relay.services.endpoints.aws import verify_identity
+from relay.transports.aws.credentials import AWS
 
-_VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] = {}
+_VERIFIERS: Mapping[str, Callable[[Context, EndpointConfig], Awaitable[None]]] = {AWS.name: verify_identity}
 """The check for each credential that has one. It runs outside any transaction, and raises `ProblemError`."""
 
 

@@ -149,6 +149,14 @@ class TenantStore:
             row = await connection.fetchrow(statements.text("get_tenant"), reference, organization)
         return None if row is None else _tenant(row)
 
+    async def external_id(self, tenant: str) -> str:
+        """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""
+        async with self._database.connection() as connection:
+            found: str | None = await connection.fetchval(statements.text("get_external_id"), tenant)
+        if found is None:
+            raise NoSuchTenant
+        return found
+
     async def page(
         self, only: str | None, *, kind: TenantKind | None = None, search: str | None = None, after: str, limit: int
     ) -> list[TenantRow]:

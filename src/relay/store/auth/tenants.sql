@@ -58,6 +58,11 @@ union all
 select t.* from tenants t where t.parent = $2 and t.svix_id = $1 and t.removed_at is null
 limit 1;
 
+-- name: get_external_id
+-- parameters: tenant
+-- index: tenants_pkey
+select external_id(t) from tenants t where t.id = $1 and t.removed_at is null;
+
 -- name: get_tenant_for_update
 -- parameters: tenant
 -- index: tenants_pkey

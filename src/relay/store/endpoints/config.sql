@@ -213,7 +213,8 @@ returning e.id, e.tenant, e.name;
 -- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
 -- may no longer exist.
 select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext,
-       (select t.parent from tenants t where t.id = e.tenant) as organization
+       (select t.parent from tenants t where t.id = e.tenant) as organization,
+       (select external_id(t) from tenants t where t.id = e.tenant and e.credentials <> '{}') as external_id
 from endpoints e
 join secrets s on s.id = e.secret_id
 left join secrets p on p.id = e.previous_secret_id and e.previous_secret_expires_at > now()

@@ -110,6 +110,7 @@ class Destinations:
             organization=row["organization"] and sys.intern(row["organization"]),
             public_only=config.public_only,
             svix_id=config.svix_id,
+            external_id=row["external_id"],
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
         )
 

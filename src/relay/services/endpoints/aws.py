@@ -1,0 +1,88 @@
+"""Tell a tenant how to trust Relay's AWS identity, and verify its IAM role before an endpoint is saved."""
+
+from __future__ import annotations
+
+from importlib.util import find_spec
+from typing import Any
+
+from pydantic import Field
+
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.endpoints.config import EndpointConfig
+from relay.services.context import Context, query
+from relay.services.response_model import ResponseModel
+from relay.transports.aws.connector.client import Attempt
+from relay.transports.aws.connector.keys import Role
+from relay.transports.aws.credentials import AWS
+from relay.transports.aws.resources import parse_resource
+from relay.transports.aws.route import Route
+from relay.transports.connector import SendFailed
+from relay.web.problems import FieldError, ProblemError, invalid, pointer
+
+VERIFICATION_SECONDS = 15.0
+
+_USE_TRUST_POLICY = "Give the role the trust policy that Relay shows you (GET /v1/aws-identity)."
+
+
+class AwsIdentity(ResponseModel):
+    """The values that an IAM role needs in order to trust Relay for one tenant."""
+
+    principal: str | None = Field(
+        description="The ARN that Relay runs as, or null if this installation does not support roles.",
+        examples=["arn:aws:iam::123456789012:role/relay"],
+    )
+    external_id: str = Field(
+        description="The tenant's external ID. Relay generates it, and it never changes.",
+        examples=["3f1c9a7be2d04c58a6b1f0e49d27c835"],
+    )
+    trust_policy: dict[str, Any] | None = Field(
+        description="The role's trust policy, or null if `principal` is null.", examples=[None]
+    )
+
+
+@query(portal=True)
+async def get_aws_identity(ctx: Context) -> AwsIdentity:
+    principal, external_id = ctx.deps.platforms.aws_principal, await ctx.deps.tenants.external_id(ctx.tenant)
+    statement = {
+        "Effect": "Allow",
+        "Principal": {"AWS": principal},
+        "Action": "sts:AssumeRole",
+        "Condition": {"StringEquals": {"sts:ExternalId": external_id}},
+    }
+    policy = {"Version": "2012-10-17", "Statement": [statement]} if principal else None
+    return AwsIdentity(principal=principal, external_id=external_id, trust_policy=policy)
+
+
+async def verify_identity(ctx: Context, config: EndpointConfig) -> None:
+    """Reject credentials that depend on Relay's identity and would not work, or that any tenant could use."""
+    credentials = AWS.read(config.credentials)
+    if credentials is None or credentials.access_key is not None:
+        return
+    field = "role_arn" if credentials.role_arn else "use_relay_identity"
+    if ctx.deps.platforms.aws_principal is None:
+        raise _invalid(field, "Relay has no AWS identity. Use an access key, or have RELAY_AWS_PRINCIPAL set.")
+    if find_spec("botocore") is None:
+        raise _invalid(field, "This needs an extra. Ask the operator to run: pip install 'relay-webhooks[aws]'")
+    if credentials.role_arn:
+        resource, external_id = parse_resource(config.transport, config.url), await ctx.tenants.external_id(ctx.tenant)
+        route = Route(resource, credentials, ctx.deps.platforms, ctx.tenant, external_id)
+        await _verify_role(ctx, Role(route, credentials.role_arn))
+
+
+async def _verify_role(ctx: Context, role: Role) -> None:
+    runtime = ctx.deps.runtime
+    deadline = runtime.monotonic() + VERIFICATION_SECONDS
+    attempt = Attempt(ctx.deps.send_request, runtime.monotonic, deadline, int(runtime.now().timestamp()))
+    try:
+        await role.assume(attempt)
+        is_protected = await role.requires_external_id(attempt)
+    except SendFailed as failure:
+        remedy = _USE_TRUST_POLICY if failure.result.error_class is ErrorClass.MISCONFIGURED else "Try again later."
+        raise _invalid("role_arn", f"Verification failed: {str(failure).rstrip('.')}. {remedy}") from None
+    if not is_protected:
+        detail = f"The role works without your external ID, so other tenants could use it. {_USE_TRUST_POLICY}"
+        raise _invalid("role_arn", detail)
+
+
+def _invalid(field: str, detail: str) -> ProblemError:
+    return invalid([FieldError(pointer(AWS.name, field), detail)])

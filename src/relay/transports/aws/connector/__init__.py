@@ -1,0 +1,1 @@
+"""The parts of the AWS transports that do I/O."""

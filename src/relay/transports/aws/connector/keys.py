@@ -1,0 +1,113 @@
+"""Get the access key that an endpoint signs with: its own, Relay's, or a role's. None is a fallback for another."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from functools import partial
+from math import inf
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery import results
+from relay.transports.aws import calls
+from relay.transports.aws.connector import identity
+from relay.transports.aws.connector.client import Attempt, Client, KeySource
+from relay.transports.aws.connector.shared_step import SharedStep
+from relay.transports.aws.responses import Response
+from relay.transports.aws.route import Route
+from relay.transports.aws.sigv4 import AccessKey
+from relay.transports.connector import SendFailed
+
+ROLE_KEY_SECONDS = calls.ROLE_SESSION_SECONDS - 300
+
+OWN_KEY_SECONDS = 60
+"""botocore replaces temporary credentials at least ten minutes before they expire."""
+
+
+class StaticKey:
+    """A key that never changes."""
+
+    def __init__(self, key: AccessKey) -> None:
+        self._key = key
+
+    async def get(self, _attempt: Attempt, /) -> AccessKey:
+        return self._key
+
+    def discard(self, _expired: AccessKey, /) -> None:
+        """Do nothing, because only the user can replace the key."""
+
+
+class CachedKey:
+    """A key that is fetched again after `seconds`."""
+
+    def __init__(self, fetch: Callable[[Attempt], Awaitable[AccessKey]], seconds: float) -> None:
+        self._fetch = fetch
+        self._seconds = seconds
+        self._key: AccessKey | None = None
+        self._renew_at = -inf
+        self._renewal = SharedStep(self._renew)
+
+    async def get(self, attempt: Attempt, /) -> AccessKey:
+        if attempt.clock() >= self._renew_at:
+            await self._renewal.run(attempt)
+        assert self._key is not None
+        return self._key
+
+    def discard(self, expired: AccessKey, /) -> None:
+        if expired is self._key:
+            self._renew_at = -inf
+
+    async def _renew(self, attempt: Attempt) -> None:
+        if (now := attempt.clock()) >= self._renew_at:
+            self._key = await self._fetch(attempt)
+            self._renew_at = now + self._seconds
+
+
+class Role:
+    """A tenant's IAM role, which Relay assumes with its own identity. The methods raise `SendFailed`."""
+
+    def __init__(self, route: Route, arn: str) -> None:
+        assert route.external_id, "a role must never be used without the tenant's external ID"
+        self._arn = arn
+        self._route = route
+        self._sts = Client(route.sts_server, _own_keys(route))
+
+    async def assume(self, attempt: Attempt) -> AccessKey:
+        response = await self._call(self._route.external_id, attempt)
+        key_id, secret, token = map(response.fields.get, ("AccessKeyId", "SecretAccessKey", "SessionToken"))
+        if not (response.is_complete_success and key_id and secret and token):
+            raise SendFailed(response.failure("assume the role"))
+        return AccessKey(key_id, Secret(secret), Secret(token))
+
+    async def requires_external_id(self, attempt: Attempt) -> bool:
+        """Return whether the role denies both a missing external ID and another tenant's."""
+        for external_id in (None, "0" * 32):
+            response = await self._call(external_id, attempt)
+            if response.is_complete_success:
+                return False
+            if response.code != "AccessDenied":
+                raise SendFailed(response.failure("check the role's trust policy"))
+        return True
+
+    async def _call(self, external_id: str | None, attempt: Attempt) -> Response:
+        call = calls.assume_role(self._arn, tenant=self._route.tenant, external_id=external_id)
+        return await self._sts.call(call, attempt)
+
+
+def key_source(route: Route) -> KeySource:
+    credentials = route.credentials
+    if credentials.access_key is not None:
+        return StaticKey(credentials.access_key)
+    if credentials.role_arn is not None:
+        return CachedKey(Role(route, credentials.role_arn).assume, ROLE_KEY_SECONDS)
+    assert credentials.use_relay_identity
+    return _own_keys(route)
+
+
+def _own_keys(route: Route) -> KeySource:
+    return CachedKey(partial(_load_own_key, route), OWN_KEY_SECONDS)
+
+
+async def _load_own_key(route: Route, attempt: Attempt) -> AccessKey:
+    if route.platforms.aws_principal is None:
+        raise SendFailed(results.misconfigured("Relay has no AWS identity; the operator must set RELAY_AWS_PRINCIPAL"))
+    return await identity.load_key(timeout=attempt.remaining_seconds)

@@ -1,0 +1,150 @@
+"""Parse the URLs and ARNs of AWS resources.
+
+Regions, accounts and buckets become parts of hostnames, so each must match a strict pattern. Error messages never
+repeat the input, which may contain a credential.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+from urllib.parse import quote, unquote
+
+MAX_PREFIX_BYTES = 900
+"""An S3 key has at most 1,024 bytes, including the date and the delivery ID."""
+
+
+class _Naming(NamedTuple):
+    service: str
+    noun: str
+    name_pattern: str
+    arn_prefix: str = ""
+
+
+_BY_SCHEME = {
+    "sqs": _Naming("sqs", "queue", r"[\w-]{1,80}|[\w-]{1,75}\.fifo"),
+    "sns": _Naming("sns", "topic", r"[\w-]{1,256}|[\w-]{1,251}\.fifo"),
+    "eventbridge": _Naming("events", "bus", r"[\w.-]{1,256}", "event-bus/"),
+    "kinesis": _Naming("kinesis", "stream", r"[\w.-]{1,128}", "stream/"),
+    # Directory buckets, whose names end in --x-s3, have a different API.
+    "s3": _Naming("s3", "bucket", r"(?!.*\.\.|.*--x-s3$)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]"),
+}
+
+_PARTITIONS = {"cn-": "aws-cn", "us-gov-": "aws-us-gov", "eusc-": "aws-eusc"}
+_DOMAINS = {"aws-cn": "amazonaws.com.cn", "aws-eusc": "amazonaws.eu"}
+
+_REGION = re.compile(r"(?:[a-z]{2}|us-gov|eusc-[a-z]{2})-[a-z]{1,16}-[0-9]{1,3}")
+_ACCOUNT = re.compile(r"[0-9]{12}")
+_ARN = re.compile(r"arn:aws[a-z-]*:([a-z0-9]+):([^:]*):([^:]*):(.+)")
+_QUEUE_URL = re.compile(r"https://sqs\.([a-z0-9-]+)\.amazonaws\.(?:com|com\.cn|eu)/(.+)")
+_BUCKET_URL = re.compile(r"([^/?#]*)/?([^?#]*)\?region=([^&#]*)")
+
+
+class InvalidResource(ValueError):
+    """The text does not name an AWS resource. The message is for the user."""
+
+
+class Resource(NamedTuple):
+    """A queue, topic, bus, stream or bucket. Only a bucket has a `prefix`, which is percent-encoded, and no account."""
+
+    scheme: str
+    region: str
+    account: str
+    name: str
+    prefix: str = ""
+
+    @property
+    def service(self) -> str:
+        """The service's name in hostnames, ARNs and signatures."""
+        return _BY_SCHEME[self.scheme].service
+
+    @property
+    def subdomain(self) -> str:
+        """The part of the hostname before the region."""
+        if self.service == "kinesis":
+            return f"{self.account}.data-kinesis"
+        # The wildcard certificate of S3 does not cover a name with a dot.
+        if self.service == "s3" and "." not in self.name:
+            return f"{self.name}.s3"
+        return self.service
+
+    @property
+    def url(self) -> str:
+        if self.account:
+            return f"{self.scheme}://{self.region}/{self.account}/{self.name}"
+        return f"{self.scheme}://{self.name}/{self.prefix}?region={self.region}"
+
+    @property
+    def arn(self) -> str:
+        location = f"{self.region}:{self.account}" if self.account else ":"
+        return (
+            f"arn:{_partition(self.region)}:{self.service}:{location}:{_BY_SCHEME[self.scheme].arn_prefix}{self.name}"
+        )
+
+    @property
+    def is_fifo(self) -> bool:
+        return self.name.endswith(".fifo")
+
+
+def regional_origin(subdomain: str, region: str) -> str:
+    return f"https://{subdomain}.{region}.{_DOMAINS.get(_partition(region), 'amazonaws.com')}"
+
+
+def _partition(region: str) -> str:
+    return next((name for prefix, name in _PARTITIONS.items() if region.startswith(prefix)), "aws")
+
+
+def url_format(scheme: str) -> str:
+    if scheme == "s3":
+        return "s3://BUCKET/PREFIX?region=REGION"
+    return f"{scheme}://REGION/ACCOUNT/{_BY_SCHEME[scheme].noun.upper()}"
+
+
+def normalize(text: str) -> str:
+    """Rewrite an ARN or an SQS queue URL as a Relay URL, without validating it. Return other text unchanged."""
+    if queue := _QUEUE_URL.fullmatch(text):
+        return f"sqs://{queue[1]}/{queue[2]}"
+    if arn := _ARN.fullmatch(text):
+        service, region, account, name = arn.groups()
+        for scheme, naming in _BY_SCHEME.items():
+            if naming.service == service:
+                return f"{scheme}://" + "/".join(filter(None, (region, account, name.removeprefix(naming.arn_prefix))))
+    return text
+
+
+def parse_resource(scheme: str, text: str) -> Resource:
+    """Parse a Relay URL, an ARN or an SQS queue URL. Raises `InvalidResource`."""
+    naming = _BY_SCHEME[scheme]
+    given_scheme, _, rest = normalize(text).partition("://")
+    if "@" in rest.partition("/")[0]:
+        raise InvalidResource("the URL must not contain credentials; put them in `aws`")
+    resource = _split(scheme, rest) if given_scheme.lower() == scheme else None
+    if resource is None:
+        raise InvalidResource(f"the URL must have the form {url_format(scheme)}")
+    if not _REGION.fullmatch(resource.region):
+        raise InvalidResource("the region is invalid; use a code such as eu-west-1")
+    if not re.fullmatch(naming.name_pattern, resource.name, re.ASCII):
+        raise InvalidResource(f"the {naming.noun} name is invalid; the URL must have the form {url_format(scheme)}")
+    return resource
+
+
+def _split(scheme: str, rest: str) -> Resource | None:
+    if scheme == "s3":
+        bucket = _BUCKET_URL.fullmatch(rest)
+        return Resource(scheme, bucket[3], "", bucket[1], _parse_prefix(bucket[2])) if bucket else None
+    parts = rest.split("/")
+    if len(parts) != 3:
+        return None
+    if not _ACCOUNT.fullmatch(parts[1]):
+        raise InvalidResource("the AWS account ID must have 12 digits")
+    return Resource(scheme, *parts)
+
+
+def _parse_prefix(text: str) -> str:
+    prefix = unquote(text, errors="surrogateescape").removesuffix("/")
+    if not prefix.isprintable() or len(prefix.encode()) > MAX_PREFIX_BYTES:
+        raise InvalidResource(f"the prefix must be printable text of at most {MAX_PREFIX_BYTES} bytes")
+    # HTTP clients and proxies remove such segments, which would change the key.
+    if prefix and {"", ".", ".."} & set(prefix.split("/")):
+        raise InvalidResource("the prefix must not have an empty, '.' or '..' segment")
+    return quote(prefix)

@@ -1,0 +1,106 @@
+"""Read and classify the responses of AWS services.
+
+The error code decides, because the status does not: throttling can be a 400, and a failure can be inside a 200. An
+unknown client error counts as a configuration error, which is retried, so that it cannot dead-letter a backlog.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from html import unescape
+from typing import NamedTuple
+
+from relay.domain.delivery import results
+from relay.domain.delivery.request import SendResult
+
+MAX_RESPONSE_BYTES = 32 * 1024
+"""Enough for a session token, or for the description of an event bus with its policy."""
+
+ERROR_TEXT_FIELDS = ("message", "Message", "ErrorMessage")
+
+_XML_FIELD = re.compile(r"<(\w{1,64})>([^<]*)</\1>")
+_THROTTLING = re.compile(r"Throttl|(?:Throughput|Limit)Exceeded|SlowDown|TooManyRequests")
+_TEMPORARY = re.compile(r"Internal|RequestTimeout|ServiceUnavailable|OperationAborted|ConditionalRequestConflict")
+_INVALID = re.compile(
+    r"InvalidMessageContents|InvalidParameter|ParameterValueInvalid|InvalidArgument|Validation|MalformedDetail"
+    r"|EntityTooLarge|MetadataTooLarge"
+)
+_ABOUT_CONFIGURATION = re.compile(r"(?:topic|stream) ?(?:arn|name)|queue ?url|event ?bus|encryption", re.IGNORECASE)
+"""AWS uses the same codes for an invalid message and an invalid destination. Only the text tells them apart."""
+
+
+class Response(NamedTuple):
+    """An HTTP result, and the text fields of its JSON or XML body."""
+
+    result: SendResult
+    fields: dict[str, str]
+
+    @property
+    def code(self) -> str:
+        """The error code without its namespace, or an empty string."""
+        code = self.fields.get("__type") or self.fields.get("ErrorCode") or self.fields.get("Code", "")
+        return code.rpartition("#")[2]
+
+    @property
+    def is_complete_success(self) -> bool:
+        return self.result.status_code == 200 and self.result.error_class is None and not self.code
+
+    def confirm(self, *names: str) -> SendResult:
+        """Return a success that shows these fields, or a failure unless the response has all of them."""
+        if not self.is_complete_success or not all(map(self.fields.get, names)):
+            return self.failure()
+        confirmation = ", ".join([f"{name} {self.fields[name]}" for name in names])
+        return results.confirmed(confirmation)._replace(phases=self.result.phases)
+
+    def failure(self, purpose: str = "") -> SendResult:
+        """Classify a response that confirms nothing. Give the `purpose` of a call that did not carry the message."""
+        result = self.result
+        if result.status_code is not None:
+            classified = self._classify(result.status_code, has_message=not purpose)
+            retry_after = tuple(header for header in result.headers if header[0] == "retry-after")
+            result = classified._replace(phases=result.phases, headers=retry_after)
+        return result._replace(detail=f"cannot {purpose}: {result.detail}") if purpose else result
+
+    def _classify(self, status: int, *, has_message: bool) -> SendResult:
+        code = self.code
+        # Further lines can repeat the signed request.
+        text = next(filter(None, map(self.fields.get, ERROR_TEXT_FIELDS)), "").partition("\n")[0]
+        detail = ": ".join(filter(None, (code or f"HTTP {status}", text)))
+        if status < 300 and not code:
+            return results.unconfirmed(f"the response (HTTP {status}) is incomplete or has no confirmation")
+        if status == 429 or _THROTTLING.search(code):
+            return results.throttled(detail)
+        if status >= 500 or status in (408, 409) or _TEMPORARY.match(code):
+            return results.unavailable(detail)
+        if has_message and (status == 413 or (_INVALID.match(code) and not _ABOUT_CONFIGURATION.search(text))):
+            return results.rejected(detail)
+        return results.misconfigured(detail)
+
+
+def read_response(result: SendResult) -> Response:
+    """Parse a result's body. An unreadable body has no fields."""
+    text = result.snippet.decode(errors="replace").lstrip()
+    if text.startswith("<"):
+        # AWS's XML needs no general parser, which would expand the entities of a server that a tenant chose.
+        return Response(result, {name: _unescape(value) for name, value in _XML_FIELD.findall(text)})
+    return Response(result, _json_fields(text))
+
+
+def _unescape(text: str) -> str:
+    try:
+        return unescape(text)
+    except ValueError:  # A character reference has thousands of digits.
+        return text
+
+
+def _json_fields(text: str) -> dict[str, str]:
+    try:
+        document = json.loads(text)
+    except (ValueError, RecursionError):
+        return {}
+    match document:
+        case {"Entries": [dict(fields)]} | dict(fields):
+            return {name: value for name, value in fields.items() if isinstance(value, str)}
+        case _:
+            return {}

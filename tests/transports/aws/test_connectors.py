@@ -1,0 +1,203 @@
+"""The behavior that moto does not have. An in-memory network returns scripted responses."""
+
+import asyncio
+import json
+import os
+from dataclasses import replace
+from hashlib import sha256
+from urllib.parse import parse_qs
+
+import pytest
+
+from relay.domain.delivery.request import ErrorClass, SendResult
+from relay.transports.aws.connector.services import CONNECTORS
+from relay.transports.aws.credentials import AwsCredentials
+from relay.transports.connector import SendFailed
+from relay.transports.interface import Platforms
+from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL, role_credentials
+from tests.support.installation import eventually
+from tests.transports.aws.samples import MESSAGE, resource, route
+
+URL = "http://127.0.0.1"
+
+
+def reply(status=200, **fields):
+    return SendResult(status, snippet=json.dumps(fields).encode())
+
+
+def error(code, text="", status=400):
+    return reply(status, __type=f"com.amazonaws#{code}", message=text)
+
+
+SENT, BUS, PUT = reply(MessageId="m1"), reply(Arn="arn"), reply(Entries=[{"EventId": "e1"}])
+
+
+class Scripted:
+    """A connector, and a network that gives it these responses in order."""
+
+    def __init__(self, scheme, *responses, name="orders", **changes):
+        self.responses, self.requests, self.now = list(responses), [], 0.0
+        changes = {"platforms": Platforms(aws_url=URL, aws_principal=PRINCIPAL), **changes}
+        self.connector = CONNECTORS[scheme](route(resource(scheme, name), **changes), self)
+
+    def clock(self):
+        return self.now
+
+    async def request(self, request):
+        self.requests.append(request)
+        response = self.responses.pop(0)
+        await asyncio.sleep(0)
+        return await response if isinstance(response, asyncio.Future) else response
+
+    async def send(self, **changes):
+        try:
+            return await self.connector.send(replace(MESSAGE, **changes), deadline=self.now + 60)
+        except SendFailed as failure:
+            return failure.result
+
+    async def outcome(self, **changes):
+        result = await self.send(**changes)
+        assert result.status_code is None
+        return result.error_class or result.platform_status
+
+
+@pytest.mark.parametrize(
+    ("scheme", "responses", "outcome"),
+    [
+        ("sqs", [SENT], "confirmed"),
+        ("sqs", [reply()], "unconfirmed"),
+        ("sqs", [SENT._replace(error_class=ErrorClass.RESET)], "unconfirmed"),
+        ("sqs", [SendResult(200, snippet=b"[" * 30_000)], "unconfirmed"),
+        ("sqs", [error("ThrottlingException")], "throttled"),
+        ("sqs", [error("InvalidParameterValue", "Message must be shorter than 1024 bytes")], "message_rejected"),
+        ("sqs", [SendResult(413)], "message_rejected"),
+        ("sqs", [SendResult(410)], "misconfigured"),
+        ("sqs", [SendResult(502)], "unavailable"),
+        ("sqs", [SendResult(error_class=ErrorClass.REFUSED_ADDRESS)], "refused_address"),
+        ("sns", [error("InvalidParameter", "Invalid parameter: TopicArn")], "misconfigured"),
+        ("eventbridge", [BUS, reply(Entries=[{"ErrorCode": "MalformedDetail"}])], "message_rejected"),
+        ("eventbridge", [BUS, reply(Entries=[{"ErrorCode": "InternalFailure"}])], "unavailable"),
+        ("eventbridge", [BUS, reply(Entries=[{"ErrorCode": "ThrottlingException"}])], "throttled"),
+        ("eventbridge", [BUS, reply(Entries=[])], "unconfirmed"),
+        ("eventbridge", [error("ValidationException")], "misconfigured"),
+        ("eventbridge", [BUS, PUT, SendResult(error_class=ErrorClass.LOCAL)], "cut_short"),
+        ("s3", [SendResult(200, snippet=b"<html>Sign in</html>")], "unconfirmed"),
+        ("s3", [SendResult(200, snippet=b"<Error><Code>InternalError</Code></Error>")], "unavailable"),
+        ("s3", [SendResult(503, snippet=b"<Error><Code>SlowDown</Code></Error>")], "throttled"),
+        ("s3", [SendResult(301, snippet=b"<Error><Code>PermanentRedirect</Code></Error>")], "misconfigured"),
+    ],
+)
+async def test_outcome(scheme, responses, outcome):
+    assert await Scripted(scheme, *responses).outcome() == outcome
+
+
+@pytest.mark.parametrize(
+    ("scheme", "changes"),
+    [
+        *(("sqs", {"body": body}) for body in (b"", b"\xff", b"\x00", "\uffff".encode(), b"a" * 2**20)),
+        *(("sns", {"body": body}) for body in (b"", b"\xed\xa0\x80")),
+        *(("kinesis", {"body": body}) for body in (b"NaN", b'1,"metadata":{}', b"\xef\xbb\xbf{}", b"[" * 100_000)),
+        ("eventbridge", {"body": b"[9223372036854775808]"}),
+        ("eventbridge", {"event_type": "a" * 129}),
+    ],
+)
+async def test_an_unsupported_message_is_not_sent(scheme, changes):
+    assert await Scripted(scheme).outcome(**changes) == "message_unsupported"
+
+
+@pytest.mark.parametrize("key", ["a b", "a" * 129])
+async def test_a_group_id_that_does_not_fit_is_hashed(key):
+    aws = Scripted("sqs", SENT, name="a.fifo")
+    await aws.send(group_key=key)
+    assert json.loads(aws.requests[0].body)["MessageGroupId"] == sha256(key.encode()).hexdigest()
+
+
+async def test_an_object_is_dated_by_acceptance_in_utc():
+    aws = Scripted("s3", SendResult(200), name="abc/x y")
+    assert (await aws.send()).snippet == b"Key x y/2026/03/04/d1"
+    assert aws.requests[0].url == f"{URL}/abc/x%20y/2026/03/04/d1"
+
+
+async def test_no_event_is_confirmed_after_its_bus_is_deleted():
+    missing = error("ResourceNotFoundException")
+    aws = Scripted("eventbridge", BUS, PUT, BUS, PUT, missing, missing, BUS, PUT, BUS)
+    assert [await aws.outcome() for _ in range(4)] == ["confirmed", "misconfigured", "misconfigured", "confirmed"]
+
+
+async def test_events_share_only_a_bus_check_that_starts_after_them():
+    slow_check = asyncio.Future()
+    aws = Scripted("eventbridge", BUS, PUT, slow_check, *[PUT] * 5, error("ResourceNotFoundException"))
+    first = asyncio.create_task(aws.outcome())
+    await requested(aws, 3)
+    later = asyncio.gather(*(aws.outcome() for _ in range(5)))
+    await requested(aws, 8)
+    slow_check.set_result(BUS)
+    assert (await first, await later) == ("confirmed", ["misconfigured"] * 5)
+
+
+async def requested(aws, count):
+    async def has_arrived():
+        return len(aws.requests) >= count
+
+    await eventually(has_arrived, 60, f"{count} requests")
+
+
+async def test_a_record_follows_its_predecessor_unless_the_stream_rejects_that():
+    stored = reply(ShardId="s", SequenceNumber="7")
+    aws = Scripted("kinesis", stored, stored, error("InvalidArgumentException"), stored)
+    assert [await aws.outcome(group_key=key) for key in "aba"] == ["confirmed"] * 3
+    assert [json.loads(each.body).get("SequenceNumberForOrdering") for each in aws.requests] == [None, None, "7", None]
+
+
+ROLE = AwsCredentials(role_arn="arn:aws:iam::123456789012:role/a")
+
+
+def session(token):
+    return SendResult(200, snippet=role_credentials(token))
+
+
+@pytest.fixture
+def identity(monkeypatch):
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        monkeypatch.delenv(name)
+    for name, value in {**ISOLATED_ENVIRONMENT, "AWS_ACCESS_KEY_ID": "OWN", "AWS_SECRET_ACCESS_KEY": "dummy"}.items():
+        monkeypatch.setenv(name, value)
+
+
+async def test_a_role_session_is_shared_and_renewed_before_it_expires(identity):
+    aws = Scripted("sqs", session("one"), SENT, SENT, session("two"), SENT, credentials=ROLE, public_only=True)
+    await asyncio.gather(aws.send(), aws.send())
+    aws.now = 3500
+    await aws.send()
+    assert [dict(each.headers).get("X-Amz-Security-Token") for each in aws.requests] == [
+        None,
+        "one",
+        "one",
+        None,
+        "two",
+    ]
+    assert parse_qs(aws.requests[0].body)[b"ExternalId"] == [b"external-a"]
+    assert aws.requests[1].public_only
+
+
+async def test_an_expired_session_is_replaced_once_and_never_shown(identity):
+    expired = error("ExpiredToken", "token/two expired")
+    aws = Scripted("sqs", session("token/one"), expired, session("token/two"), expired, credentials=ROLE)
+    assert (await aws.send()).detail == "ExpiredToken: *** expired"
+
+
+async def test_a_denied_role_does_not_fall_back_to_relays_identity(identity):
+    assert await Scripted("sqs", error("AccessDenied"), credentials=ROLE).outcome() == "misconfigured"
+
+
+@pytest.mark.parametrize("credentials", [ROLE, AwsCredentials(use_relay_identity=True)])
+async def test_the_machines_credentials_are_unused_by_default(identity, credentials):
+    assert await Scripted("sqs", credentials=credentials, platforms=Platforms(aws_url=URL)).outcome() == "misconfigured"
+
+
+async def test_own_credentials_are_loaded_again_after_a_failure(identity, monkeypatch):
+    aws = Scripted("sqs", SENT, credentials=AwsCredentials(use_relay_identity=True))
+    monkeypatch.delenv("AWS_SECRET_ACCESS_KEY")
+    assert await aws.outcome() == "unavailable"
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "dummy")
+    assert await aws.outcome() == "confirmed"
