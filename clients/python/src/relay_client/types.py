@@ -81,7 +81,9 @@ class ListTenantsQuery(TypedDict):
     search: NotRequired[str]
 
 
-Transport: TypeAlias = Literal["http", "telegram", "discord", "slack", "pull"]
+Transport: TypeAlias = Literal[
+    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3"
+]
 
 
 class RetryRule(TypedDict):
@@ -95,6 +97,14 @@ class RetryRule(TypedDict):
 AckMode: TypeAlias = Literal["response", "explicit"]
 
 SignatureProfile: TypeAlias = Literal["relay", "standard", "svix", "stripe", "github", "ed25519", "none"]
+
+
+class AwsGiven(TypedDict):
+    access_key_id: NotRequired[str | None]
+    secret_access_key: NotRequired[str | None]
+    endpoint_url: NotRequired[str | None]
+    role_arn: NotRequired[str | None]
+    use_relay_identity: NotRequired[bool | None]
 
 
 class TlsGiven(TypedDict):
@@ -139,6 +149,7 @@ class EndpointNew(TypedDict):
     headers: NotRequired[dict[str, str]]
     success_statuses: NotRequired[list[int]]
     metadata: NotRequired[dict[str, str]]
+    aws: NotRequired[AwsGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     secret: NotRequired[str | None]
@@ -152,6 +163,14 @@ class EndpointNew(TypedDict):
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]
     description: NotRequired[str | None]
+
+
+class AwsShown(TypedDict):
+    access_key_id: str | None
+    secret_access_key: str | None
+    endpoint_url: str | None
+    role_arn: str | None
+    use_relay_identity: bool | None
 
 
 class TlsShown(TypedDict):
@@ -192,6 +211,7 @@ class EndpointCreated(TypedDict):
     headers: dict[str, str]
     success_statuses: list[int]
     metadata: dict[str, str]
+    aws: AwsShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
@@ -240,6 +260,7 @@ class EndpointShown(TypedDict):
     headers: dict[str, str]
     success_statuses: list[int]
     metadata: dict[str, str]
+    aws: AwsShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
@@ -291,6 +312,7 @@ class EndpointChange(TypedDict):
     headers: NotRequired[dict[str, str]]
     success_statuses: NotRequired[list[int]]
     metadata: NotRequired[dict[str, str]]
+    aws: NotRequired[AwsGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     adaptive_concurrency: NotRequired[bool]
