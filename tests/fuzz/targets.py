@@ -29,6 +29,7 @@ from relay.settings.conninfo import parse_conninfo
 from relay.transports.aws.resources import InvalidResource, parse_resource
 from relay.transports.aws.responses import read_response
 from relay.transports.http.redirects import mask_location
+from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
 from relay.web.problems import ProblemError
 
 MAX_PAYLOAD_BYTES = 1_000
@@ -54,6 +55,13 @@ def url(data):
         assert parse_url(target.url) == target
         assert target.url.isascii()
         assert urlsplit(target.url).hostname == target.host
+
+
+def kafka_url(data):
+    parsed = parse_kafka_url(_text(data))
+    if isinstance(parsed, KafkaUrl):
+        assert parse_kafka_url(str(parsed)) == parsed
+        assert str(parsed).isascii()
 
 
 def batch(data):
@@ -168,6 +176,7 @@ def _is_valid(setting_type, text):
 
 SEEDS = {
     url: [b"https://example.com:8443/a%2fb/k4n8x2q9wz7rb5tm?x=1&y", "http://[::1]/é #".encode(), b"<a.b/../c>"],
+    kafka_url: [b"kafkas://example.com:9093,[::1],10.0.0.1/orders.v1"],
     batch: [b'[{"type": "a.b", "event_id": "1", "payload": {"a": [1.5, "\\u00e9"]}}, {"payload": null, "type": 1}]'],
     cloudevents_batch: [b'[{"specversion": "1.0", "id": "1", "source": "/", "type": "a", "data": {}}]'],
     source_type: [b'body:/a/0/b\n\n\n{"a": [{"b": "x.y"}]}', b"header:X-Event\nx-event: push\n\n{}"],

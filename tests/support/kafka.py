@@ -5,6 +5,7 @@ server creates a missing topic for any client that allows it, as Kafka does by d
 """
 
 import shutil
+import signal
 import subprocess
 import time
 import uuid
@@ -90,6 +91,14 @@ class KafkaServer:
             self._process.kill()
             self._process.wait(WAIT_SECONDS)
 
+    @contextmanager
+    def frozen(self):
+        self._process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self._process.send_signal(signal.SIGCONT)
+
     def create_topic(self, name=None, *, partitions=1, config=None):
         """Create a topic, wait until its partitions have a leader, and return its name."""
         from confluent_kafka.admin import AdminClient, NewTopic  # noqa: PLC0415 - most test runs do not need it
@@ -142,7 +151,8 @@ class KafkaServer:
         (directory / "server.properties").write_text("".join(f"{k}={v}\n" for k, v in self._properties().items()))
         users = [f"--add-scram={each}=[name={USERNAME},password={PASSWORD}]" for each in SCRAM_MECHANISMS]
         command = [*self._java, "kafka.tools.StorageTool", "format", "-t", "relay", "-c", "server.properties", *users]
-        subprocess.run(command, cwd=directory, timeout=WAIT_SECONDS, check=True)
+        done = subprocess.run(command, cwd=directory, timeout=WAIT_SECONDS, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stderr
 
     def _properties(self):
         advertised = {name: self._advertised_port(name) for name in LISTENERS}

@@ -14,6 +14,7 @@ from relay.transports.credentials import Credential
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
 from relay.transports.interface import OPTIONAL_FIELDS, CustomerUse, Platforms, PreparedDestination, TransportDriver
+from relay.transports.kafka.driver import KafkaDriver
 from relay.transports.pull.driver import PullDriver
 from relay.transports.slack.driver import SlackDriver
 from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
@@ -24,6 +25,7 @@ _REGISTERED: tuple[TransportDriver, ...] = (
     SlackDriver(),
     PullDriver(),
     *AWS_DRIVERS,
+    KafkaDriver(),
 )
 
 CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {each.name: each for each in _REGISTERED if isinstance(each, ChatDriver)}

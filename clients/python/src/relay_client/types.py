@@ -82,7 +82,7 @@ class ListTenantsQuery(TypedDict):
 
 
 Transport: TypeAlias = Literal[
-    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3"
+    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3", "kafka"
 ]
 
 
@@ -105,6 +105,15 @@ class AwsGiven(TypedDict):
     endpoint_url: NotRequired[str | None]
     role_arn: NotRequired[str | None]
     use_relay_identity: NotRequired[bool | None]
+
+
+LoginMechanism: TypeAlias = Literal["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
+
+
+class LoginGiven(TypedDict):
+    username: str
+    password: str
+    mechanism: NotRequired[LoginMechanism | None]
 
 
 class TlsGiven(TypedDict):
@@ -150,6 +159,7 @@ class EndpointNew(TypedDict):
     success_statuses: NotRequired[list[int]]
     metadata: NotRequired[dict[str, str]]
     aws: NotRequired[AwsGiven | None]
+    login: NotRequired[LoginGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     secret: NotRequired[str | None]
@@ -171,6 +181,12 @@ class AwsShown(TypedDict):
     endpoint_url: str | None
     role_arn: str | None
     use_relay_identity: bool | None
+
+
+class LoginShown(TypedDict):
+    username: str
+    password: str
+    mechanism: LoginMechanism | None
 
 
 class TlsShown(TypedDict):
@@ -212,6 +228,7 @@ class EndpointCreated(TypedDict):
     success_statuses: list[int]
     metadata: dict[str, str]
     aws: AwsShown | None
+    login: LoginShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
@@ -261,6 +278,7 @@ class EndpointShown(TypedDict):
     success_statuses: list[int]
     metadata: dict[str, str]
     aws: AwsShown | None
+    login: LoginShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
     public_only: bool
@@ -313,6 +331,7 @@ class EndpointChange(TypedDict):
     success_statuses: NotRequired[list[int]]
     metadata: NotRequired[dict[str, str]]
     aws: NotRequired[AwsGiven | None]
+    login: NotRequired[LoginGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
     adaptive_concurrency: NotRequired[bool]

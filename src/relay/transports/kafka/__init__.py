@@ -1,0 +1,1 @@
+"""Deliver events to an Apache Kafka topic."""

@@ -1,0 +1,61 @@
+"""Translate Kafka's error codes and invalid responses into attempt results."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from aiokafka.errors import kafka_errors
+
+from relay.domain.delivery import results
+from relay.domain.delivery.request import ErrorClass
+from relay.transports.connector import SendFailed
+
+UNKNOWN_TOPIC = 3
+LEADER_NOT_AVAILABLE = 5
+NOT_LEADER = 6
+MAX_MESSAGE_CHARACTERS = 8192
+
+# Any other code is a temporary error.
+_KNOWN = {
+    UNKNOWN_TOPIC: (results.misconfigured, "UNKNOWN_TOPIC_OR_PARTITION", "the topic does not exist; create it"),
+    NOT_LEADER: (results.unavailable, "NOT_LEADER_OR_FOLLOWER", "the partition's leader is changing"),
+    7: (results.unconfirmed, "REQUEST_TIMED_OUT", "the in-sync replicas did not confirm the record in time"),
+    10: (results.rejected, "MESSAGE_TOO_LARGE", "the record is larger than the topic's max.message.bytes"),
+    17: (results.misconfigured, "INVALID_TOPIC_EXCEPTION", "clients cannot write to this topic"),
+    18: (results.rejected, "RECORD_LIST_TOO_LARGE", "the record is larger than the topic's segment.bytes"),
+    29: (results.misconfigured, "TOPIC_AUTHORIZATION_FAILED", "grant the user Write on the topic"),
+    33: (results.misconfigured, "UNSUPPORTED_SASL_MECHANISM", "change `login.mechanism`"),
+    34: (results.misconfigured, "ILLEGAL_SASL_STATE", "this port does not expect a login"),
+    58: (results.misconfigured, "SASL_AUTHENTICATION_FAILED", "check the username and password"),
+    87: (results.rejected, "INVALID_RECORD", "the record failed the broker's validation"),
+    89: (results.throttled, "THROTTLING_QUOTA_EXCEEDED", "the user has exceeded its quota"),
+}
+
+
+class BrokerError(SendFailed):
+    """An error code in a response. `message` replaces the standard explanation."""
+
+    def __init__(self, code: int, message: str | None = None) -> None:
+        name = kafka_errors[code].message if code in kafka_errors else f"error {code}"
+        build, name, explanation = _KNOWN.get(code, (results.unavailable, name, "Kafka did not confirm the record"))
+        super().__init__(build(f"{name}: {(message or explanation)[:MAX_MESSAGE_CHARACTERS]}"))
+        self.code = code
+
+
+def check_code(code: int, message: str | None = None) -> None:
+    if code:
+        raise BrokerError(code, message)
+
+
+def protocol_error(problem: str) -> SendFailed:
+    return SendFailed(results.failed(ErrorClass.PROTOCOL, f"the server's response is not valid for Kafka: {problem}"))
+
+
+@contextmanager
+def reading(subject: str) -> Iterator[None]:
+    """Blame the server for a truncated response, or one with a null or missing field."""
+    try:
+        yield
+    except (ValueError, TypeError, LookupError) as error:
+        raise protocol_error(f"cannot read {subject}") from error

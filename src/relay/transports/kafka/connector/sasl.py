@@ -1,0 +1,53 @@
+"""Log in to a broker with SASL PLAIN or SCRAM."""
+
+from __future__ import annotations
+
+import asyncio
+
+from aiokafka.conn import ScramAuthenticator
+from aiokafka.protocol.admin import SaslAuthenticateRequest, SaslHandShakeRequest
+
+from relay.transports.kafka.connector.connection import Connection
+from relay.transports.kafka.connector.errors import check_code, protocol_error, reading
+from relay.transports.login import Login, LoginMechanism
+
+MIN_ITERATIONS, MAX_ITERATIONS = 4096, 16384
+"""Kafka's own limits for SCRAM. Fewer iterations weaken the proof, and more would let a server waste Relay's CPU."""
+
+USABLE_SESSION_SHARE = 0.8
+"""A broker with `connections.max.reauth.ms` drops an expired session, so Relay replaces the connection earlier."""
+
+
+class _BoundedScram(ScramAuthenticator):  # type: ignore[misc]  # aiokafka has no type annotations
+    def create_salted_password(self, salt: bytes, iterations: int) -> None:
+        if not MIN_ITERATIONS <= iterations <= MAX_ITERATIONS:
+            raise protocol_error(f"SCRAM must use {MIN_ITERATIONS} to {MAX_ITERATIONS} iterations")
+        super().create_salted_password(salt, iterations)
+
+
+async def log_in(connection: Connection, login: Login) -> None:
+    handshake = await connection.request(SaslHandShakeRequest(login.mechanism.value))
+    offered = ", ".join(map(str, handshake.enabled_mechanisms or ()))
+    check_code(handshake.error_code, offered and f"the broker offers {offered}")
+    if login.mechanism is LoginMechanism.PLAIN:
+        await _exchange(connection, f"\0{login.username}\0{login.password.expose()}")
+        return
+    scram = _BoundedScram(
+        loop=None,
+        sasl_plain_username=login.username,
+        sasl_plain_password=login.password.expose(),
+        sasl_mechanism=login.mechanism.value,
+    )
+    with reading("or verify its SCRAM messages"):
+        challenge = await _exchange(connection, scram.first_message())
+        await asyncio.to_thread(scram.process_server_first_message, challenge.decode())
+        signature = await _exchange(connection, scram.final_message())
+        scram.process_server_final_message(signature.decode())
+
+
+async def _exchange(connection: Connection, message: str) -> bytes:
+    response = await connection.request(SaslAuthenticateRequest(message.encode()))
+    check_code(response.error_code, response.error_message)
+    if response.API_VERSION > 0 and response.session_lifetime_ms > 0:
+        connection.retire_after(response.session_lifetime_ms / 1000 * USABLE_SESSION_SHARE)
+    return response.sasl_auth_bytes or b""

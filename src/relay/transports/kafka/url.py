@@ -1,0 +1,70 @@
+"""Parse `kafkas://HOST:PORT,HOST:PORT/TOPIC`. The scheme `kafka` means no TLS. No error quotes the URL."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
+from relay.domain.egress.url import parse_url
+
+SCHEMES = ("kafkas", "kafka")
+URL_FORMAT = "kafkas://HOST:PORT,HOST:PORT/TOPIC"
+DEFAULT_PORT = 9092
+STANDARD_PORTS = (DEFAULT_PORT, 9093, 9094, 9096)
+MAX_BROKERS = 6
+
+_BROKER = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[\w.-]+)(?::(?P<port>[0-9]{1,5}))?")
+_TOPIC = re.compile(r"[A-Za-z0-9._-]{1,249}")
+
+
+class Broker(NamedTuple):
+    """A broker's address. An IPv6 `host` has no brackets."""
+
+    host: str
+    port: int
+
+    def __str__(self) -> str:
+        return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
+
+
+class KafkaUrl(NamedTuple):
+    """A topic and the bootstrap brokers of its cluster. `str` returns the normalized URL."""
+
+    brokers: tuple[Broker, ...]
+    topic: str
+    tls: bool
+
+    def __str__(self) -> str:
+        return f"{'kafkas' if self.tls else 'kafka'}://{','.join(map(str, self.brokers))}/{self.topic}"
+
+
+def parse_kafka_url(url: str) -> KafkaUrl | EgressRejection:
+    """Check a URL's syntax. This does not apply the egress policy."""
+    scheme, _, rest = url.partition("://")
+    servers, _, topic = rest.partition("/")
+    if scheme.lower() not in SCHEMES:
+        return EgressRejection(EgressRejectionReason.SCHEME, f"a Kafka URL has the form {URL_FORMAT}")
+    if "@" in rest:
+        detail = "the URL must not contain a username or password; put them in `login`"
+        return EgressRejection(EgressRejectionReason.USERINFO, detail)
+    if not _TOPIC.fullmatch(topic) or topic in (".", ".."):
+        detail = "the URL must end with /TOPIC, which has up to 249 letters, digits, periods, underscores and hyphens"
+        return EgressRejection(EgressRejectionReason.MALFORMED, detail)
+    if servers.count(",") >= MAX_BROKERS:
+        detail = f"list at most {MAX_BROKERS} brokers; Relay discovers the others"
+        return EgressRejection(EgressRejectionReason.TOO_LONG, detail)
+    brokers = []
+    for broker in map(_parse_broker, servers.split(",")):
+        if isinstance(broker, EgressRejection):
+            return broker
+        if broker not in brokers:
+            brokers.append(broker)
+    return KafkaUrl(tuple(brokers), topic, tls=scheme.lower() == "kafkas")
+
+
+def _parse_broker(text: str) -> Broker | EgressRejection:
+    if (match := _BROKER.fullmatch(text)) is None:
+        return EgressRejection(EgressRejectionReason.HOST, "write each broker as HOST:PORT, separated by commas")
+    parsed = parse_url(f"https://{match['host']}:{match['port'] or DEFAULT_PORT}/")
+    return parsed if isinstance(parsed, EgressRejection) else Broker(parsed.host, parsed.port)
