@@ -7,9 +7,8 @@ from typing import Any
 
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.chat.driver import ChatDriver
 from relay.transports.aws.driver import AWS_DRIVERS
-from relay.transports.chat.driver import Chat, ChatDriver
+from relay.transports.chat.driver import ChatDriver
 from relay.transports.credentials import Credential
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
