@@ -41,6 +41,9 @@ IDLE_SECONDS = 1.0
 MAX_IDLE_QUEUES = 512
 """How long an idle endpoint's concurrency limit is remembered, and for how many endpoints at most."""
 
+DORMANT_SECONDS = 300.0
+"""How long a limit that `adaptive_concurrency` raised is remembered, because a slow receiver regains it slowly."""
+
 
 @dataclass(slots=True, eq=False)
 class EndpointQueue:
@@ -73,6 +76,7 @@ class EndpointQueues:
         self._max_window = max(INITIAL_WINDOW, limit // 2)
         self._active: dict[UUID, EndpointQueue] = {}
         self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
+        self._dormant: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._paused: set[UUID] = set()
         self._blocked_at: dict[UUID, float] = {}
 
@@ -89,7 +93,7 @@ class EndpointQueues:
         """Take one of the endpoint's concurrency slots."""
         queue = self._active.get(endpoint)
         if queue is None:
-            queue = self._idle.pop(endpoint) if endpoint in self._idle else EndpointQueue(endpoint)
+            queue = self._idle.pop(endpoint, None) or self._dormant.pop(endpoint, None) or EndpointQueue(endpoint)
             queue.last_activity_at = now
             self._active[endpoint] = queue
         queue.in_flight += 1
@@ -107,7 +111,7 @@ class EndpointQueues:
             del self._active[queue.endpoint]
             self._idle[queue.endpoint] = queue
             if len(self._idle) > MAX_IDLE_QUEUES:
-                self._idle.popitem(last=False)
+                self._retire_oldest_idle()
 
     def lend_slot(self, endpoint: UUID, now: float) -> None:
         """Allow a silent endpoint one more request, in case it hangs only on the messages that are in flight."""
@@ -186,7 +190,7 @@ class EndpointQueues:
 
     def effective_window(self, endpoint: UUID) -> int:
         """Return the lower of the endpoint's concurrency limit and its peak number of deliveries in flight."""
-        queue = self._active.get(endpoint) or self._idle.get(endpoint)
+        queue = self._find(endpoint)
         return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 
     def in_flight(self, endpoint: UUID) -> int:
@@ -195,13 +199,13 @@ class EndpointQueues:
 
     def free_slots(self, endpoint: UUID, now: float) -> int:
         """Return how many more deliveries the endpoint's concurrency limit allows."""
-        queue = self._active.get(endpoint) or self._idle.get(endpoint)
+        queue = self._find(endpoint)
         return INITIAL_WINDOW if queue is None else max(0, _window(queue, now) - queue.in_flight)
 
     def allowance(self, shares: Mapping[UUID, int], now: float) -> Allowance:
         """Return the limits for a claim that gives each endpoint a share of its batch."""
         self._forget_idle(now)
-        queues = [queue for each in shares if (queue := self._active.get(each) or self._idle.get(each))]
+        queues = [queue for each in shares if (queue := self._find(each))]
         windows = {each.endpoint: _window(each, now) for each in queues}
         return Allowance(
             busy={each.endpoint: each.in_flight for each in queues},
@@ -211,10 +215,22 @@ class EndpointQueues:
             stuck=[each.endpoint for each in queues if _is_stuck(each, now) and each.endpoint not in self._paused],
         )
 
+    def _find(self, endpoint: UUID) -> EndpointQueue | None:
+        return self._active.get(endpoint) or self._idle.get(endpoint) or self._dormant.get(endpoint)
+
     def _forget_idle(self, now: float) -> None:
         self.directory.expire(now)
         while self._idle and now - next(iter(self._idle.values())).last_activity_at >= IDLE_SECONDS:
-            self._idle.popitem(last=False)
+            self._retire_oldest_idle()
+        while self._dormant and now - next(iter(self._dormant.values())).last_activity_at >= DORMANT_SECONDS:
+            self._dormant.popitem(last=False)
+
+    def _retire_oldest_idle(self) -> None:
+        endpoint, queue = self._idle.popitem(last=False)
+        if queue.adaptive and queue.window > INITIAL_WINDOW and not queue.suspect:
+            self._dormant[endpoint] = queue
+            if len(self._dormant) > MAX_IDLE_QUEUES:
+                self._dormant.popitem(last=False)
 
 
 def _window(queue: EndpointQueue, now: float) -> int:
