@@ -47,3 +47,18 @@ async def test_portal_session_stays_within_the_organizations_limit(harness, orga
     created = await harness.send("POST", ENDPOINTS, {"url": URL} | ON)
     for reply in (created, await change(harness, await harness.create(), **ON)):
         assert (reply.status == 422, reply.json().get("max_in_flight")) == (limit is None, limit)
+
+
+async def test_editing_another_field_of_an_export_keeps_the_limit_a_default(harness):
+    endpoint, config = await harness.create(name="slow"), await export(harness)
+    config["endpoints"]["slow"]["burst"] = 7
+    assert await apply(harness, config) == ["change endpoints slow"]
+    assert (await change(harness, endpoint, **ON)).json()["max_in_flight"] == 256
+
+
+@pytest.mark.parametrize(("fields", "warnings"), [(ON, 1), (ON | {"max_in_flight": 100}, 0), ({"burst": 7}, 0)])
+async def test_apply_warns_if_the_exported_limit_prevents_growth(harness, fields, warnings):
+    await harness.create(name="slow")
+    config = await export(harness)
+    config["endpoints"]["slow"] |= fields
+    assert len((await harness.send("POST", "/v1/config/apply", {"config": config})).json()["warnings"]) == warnings

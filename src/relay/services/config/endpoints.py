@@ -156,8 +156,12 @@ async def _plan_change(ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fie
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
         if "signature" in names and DRIVERS[old.transport].signs:
             rotation = rotation_for_profile(ctx, await _read_destination(ctx, endpoint), new.signature, supplied)
-        # `adaptive_concurrency` can replace `max_in_flight`. Always send the file's value, or show the new one.
-        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & {*names, "max_in_flight"}})
+        # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
+        sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
+        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & sent})
+        becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
+        if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
+            plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
         if "max_in_flight" in visible and "max_in_flight" not in names:
             names.append("max_in_flight")
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
