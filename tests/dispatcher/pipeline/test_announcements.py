@@ -6,15 +6,22 @@ from dataclasses import replace
 
 import pytest
 
+from relay.dispatcher.pipeline.rotation import Rotation
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue.scans import FIRST_ENDPOINT, ScanPage, ScanStore
 from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK
+from tests.dispatcher.pipeline.test_fairness import until_closed
 from tests.support.dispatching import DEADLINE, TUNING
+from tests.support.manual_receiver import ManualReceiver
 from tests.support.reused_database import REUSE_DATABASE
 
 pytestmark = REUSE_DATABASE
 
 NO_POLLING = replace(TUNING, claim=replace(TUNING.claim, poll_seconds=3_600.0))
+
+
+async def until_listening(harness):
+    await harness.until(lambda: any(each.loop is Loop.WAKEUPS for each in harness.emitted(LoopSucceeded)))
 
 
 async def empty_page(*_, **__):
@@ -30,7 +37,31 @@ async def test_announced_backlog_is_delivered(harness, receiver, monkeypatch, is
         else:
             monkeypatch.setattr(ScanStore, "page", empty_page)
         async with harness.dispatching(NO_POLLING):
-            await harness.until(lambda: any(each.loop is Loop.WAKEUPS for each in harness.emitted(LoopSucceeded)))
+            await until_listening(harness)
             receipts = await harness.events(7, endpoint)
             await receiver.wait_for_async(7, DEADLINE)
     assert [(await harness.delivery(each)).status for each in receipts] == ["delivered"] * 7
+
+
+async def test_idle_claimer_wakes_for_the_next_token(harness, receiver, monkeypatch):
+    monkeypatch.setattr(ScanStore, "page", empty_page)
+    endpoint = await harness.endpoint(receiver.url("/ok"), rate_per_second=10, burst=1)
+    async with harness.dispatching(NO_POLLING):
+        await until_listening(harness)
+        await harness.events(3, endpoint)
+        await until_closed(harness, 3)
+
+
+async def test_idle_claimer_sleeps_through_responses(harness, monkeypatch):
+    plans, take = [], Rotation.take
+    monkeypatch.setattr(Rotation, "take", lambda *args: plans.append(args) or take(*args))
+    async with ManualReceiver() as receiver, harness.dispatching(NO_POLLING):
+        endpoint = await harness.endpoint(receiver.url)
+        await until_listening(harness)
+        for sent in range(1, 11):
+            await harness.events(1, endpoint)
+            (request,) = await receiver.next_requests(1, DEADLINE)
+            request.respond()
+            await until_closed(harness, sent)
+    # Each event needs one plan, and the start needs a few.
+    assert 10 <= len(plans) < 20
