@@ -77,3 +77,35 @@ async def test_no_statement_runs_while_idle(limited, idle):
     before = await limited.sql(*latest)
     await limited.watch.check(limited.session, 0.0)
     assert await limited.sql(*latest) == before
+
+
+UPDATE_ONE = "update deliveries set {} where id = (select id from deliveries where attempts = 0 limit 1)"
+LEASED = "status = 'in_flight', lease_token = id, lease_until = now() + interval '1 minute'"
+
+
+@pytest.mark.parametrize(
+    ("first", "backlogs"),
+    [("due_at = now()", [30]), (f"due_at = now(), {LEASED}", [29]), ("due_at = now() + interval '1 hour'", [])],
+    ids=["due", "leased", "retrying"],
+)
+async def test_ordered_deliveries_count_while_their_key_moves(limited, first, backlogs):
+    await limited.sql("update endpoints set ordering = 'key'")
+    await limited.sql("update deliveries set order_key = 1, order_no = 1, due_at = parked_at() where attempts = 0")
+    await limited.sql(UPDATE_ONE.format(first))
+    await limited.check()
+    assert [each.backlog for each in await limited.shown()] == backlogs
+
+
+async def test_only_connected_workers_count(limited, database):
+    await limited.sql("update endpoints set max_in_flight = 1")
+    await limited.sql("update endpoint_state set tokens = 1")
+    await limited.sql("update deliveries set success_total_ms = null, claimed_at = acked_at - interval '1 minute'")
+    await limited.sql(UPDATE_ONE.format(LEASED))
+    await limited.sql("insert into heartbeats select gen_random_uuid(), 'dispatcher', now() from generate_series(1, 2)")
+    await limited.check()
+    assert [each.limit for each in await limited.shown()] == ["endpoint_concurrency"]
+    async with database.transaction() as first, database.transaction() as second:
+        for worker in (first, second):
+            await worker.execute("set local application_name = 'relay dispatcher claims'")
+        await limited.check()
+    assert not await limited.shown()

@@ -16,6 +16,7 @@ THROTTLED = Backlog(
     burst=20,
     max_in_flight=32,
     due=880,
+    parked=0,
     oldest_seconds=9,
     newest_seconds=0,
     seconds_since_claim=0.05,
@@ -26,6 +27,7 @@ THROTTLED = Backlog(
     request_seconds=0.002,
 )
 SLOW = replace(THROTTLED, rate_per_second=1000, tokens_after_claim=19, leased=64, lease_seconds=1, request_seconds=0.98)
+ORDERED = replace(THROTTLED, due=1, parked=879, oldest_seconds=0.05)
 CHANGE = f"relay endpoints change ep_{1:032} --tenant acct_a"
 RATE, OWN, SHARED = "rate_limit", "endpoint_concurrency", "dispatcher_capacity"
 
@@ -53,6 +55,10 @@ CAUSES = {
     "a full endpoint on a full worker": (SLOW, 900, OWN),
     "the tenant's share": (replace(SLOW, leased=48), 720, SHARED),
     "the highest max_in_flight": (replace(SLOW, max_in_flight=256, leased=512), 0, SHARED),
+    "one fast ordering key": (ORDERED, 0, RATE),
+    "one slow ordering key": (replace(ORDERED, lease_seconds=0.5), 0, None),
+    "a brief ordered burst": (replace(ORDERED, rate_per_second=40, parked=50), 0, None),
+    "as many keys as slots": (replace(SLOW, due=0, parked=5000), 0, None),
     "a small backlog": (replace(THROTTLED, due=19), 0, None),
     "a brief burst": (replace(THROTTLED, oldest_seconds=1), 0, None),
     "frequent failures": (replace(THROTTLED, recent_failures=30), 0, None),
@@ -71,7 +77,8 @@ def test_only_the_cause_is_blamed(backlog, others, limit):
 
 def test_adaptive_endpoint_needs_another_worker_only_at_its_ceiling():
     assert find(replace(SLOW, max_in_flight=256, leased=200)) is None
-    assert find(replace(SLOW, max_in_flight=256, leased=512)).command == "export RELAY_WORKERS=3"
+    for leased in (400, 512):
+        assert find(replace(SLOW, max_in_flight=256, leased=leased)).command == "export RELAY_WORKERS=3"
 
 
 def test_suggestions_stay_within_the_valid_ranges():

@@ -215,7 +215,7 @@ async def test_expired_lease_is_counted_until_reaped(harness: Harness, health: H
 PERIODIC_STATEMENTS = {
     "measure_queue": (1800.0, 3600.0, 300.0),
     "measure_lag": (FIRST_ENDPOINT, 20_000),
-    "measure_backlogs": (20, 100, 10.0, 30.0),
+    "measure_backlogs": (20, 100, 10.0),
     "dead_letter_removed": (500,),
 }
 

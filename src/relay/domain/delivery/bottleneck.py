@@ -43,6 +43,8 @@ class Backlog:
     burst: int
     max_in_flight: int
     due: int
+    # The ordered deliveries that wait behind one that is due or leased.
+    parked: int
     oldest_seconds: float
     newest_seconds: float
     seconds_since_claim: float
@@ -66,8 +68,9 @@ class Workers:
 def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None:
     """Return the limit that causes the backlog, or None if it is small or has another cause."""
     limit = _exhausted_limit(backlog, workers)
-    if limit is None or backlog.due < MIN_BACKLOG or backlog.oldest_seconds < MIN_WAIT_SECONDS:
+    if limit is None or not _is_behind(backlog, limit):
         return None
+    size = backlog.due + backlog.parked
     per_second = backlog.rate_per_second
     if limit is not BacklogLimit.RATE_LIMIT:
         per_second = min(per_second, backlog.leased / backlog.lease_seconds)
@@ -75,7 +78,7 @@ def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None
     is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + max(1 / per_second, backlog.lease_seconds)
     if is_failing or is_stalled:
         return None
-    arrivals = backlog.due / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
+    arrivals = size / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
     value, command = _remedy(limit, backlog, workers, factor=2 * max(arrivals / per_second, 1))
     return BacklogLimited(
         consumer=backlog.name,
@@ -83,10 +86,19 @@ def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None
         tenant=backlog.tenant,
         limit=limit,
         value=value,
-        backlog=backlog.due,
-        drain_seconds=math.ceil(backlog.due / per_second),
+        backlog=size,
+        drain_seconds=math.ceil(size / per_second),
         command=command,
     )
+
+
+def _is_behind(backlog: Backlog, limit: BacklogLimit) -> bool:
+    if backlog.due >= MIN_BACKLOG and backlog.oldest_seconds >= MIN_WAIT_SECONDS:
+        return True
+    # An ordering key has one delivery due or leased at a time. A higher rate helps only if the keys can go faster.
+    rate, keys = backlog.rate_per_second, backlog.due + backlog.leased
+    is_large = backlog.parked >= max(MIN_BACKLOG, rate * MIN_WAIT_SECONDS)
+    return limit is BacklogLimit.RATE_LIMIT and is_large and rate < keys / backlog.lease_seconds
 
 
 def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
@@ -118,7 +130,7 @@ def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, factor: 
         slots = min(_round_up(backlog.max_in_flight * factor), workers.slots // 2)
         return backlog.max_in_flight, f"{change} --max-in-flight {slots}"
     # More slots do not help an endpoint that has also reached its `max_in_flight`, as an adaptive one can.
-    if workers.slots < MAX_WORKER_SLOTS and backlog.leased < FULL * backlog.max_in_flight * workers.count:
+    if workers.slots < MAX_WORKER_SLOTS and backlog.leased < BUSY * backlog.max_in_flight * workers.count:
         return workers.slots, f"export RELAY_GLOBAL_CONCURRENCY={min(2 * workers.slots, MAX_WORKER_SLOTS)}"
     return workers.slots, f"export RELAY_WORKERS={min(workers.count + 1, MAX_WORKERS)}"
 

@@ -13,7 +13,7 @@ from relay.domain.delivery.bottleneck import FAILURE_WINDOW_SECONDS, MIN_BACKLOG
 from relay.domain.telemetry.maintenance import BacklogLimited
 from relay.store.db import statements
 from relay.store.db.database import Connection
-from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, PRESENT_SECONDS
+from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS
 
 MAX_MEASURED = 100
 """The number of backlogs that one measurement examines, which also bounds the table."""
@@ -33,7 +33,6 @@ async def refresh_limited_backlogs(connection: Connection, worker_slots: int) ->
         MIN_BACKLOG,
         MAX_MEASURED,
         FAILURE_WINDOW_SECONDS,
-        PRESENT_SECONDS,
         timeout=MEASUREMENT_TIMEOUT_SECONDS,
     )
     revisions, notices = {}, []

@@ -1,8 +1,8 @@
 -- Measure backlogs, and store those that one of Relay's own limits causes.
 
 -- name: measure_backlogs
--- parameters: min backlog integer, max endpoints integer, failure window seconds, present seconds
--- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey, deliveries_leased, deliveries_troubled, deliveries_to_delivered
+-- parameters: min backlog integer, max endpoints integer, failure window seconds
+-- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey, deliveries_leased, deliveries_in_order, deliveries_troubled, deliveries_to_delivered
 -- Measure the largest backlogs of accepting endpoints. Organizations take turns, so that one cannot hide the others'.
 -- The skip scan visits only endpoints with pending deliveries.
 with recursive pending_queue as (
@@ -15,12 +15,17 @@ with recursive pending_queue as (
         order by d.endpoint_id, d.due_at limit 1
     ) n
 ), largest as materialized (
-    select a.*, b.*
+    select a.*, b.*, o.parked
     from pending_queue q
     cross join lateral (
-        select d.endpoint_id from deliveries d
-        where d.status = 'pending' and d.endpoint_id = q.endpoint_id and d.due_at <= now()
-        order by d.due_at offset $1::integer - 1 limit 1
+        (select d.endpoint_id from deliveries d
+         where d.status = 'pending' and d.endpoint_id = q.endpoint_id and d.due_at <= now()
+         order by d.due_at offset $1::integer - 1 limit 1)
+        union all
+        (select d.endpoint_id from deliveries d
+         where d.status = 'pending' and d.endpoint_id = q.endpoint_id and d.due_at >= parked_at()
+         order by d.due_at offset $1::integer - 1 limit 1)
+        limit 1
     ) enough
     cross join lateral (
         select e.id as endpoint, e.revision, e.name, e.tenant, e.rate_per_second, e.burst, e.max_in_flight,
@@ -29,14 +34,30 @@ with recursive pending_queue as (
         where is_accepting(e, s) and s.tokens is not null and s.tokens_at is not null offset 0
     ) a
     cross join lateral (
-        select count(*) as due, date_part('epoch', now() - min(d.due_at)) as oldest_seconds,
-               date_part('epoch', now() - max(d.due_at)) as newest_seconds
+        select count(*) as due, coalesce(date_part('epoch', now() - min(d.due_at)), 0) as oldest_seconds,
+               coalesce(date_part('epoch', now() - max(d.due_at)), 0) as newest_seconds
         from (select d0.due_at from deliveries d0
               where d0.status = 'pending' and d0.endpoint_id = a.endpoint and d0.due_at <= now() order by d0.due_at) d
     ) b
+    cross join lateral (
+        -- A key that waits for a retry, an ack or a dead letter is not delayed by a limit.
+        select count(*) as parked
+        from ((select d.order_key from deliveries d
+               where d.status = 'pending' and d.endpoint_id = a.endpoint and d.due_at <= now() order by d.due_at)
+              union
+              select d.order_key from deliveries d
+              where d.status = 'in_flight' and d.endpoint_id = a.endpoint and d.lease_until > now()) moving
+        cross join lateral (
+            select d.due_at from deliveries d
+            where d.endpoint_id = a.endpoint and d.order_key = moving.order_key
+              and d.status in ('pending', 'in_flight', 'dead') offset 0
+        ) behind
+        where behind.due_at = parked_at()
+          and (select e.ordering <> 'none' from endpoints e where e.id = a.endpoint)
+    ) o
     order by row_number() over (
-        partition by (select coalesce(t.parent, t.id) from tenants t where t.id = a.tenant) order by b.due desc
-    ), b.due desc
+        partition by (select coalesce(t.parent, t.id) from tenants t where t.id = a.tenant) order by b.due + o.parked desc
+    ), b.due + o.parked desc
     limit $2::integer
 ), leases as materialized (
     -- Deliveries that await an explicit ack, and those of pull consumers, hold no slot.
@@ -54,8 +75,9 @@ select l.*, greatest(t.lease_seconds, 0.001) as lease_seconds,
                 and (d0.attempts > 1 or (d0.attempts = 1 and d0.status in ('pending', 'dead')))
               order by d0.claimed_at) d) as recent_failures,
        (select coalesce(sum(h.leased), 0)::bigint from leases h) as all_leased,
-       (select greatest(count(*), 1) from heartbeats h
-        where h.kind = 'dispatcher' and h.reported_at > now() - $4 * interval '1 second') as workers
+       -- Each worker has one such session. Its heartbeat would outlast it, and count it twice after a restart.
+       (select greatest(count(*), 1) from pg_stat_activity w
+        where w.datname = current_database() and w.application_name = 'relay dispatcher claims') as workers
 from largest l
 cross join lateral (
     select avg(date_part('epoch', coalesce(d.received_at, d.acked_at) - d.claimed_at)) as lease_seconds,
