@@ -12,6 +12,7 @@ from typing import NamedTuple, cast
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.endpoints.error_labels import OUR_ERROR, error_label
 from relay.services.endpoints.models import EndpointShown
@@ -160,11 +161,18 @@ def failure_cause(delivery: DeliveryShown) -> str:
     return f"HTTP {code}" if code.isdecimal() else error_label(code, "")
 
 
+def attempt_note(attempt: AttemptShown) -> str:
+    """Describe an attempt without an HTTP status. Only a queue's errors are quoted, because others name settings."""
+    if attempt.error_class in SERVICE_ERRORS:
+        return (attempt.reason or "").removeprefix(f"{attempt.error_class}: ")
+    return "There was no response." if attempt.error_class else attempt.snippet or ""
+
+
 def attempt_status(attempt: AttemptShown) -> Status:
     tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
     if attempt.status_code is not None:
         return Status(f"HTTP {attempt.status_code}", tone)
-    if attempt.error_class is None:  # Only a pull consumer's ack or nack has neither a status nor an error.
+    if attempt.error_class is None:  # This is a queue's confirmation, or a pull consumer's ack or nack.
         return Status("Acknowledged" if tone == "good" else "Rejected", tone)
     return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)
 

@@ -23,8 +23,8 @@ from relay.domain.delivery.outcome import (
     decide,
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, PlatformStatus, SendResult
+from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.endpoints.config import AckMode
-from tests.domain.delivery.test_results import QUEUE_ERRORS
 
 NOW = datetime(2026, 11, 30, 8, 49, 37, tzinfo=UTC)
 TRANSPORT_FAILURES = {
@@ -103,7 +103,7 @@ def test_only_5xx_counts_as_no_response() -> None:
 
 def test_every_error_class_has_reason() -> None:
     assert {error: decide_for(error=error).reason for error in TRANSPORT_FAILURES} == TRANSPORT_FAILURES
-    assert set(TRANSPORT_FAILURES) | EGRESS_REJECTIONS | INTERRUPTIONS | QUEUE_ERRORS | {ErrorClass.LOCAL} == set(
+    assert set(TRANSPORT_FAILURES) | EGRESS_REJECTIONS | INTERRUPTIONS | SERVICE_ERRORS | {ErrorClass.LOCAL} == set(
         ErrorClass
     )
 

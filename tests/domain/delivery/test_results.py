@@ -17,7 +17,10 @@ FAILURES = [
     (results.rejected, MoveToDeadLetters, True),
     (results.unsupported, MoveToDeadLetters, None),
 ]
-QUEUE_ERRORS = {build("").error_class for build, _, _ in FAILURES}
+
+
+def test_every_service_error_is_covered():
+    assert {build("").error_class for build, _, _ in FAILURES} == results.SERVICE_ERRORS
 
 
 @pytest.mark.parametrize("retry_on", RetryOn)

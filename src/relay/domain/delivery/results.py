@@ -10,6 +10,12 @@ from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 
 MAX_CONFIRMATION_BYTES = 2048
 
+SERVICE_ERRORS = frozenset({
+    ErrorClass.THROTTLED, ErrorClass.UNAVAILABLE, ErrorClass.MISCONFIGURED, ErrorClass.UNCONFIRMED,
+    ErrorClass.MESSAGE_REJECTED, ErrorClass.MESSAGE_UNSUPPORTED,
+})  # fmt: skip
+"""The errors that concern the service or the message, as opposed to the connection."""
+
 
 def confirmed(confirmation: str) -> SendResult:
     """Report that the message is stored. `confirmation` identifies it there, such as `MessageId 5fea7756`."""

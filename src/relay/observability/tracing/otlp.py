@@ -186,15 +186,16 @@ def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]
     )
     if attempt.trace_entropy:
         status = attempt.status_code
+        is_http = attempt.display_url.startswith(("https:", "http:"))
         yield _SpanSpec(
-            "POST",
-            SpanKind.CLIENT,
+            "POST" if is_http else "send",
+            SpanKind.CLIENT if is_http else SpanKind.PRODUCER,
             request,
             delivery,
             sent,
             finished,
-            _request_attributes(attempt),
-            failed=status is None or status >= 400,
+            _request_attributes(attempt) if is_http else _message_attributes(attempt),
+            failed=attempt.outcome_class is not OutcomeClass.SUCCESS if status is None else status >= 400,
             is_parent_remote=False,
         )
 
@@ -236,6 +237,13 @@ def _request_attributes(attempt: AttemptTelemetry) -> Attributes:
         attributes["http.request.resend_count"] = attempt.attempt - 1
     if attempt.status_code is not None:
         attributes["http.response.status_code"] = attempt.status_code
+    if error := _error_type(attempt):
+        attributes["error.type"] = error
+    return attributes
+
+
+def _message_attributes(attempt: AttemptTelemetry) -> Attributes:
+    attributes: Attributes = {"messaging.operation.type": "send", "url.full": attempt.display_url}
     if error := _error_type(attempt):
         attributes["error.type"] = error
     return attributes

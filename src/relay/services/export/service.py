@@ -45,7 +45,9 @@ COLUMNS: Mapping[str, Callable[[ExportedAttempt], object]] = {
     "error_class": lambda row: row.error_class,
     "reason": lambda row: mask_error(row.reason, row.display_url),
     "total_ms": lambda row: row.total_ms and round(row.total_ms, 1),
-    "response": lambda row: row.snippet and row.status_code and mask_echoes(row.snippet, row.display_url or ""),
+    "response": lambda row: (
+        row.snippet and (row.status_code or row.is_success or None) and mask_echoes(row.snippet, row.display_url or "")
+    ),
 }
 _PORTAL_COLUMNS = {name: read for name, read in COLUMNS.items() if name not in ("tenant", "tenant_uid", "reason")}
 

@@ -238,14 +238,16 @@ PUBLISH = "PUBLISH"
 class RequestShown(ResponseModel):
     """An attempt's request, reconstructed from the event and the endpoint's current configuration."""
 
-    method: str = Field(examples=["POST"])
+    method: str = Field(
+        description="`PUBLISH` for a queue or bucket. The headers are then its attributes.", examples=["POST"]
+    )
     url: str = Field(examples=["https://ledger.example.com/hooks/relay"])
     headers: dict[str, str] = Field(
         description="Signatures and custom header values are masked. `traceparent` is omitted.",
         examples=[{"Content-Type": "application/json", "Relay-Signature": "v1=***"}],
     )
     body_is_payload: bool = Field(
-        description="Whether the body was the event's payload. A chat endpoint gets a message instead.", examples=[True]
+        description="Whether this was a webhook, whose HTTP body is the event's payload.", examples=[True]
     )
     endpoint_changed: bool = Field(
         description="Whether the endpoint changed after the attempt. If so, the method and headers may have differed."
@@ -268,7 +270,9 @@ class AttemptShown(ResponseModel):
     deferred_for_ms: int | None
     status_code: int | None = Field(examples=[200])
     error_class: str | None
-    snippet: str | None = Field(examples=["thanks"])
+    snippet: str | None = Field(
+        description="The start of the response body, or a queue's confirmation.", examples=["thanks"]
+    )
     wait_ms: float | None = Field(examples=[1.2])
     connect_ms: float | None = Field(examples=[8.4])
     send_ms: float | None = Field(examples=[0.2])

@@ -32,7 +32,7 @@ class Milestone(StrEnum):
     """An instantaneous event on a delivery's timeline, such as a failure or an acknowledgment."""
 
     FAILED = "failed attempt"
-    RECEIVED = "2xx"
+    RECEIVED = "received"
     ACKED = "acked"
     DEAD = "dead letter"
     REDRIVEN = "re-driven"
@@ -191,6 +191,8 @@ def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[tuple
 
 def attempt_result(attempt: Json) -> str:
     """Format an attempt's status code, error and reason, omitting any that the reason already contains."""
+    if attempt["status_code"] is None and attempt["outcome_class"] == "success" and attempt["snippet"]:
+        return f"confirmed: {attempt['snippet']}"
     reason = attempt["reason"] or ""
     facts = (str(each) for each in (attempt["status_code"], attempt["error_class"]) if each is not None)
     return ", ".join(filter(None, [*(each for each in facts if each not in reason), reason]))

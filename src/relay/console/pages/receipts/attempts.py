@@ -127,7 +127,7 @@ def attempt_lists(
 
 
 def _curl(attempts: Sequence[AttemptShown], snapshot: ReceiptSnapshot) -> str | None:
-    """Return a command that repeats the latest request, unless it was a chat message."""
+    """Return a command that repeats the latest request, unless it was not a webhook."""
     request = next((each.request for each in reversed(attempts) if each.request), None)
     if request is None or not request.body_is_payload:
         return None
@@ -144,7 +144,7 @@ def _duration_ms(attempt: AttemptShown) -> float:
 
 
 _OUTCOMES = {
-    "success": StatusBadge("2xx", "good"),
+    "success": StatusBadge("succeeded", "good"),
     "retryable": StatusBadge("failed, retryable", "warn"),
     "permanent": StatusBadge("failed permanently", "bad"),
     "deferred": StatusBadge("deferred", "wait"),
