@@ -22,6 +22,7 @@ pytest_plugins = [
     "tests.support.database",
     "tests.support.cluster",
     "tests.support.pgbouncer",
+    "tests.support.rabbitmq",
     "tests.support.haproxy",
     "tests.support.aws",
     "tests.support.kafka",

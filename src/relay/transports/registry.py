@@ -15,6 +15,7 @@ from relay.transports.http.driver import HttpDriver
 from relay.transports.interface import OPTIONAL_FIELDS, CustomerUse, Platforms, PreparedDestination, TransportDriver
 from relay.transports.kafka.driver import KafkaDriver
 from relay.transports.pull.driver import PullDriver
+from relay.transports.rabbitmq.driver import RabbitMqDriver
 from relay.transports.slack.driver import SlackDriver
 from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
 
@@ -25,6 +26,7 @@ _REGISTERED: tuple[TransportDriver, ...] = (
     PullDriver(),
     *AWS_DRIVERS,
     KafkaDriver(),
+    RabbitMqDriver(),
 )
 
 CHAT_TRANSPORTS: Mapping[str, ChatDriver] = {each.name: each for each in _REGISTERED if isinstance(each, ChatDriver)}

@@ -42,8 +42,8 @@ _LEVEL_NAMES = {
 _ENCODER = msgspec.json.Encoder(enc_hook=str)
 _NEEDS_ESCAPE = re.compile(r"[^ -~\n]")
 
-_SILENCED_LOGGERS = ("urllib3", "opentelemetry")
-"""Libraries that log every failed trace export. They are silenced because Relay reports those failures itself."""
+_SILENCED_LOGGERS = ("urllib3", "opentelemetry", "aiormq")
+"""Libraries that log every failed export or send. They are silenced because Relay reports those failures itself."""
 
 
 class LogEntry(NamedTuple):
