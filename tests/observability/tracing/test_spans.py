@@ -328,3 +328,10 @@ def test_opentelemetry_is_not_imported_without_collector() -> None:
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True, timeout=60)
     assert done.stdout.strip() == "[]"
+
+
+def test_confirmed_message_is_a_successful_producer_span(collector: Collector) -> None:
+    sent = TRACED._replace(status_code=None, display_url="kafka://a.test:9092,b.test:9092/orders")
+    span = of_kind(export(collector, recorded(sent)), Span.SPAN_KIND_PRODUCER)
+    assert span.status.code == Status.STATUS_CODE_UNSET
+    assert attributes(span) == {"messaging.operation.type": "send", "url.full": sent.display_url}

@@ -61,7 +61,7 @@ async def reconstruct_requests(
 def _was_sent(attempt: AttemptView) -> bool:
     if attempt.error_class is not None:
         return attempt.error_class != ErrorClass.MESSAGE_UNSUPPORTED
-    return attempt.status_code is not None or attempt.outcome_class is OutcomeClass.SUCCESS
+    return attempt.status_code is not None or attempt.outcome_class == OutcomeClass.SUCCESS
 
 
 def _masked(destination: Destination) -> Destination:
