@@ -82,7 +82,7 @@ class ListTenantsQuery(TypedDict):
 
 
 Transport: TypeAlias = Literal[
-    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3", "kafka"
+    "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3", "kafka", "rabbitmq"
 ]
 
 
