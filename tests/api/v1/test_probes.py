@@ -31,6 +31,7 @@ class Outage:
     def __init__(self, harness):
         self.harness = harness
         self.status = 500
+        self.error_class = None
 
     async def start(self, bad=20, **fields):
         endpoint = await self.harness.create(rate_per_second=1000, burst=1000, **fields)
@@ -64,6 +65,8 @@ class Outage:
             if is_good
             else attempt_record(claimed, DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=self.status)
         )
+        if not is_good and self.error_class:
+            record = record._replace(status_code=None, error_class=self.error_class)
         return record._replace(endpoint_feedback=EndpointFeedback(responded=is_good or self.status == 400))
 
     async def wait(self, seconds):
@@ -89,8 +92,9 @@ def customer(harness, organization):
     return Outage(harness)
 
 
-@pytest.mark.parametrize("bad", [20, 2000])
-async def test_each_good_event_is_the_next_probe(harness, customer, bad):
+@pytest.mark.parametrize(("bad", "error_class"), [(20, None), (2000, None), (20, "misconfigured")])
+async def test_each_good_event_is_the_next_probe(harness, customer, bad, error_class):
+    customer.error_class = error_class
     await customer.start(bad)
     for _ in range(2):
         await harness.post_event("good")

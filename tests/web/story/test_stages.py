@@ -40,4 +40,9 @@ def test_rerouted_event_has_passed_routing_stage() -> None:
 def test_attempt_summary_has_no_repetition(
     status: int | None, error: str | None, reason: str | None, expected: str
 ) -> None:
-    assert attempt_result({"status_code": status, "error_class": error, "reason": reason}) == expected
+    attempt = {"outcome_class": "retryable", "status_code": status, "error_class": error, "reason": reason}
+    assert attempt_result(attempt) == expected
+
+
+def test_attempt_summary_has_the_confirmation_of_a_queue() -> None:
+    assert "offset 7" in attempt_result({"outcome_class": "success", "status_code": None, "snippet": "offset 7"})
