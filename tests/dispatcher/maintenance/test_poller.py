@@ -35,10 +35,24 @@ async def test_only_loops_without_work_are_idle(harness, receiver, change, busy)
     assert await PendingWork(harness.database).idle_loops() == POLLED - busy
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        "update endpoints set removed_at = now()",
+        "update endpoints set max_age_seconds = 60",
+        "update endpoints set status = 'disabled', when_disabled = 'skip'",
+    ],
+)
+async def test_endpoint_keeps_no_loop_running_while_queue_is_empty(harness, receiver, change):
+    await harness.endpoint(receiver.url())
+    await harness.execute(change)
+    assert await PendingWork(harness.database).idle_loops() == POLLED
+
+
 @pytest.fixture
 async def suspended(harness, receiver):
     """Yield a poller's task and the wait of a suspended expirer."""
-    await harness.endpoint(receiver.url())
+    await harness.event(await harness.endpoint(receiver.url()))
     emitted = EventRecorder()
     runtime = fast_runtime(MAX_SUSPENDED_SECONDS)
     poller = WorkPoller(PendingWork(harness.database), poll_seconds=0.2, runtime=runtime, emit=emitted)

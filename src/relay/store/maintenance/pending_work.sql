@@ -2,13 +2,16 @@
 
 -- name: find_pending_work
 -- parameters:
--- index: deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running
+-- index: deliveries_pending, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running
 -- Each column is named after a loop. It must be true whenever that loop has work, and may be true when it has none.
 -- Each `order by` selects an index, so that a check stops at its first entry.
+with backlog as (
+    select from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1
+)
 select
     -- The reaper also runs while leases are valid, because it must notice an outage before they expire.
     (select true from deliveries d where d.status = 'in_flight' order by d.endpoint_id, d.id limit 1)
-    or (select true from endpoints e where e.removed_at is not null order by e.id limit 1)
+    or (select exists (select from backlog) from endpoints e where e.removed_at is not null order by e.id limit 1)
     as reaper,
 
     (select true from deliveries d where d.status = 'in_flight' and d.received_at is not null
@@ -16,7 +19,7 @@ select
     as reconciler,
 
     (select true from endpoint_state s where s.failing_since is not null order by s.endpoint_id limit 1)
-    or (select true from endpoints e
+    or (select exists (select from backlog) from endpoints e
         where e.removed_at is null
           and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
         order by e.id limit 1)
@@ -24,6 +27,7 @@ select
         order by d.endpoint_id, d.id limit 1)
     as expirer,
 
+    -- A suspended sequencer ignores notifications, so it keeps running while any endpoint is ordered.
     (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
     or (select true from order_marks m order by m.id limit 1)
     or (select true from order_changes c order by c.id limit 1)
