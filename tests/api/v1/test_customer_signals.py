@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.store.auth.small_organizations import MAX_CUSTOMERS
+from relay.store.db import statements
 from relay.store.history.customer_totals import save_customer_totals
 from relay.store.history.signals import SignalStore
+from relay.store.history.workload import read_busy_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES
 from relay.store.stats.activity import read_customer_activity
 from tests.api.harness import ENDPOINTS
@@ -25,6 +29,15 @@ async def fail_all(harness, organization):
         await harness.post_event()
         await exhaust(harness)
     return f"{ENDPOINTS}/{endpoint['id']}"
+
+
+async def make_large(harness, organization):
+    await harness.sql(
+        "insert into tenants (id, name, kind, parent, partition)"
+        " select 'acct_idle' || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
+        organization.id,
+        MAX_CUSTOMERS,
+    )
 
 
 async def totals(harness, organization):
@@ -104,12 +117,7 @@ async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harne
     await harness.post_event()
     assert await report(harness) == 0
     live = await totals(harness, organization)
-    await harness.sql(
-        "insert into tenants (id, name, kind, parent, partition)"
-        " select 'acct_idle' || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
-        organization.id,
-        MAX_CUSTOMERS,
-    )
+    await make_large(harness, organization)
     organization.act_in()
     assert (await harness.get(ALL)).json().items() >= {"customers": None, "customers_unmeasured": True}.items()
     assert await report(harness) == 1
@@ -126,3 +134,44 @@ async def test_large_organization_gets_the_same_totals_from_the_dispatcher(harne
     await harness.sql("delete from tenants where name = 'Idle'")
     await report(harness)
     assert await harness.count("customer_totals") == 0
+
+
+async def test_healthy_customers_add_throughput_without_a_search_for_their_backlog(harness, organization):
+    for uid in (None, *UIDS):
+        organization.act_in(uid)
+        endpoint = await harness.create()
+        await harness.post_event()
+        await succeed(harness)
+    await harness.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
+    await harness.sql(
+        "with times as (select now() - unnest('{-60,35,40,100}'::interval[]) as at),"
+        " explicit as (insert into acks_counted (tenant, at, acks) select $1, at, 5 from times)"
+        " insert into recent_attempts (at, shard, endpoints, buckets, failed, acked, attempts)"
+        " select at, get_byte(uuid_send(id), 15), array[id, id], '{1,1}', '{f,t}', '{t,f}', '{3,100}'"
+        " from endpoints, times",
+        organization.customers["ada"],
+    )
+    live = (await totals(harness, organization)).workload
+    await make_large(harness, organization)
+    await report(harness)
+    assert replace((await totals(harness, organization)).workload, at=live.at) == live
+    assert live.acked_per_second == 2 * (5 + 3 + 3) / 60
+    assert [row["backlogged"] for row in await harness.sql(statements.text("busy_customers"))] == [[]]
+
+
+async def test_stored_depth_counts_a_backlog_that_moves_between_customers(harness, organization, monkeypatch):
+    async def queue_for(uid):
+        organization.act_in(uid)
+        await harness.create()
+        await harness.post_event()
+
+    async def move_and_read(*arguments):
+        await succeed(harness)
+        await queue_for("cyd")
+        return await read_busy_workload(*arguments)
+
+    await queue_for("ada")
+    await make_large(harness, organization)
+    monkeypatch.setattr("relay.store.history.customer_totals.read_busy_workload", move_and_read)
+    await report(harness)
+    assert (await totals(harness, organization)).workload.depth.pending == 1

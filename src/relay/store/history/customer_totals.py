@@ -13,8 +13,8 @@ import msgspec
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
 from relay.store.db import statements
-from relay.store.db.database import Connection
-from relay.store.history.workload import Workload, read_workload
+from relay.store.db.database import Connection, transaction
+from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
 from relay.store.stats.activity import read_customer_activity
 
@@ -41,17 +41,25 @@ async def read_customer_totals(
 
 async def save_customer_totals(reporter: QueueReporter, deadlines: DeliveryDeadlines) -> int:
     """Store the totals of the large organizations, and return their number. Call `reporter.measure` first."""
-    connection, timeout = reporter.connection, MEASUREMENT_TIMEOUT_SECONDS
+    connection = reporter.connection
     large = await connection.fetchval(statements.text("large_organizations"), list(reporter.activity), MAX_CUSTOMERS)
-    busy = await _busy_customers(connection, timeout) if large else {}
-    for organization in large:
-        workload = await read_workload(connection, busy.get(organization, []), deadlines, timeout)
+    workloads = await _read_workloads(connection, large, deadlines) if large else {}
+    for organization, workload in workloads.items():
         totals = msgspec.json.encode(CustomerTotals(reporter.activity[organization], workload))
         await connection.execute(statements.text("save_customer_totals"), organization, totals.decode())
     await connection.execute(statements.text("prune_customer_totals"), large)
     return len(large)
 
 
-async def _busy_customers(connection: Connection, timeout: float) -> dict[str, list[str]]:
-    rows = await connection.fetch(statements.text("busy_customers"), timeout=timeout)
-    return {row["organization"]: row["customers"] for row in rows}
+async def _read_workloads(
+    connection: Connection, organizations: list[str], deadlines: DeliveryDeadlines
+) -> dict[str, Workload]:
+    """Measure in one snapshot, because the set of customers with a delivery in flight changes within milliseconds."""
+    timeout = MEASUREMENT_TIMEOUT_SECONDS
+    async with transaction(connection, snapshot=True):
+        rows = await connection.fetch(statements.text("busy_customers"), timeout=timeout)
+        busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
+        return {
+            each: await read_busy_workload(connection, busy.get(each, BusyTenants()), deadlines, timeout)
+            for each in organizations
+        }

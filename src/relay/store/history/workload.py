@@ -113,18 +113,37 @@ class Workload:
         return 0.0 if self.oldest_open is None else max(self.oldest_open.age, 0.0)
 
 
-async def read_workload(
-    connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines, timeout: float | None = None
+@dataclass(frozen=True, slots=True)
+class BusyTenants:
+    """The tenants that can contribute to each part of a workload."""
+
+    backlogged: Sequence[str] = ()
+    """The tenants that may have unfinished deliveries, dead letters or an open circuit breaker."""
+    senders: Sequence[str] = ()
+    """The tenants that may have an event from the last `ACCEPTED_SECONDS`."""
+    acks: int = 0
+    """The number of acknowledgments for all tenants in `ACKED_SECONDS`."""
+
+
+async def read_workload(connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines) -> Workload:
+    """Measure a few tenants together."""
+    acks = await connection.fetchval(statements.text("count_recent_acks"), tenants)
+    return await read_busy_workload(connection, BusyTenants(tenants, tenants, acks), deadlines)
+
+
+async def read_busy_workload(
+    connection: Connection, busy: BusyTenants, deadlines: DeliveryDeadlines, timeout: float | None = None
 ) -> Workload:
-    """Measure the tenants together. `timeout` applies to each query."""
+    """Measure the busy tenants together. `timeout` applies to each query."""
 
     async def fetch(statement: str, *arguments: object) -> list[asyncpg.Record]:
-        return await connection.fetch(statement, tenants, *arguments, timeout=timeout)
+        return await connection.fetch(statement, busy.backlogged, *arguments, timeout=timeout)
 
-    now: datetime = await connection.fetchval(statements.text("read_clock"))
+    now: datetime = await connection.fetchval(statements.text("read_transaction_time"))
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    [events] = await fetch(statements.text("count_recent_events"), since, MAX_ACCEPTED)
-    [acks] = await fetch(statements.text("count_recent_acks"))
+    [events] = await connection.fetch(
+        statements.text("count_recent_events"), busy.senders, since, MAX_ACCEPTED, timeout=timeout
+    )
     [depth] = await fetch(statements.text("tenant_queue_depth"), MAX_COUNTED)
     [queues] = await fetch(statements.text("endpoint_queue_summary"), MAX_CONSUMERS)
     letters = await fetch(statements.text("count_new_dead_letters"))
@@ -136,7 +155,7 @@ async def read_workload(
         oldest_open=OpenReceipt(*oldest[0]) if oldest else None,
         new_dead_letters={DeadReason(row["reason"]): row["letters"] for row in letters},
         accepted_per_second=_accepted_per_second(events, now),
-        acked_per_second=acks[0] / ACKED_SECONDS,
+        acked_per_second=busy.acks / ACKED_SECONDS,
         depth=_capped_depth(*depth),
         queues=_queue_summary(queues),
     )

@@ -7,6 +7,12 @@ insert into heartbeats (process, kind, reported_at) values ($1, $2, now())
 on conflict (process) do update set reported_at = now()
 returning clock_timestamp();
 
+-- name: read_transaction_time
+-- parameters:
+-- index:
+-- A snapshot contains no later events, so rates are measured up to this time.
+select now();
+
 -- name: read_clock
 -- parameters:
 -- index:
