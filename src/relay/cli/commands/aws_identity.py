@@ -13,7 +13,7 @@ from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 
 
-@click.command("aws-identity", epilog=example("relay aws-identity > trust-policy.json"))
+@click.command("aws-identity", epilog=example("relay aws-identity | jq .trust_policy > trust-policy.json"))
 @json_option
 @click.pass_obj
 def command(streams: Streams) -> None:

@@ -17,7 +17,7 @@ _ROLE_ARN = re.compile(r"arn:aws[a-z-]*:iam::\d{12}:role/(?:[!-~]+/)?[\w+=,.@-]{
 
 @dataclass(frozen=True, slots=True)
 class AwsCredentials:
-    """An access key, an IAM role or Relay's own AWS identity. Set exactly one of them."""
+    """One way to sign in to AWS, such as an access key or an IAM role."""
 
     access_key_id: Annotated[
         str | None, CredentialField(label="Access key ID", description="The ID of an IAM user's key.", max_length=128)

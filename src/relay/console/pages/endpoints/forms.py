@@ -27,6 +27,7 @@ from relay.console.pages.endpoints.view import PATH
 from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.services.endpoints.aws import get_aws_identity
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint_defaults, list_transports
@@ -121,6 +122,7 @@ async def _form(
         seen=seen,
         driver=driver,
         unsupported=unsupported_fields(driver) if driver else (),
+        trust_policy=(await get_aws_identity(visit.client)).trust_policy,
         credentials=credential_fields.sections(transports, is_operator=Scope.OPERATOR in visit.caller.scopes),
         inherited=inherited or {},
         fields=fields,

@@ -17,6 +17,7 @@ from relay.domain import ids
 from relay.portal.pages.catalog.routes import current_event_types, summarize
 from relay.portal.requests import Visit, page
 from relay.portal.wording import form_errors
+from relay.services.endpoints.aws import get_aws_identity
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.filters import try_filter
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
@@ -90,6 +91,7 @@ async def _form(
             **credential_fields.cleared_secrets(visit.form),
         },
         drivers=[DRIVERS[each] for each in transports],
+        trust_policy=(await get_aws_identity(visit.client)).trust_policy,
         credentials=credential_fields.sections(transports, is_operator=False),
         catalog=(await summarize(await current_event_types(visit))).items(),
         preview=preview,
