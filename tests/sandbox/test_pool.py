@@ -198,6 +198,7 @@ async def test_unresponsive_worker_is_replaced(validator_pool: ValidatorPool) ->
 async def test_worker_inherits_no_secrets(validator_pool: ValidatorPool, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("RELAY_SECRET_KEYS", "s3cret")
     monkeypatch.setenv("DATABASE_URL", "postgresql://u:s3cret@h/d")
+    monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "s3cret")
     monkeypatch.setenv("PGPASSWORD", "s3cret")
     assert await validator_pool.validate(TENANT, b"{}", b"1") == []
     environment = await asyncio.to_thread(Path(f"/proc/{pid_of(validator_pool)}/environ").read_bytes)

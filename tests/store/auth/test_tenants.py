@@ -1,6 +1,7 @@
 """A customer and its audit entry are stored together, and only under an organization."""
 
 import asyncio
+from hashlib import sha256
 from uuid import uuid4
 
 import pytest
@@ -45,3 +46,16 @@ async def test_creation_waits_for_a_change_to_the_parent_and_then_stores_nothing
         await creating
     assert await tenants.get("acct_ada") is None
     assert await harness.value("select count(*) from audit") == 0
+
+
+async def test_the_external_id_depends_only_on_the_tenants_id_and_seed(harness, tenants):
+    seed = uuid4()
+    await harness.sql("update tenants set external_id_seed = $1", seed)
+    assert await tenants.external_id(PARENT) == sha256(seed.bytes + PARENT.encode()).hexdigest()[:32]
+
+
+async def test_a_tenant_that_reuses_an_id_has_another_external_id(harness, tenants):
+    before = await tenants.external_id(PARENT)
+    await harness.sql("delete from tenants where id = $1", PARENT)
+    await tenants.create(PARENT, TenantConfig("Shop", TenantKind.ORGANIZATION))
+    assert await tenants.external_id(PARENT) != before

@@ -184,6 +184,7 @@ def test_backup_beside_replicas_keeps_customers_and_ends_portal_sessions(make, r
         create("/v1/tenants", organization, uid="cus_42", name="Initech")
         portal = {"authorization": f"Bearer {create('/v1/tenants/cus_42/portal-sessions', organization)['token']}"}
         assert client.get("/v1/endpoints", headers=portal).status_code == 200
+        external_id = client.get("/v1/aws-identity", headers=organization).json()["external_id"]
     assert post(service, EVENT, relay_subject="user_1", **root).status_code == 202
     run(source, "backup", file)
     assert service.stop() == 0
@@ -197,6 +198,7 @@ def test_backup_beside_replicas_keeps_customers_and_ends_portal_sessions(make, r
     with api(service) as client:
         assert client.get("/v1/tenants/cus_42", headers=organization).json()["name"] == "Initech"
         assert client.get("/v1/endpoints", headers=portal).status_code == 401
+        assert client.get("/v1/aws-identity", headers=organization).json()["external_id"] == external_id
     assert run(target, "verify")["events"] == 2
 
 

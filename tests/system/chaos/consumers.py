@@ -7,7 +7,13 @@ from contextlib import contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from tests.support.installation import LOOPBACK
-from tests.system.chaos.model import OK, RETRY, TEST_TYPE, Arrival, now
+from tests.system.chaos.model import OK, REJECTED, RETRY, TEST_TYPE, Arrival, now
+
+_SQS_RESPONSES = {
+    OK: b'{"MessageId": "m1"}',
+    RETRY: b'{"__type": "InternalFailure"}',
+    REJECTED: b'{"__type": "InvalidMessageContents"}',
+}
 
 _lock = threading.Lock()
 
@@ -19,7 +25,9 @@ def record_arrival(endpoint, event_id, event_type, body):
     with _lock:
         arrivals = endpoint.arrivals.setdefault(event_id, [])
         status = statuses[min(len(arrivals), len(statuses) - 1)]
-        if endpoint.consumer != "push" and status != RETRY:
+        if endpoint.consumer == "sqs":
+            status = status if status in _SQS_RESPONSES else OK  # A queue cannot disable its endpoint.
+        elif endpoint.consumer != "push" and status != RETRY:
             status = OK  # A pull consumer cannot reject an event permanently.
         arrivals.append(Arrival(now(), payload, status))
     return status
@@ -39,9 +47,15 @@ def push_receiver(endpoints):
             body = self.rfile.read(length)
             if len(body) < length:
                 return
-            endpoint = endpoints[self.path.removeprefix("/")]
-            status = record_arrival(endpoint, self.headers["relay-event-id"], self.headers["relay-event-type"], body)
-            self.wfile.write(b"HTTP/1.0 %d Echo\r\ncontent-length: %d\r\n\r\n%b" % (status, length, body))
+            if "x-amz-target" in self.headers:
+                status = _record_sqs_message(endpoints, json.loads(body))
+                body = _SQS_RESPONSES[status]
+            else:
+                endpoint = endpoints[self.path.removeprefix("/")]
+                status = record_arrival(
+                    endpoint, self.headers["relay-event-id"], self.headers["relay-event-type"], body
+                )
+            self.wfile.write(b"HTTP/1.0 %d Echo\r\ncontent-length: %d\r\n\r\n%b" % (status, len(body), body))
 
     class Server(ThreadingHTTPServer):
         request_queue_size = 512
@@ -52,6 +66,15 @@ def push_receiver(endpoints):
             yield f"http://{LOOPBACK}:{server.server_port}"
         finally:
             server.shutdown()
+
+
+def _record_sqs_message(endpoints, message):
+    event_id, event_type = (
+        message["MessageAttributes"][f"Relay-Event-{name}"]["StringValue"] for name in ("Id", "Type")
+    )
+    return record_arrival(
+        endpoints[message["QueueUrl"].rpartition("/")[2]], event_id, event_type, message["MessageBody"]
+    )
 
 
 def pull(world, endpoint):

@@ -60,7 +60,7 @@ class Endpoint:
     name: str
     customer: Customer = field(repr=False)
     consumer: str
-    """`push`, `pull`, or a pull consumer that is `late` with every acknowledgment or `fragile` enough to crash."""
+    """`push`, `sqs`, `pull`, or a pull consumer that is `late` with every ack or `fragile` enough to crash."""
     types: list[str]
     min_amount: int = 0
     ordering: str = "none"

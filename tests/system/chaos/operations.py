@@ -77,7 +77,7 @@ def add_endpoint(world, customer=None):
     _create_endpoint(
         world,
         customer or choose(world.customers),
-        consumer=choose(("push", "push", "pull")),
+        consumer=choose(("push", "push", "pull", "sqs")),
         types=choose(SUBSCRIPTIONS),
         min_amount=choose(MIN_AMOUNTS),
         ordering=choose(ORDERINGS),
@@ -412,6 +412,9 @@ def _create_endpoint(world, customer, **options):
     }
     if endpoint.consumer == "push":
         body |= {"url": f"{world.receiver_url}/{endpoint.name}", "retry_on": "transient", **UNLIMITED}
+    elif endpoint.consumer == "sqs":
+        aws = {"access_key_id": "dummy", "secret_access_key": "dummy", "endpoint_url": world.receiver_url}
+        body |= {"url": f"sqs://eu-west-1/123456789012/{endpoint.name}", "aws": aws, **UNLIMITED}
     else:
         body["transport"] = "pull"
     endpoint.id = world.call(customer, "POST", "endpoints", body)["id"]

@@ -124,7 +124,9 @@ async def test_ordered_tenant_moves_and_returns(shards: tuple[Shard, Shard], rec
     await one.installation.wait_until_delivered(3, CLOSED_SECONDS)
 
     for old, new, names, total in ((one, two, "de", 2), (two, one, "fg", 5)):
+        external_id = old.call("GET", "/aws-identity", acme).json()["external_id"]
         assert copy_tenant(old.dsn, new.dsn) == COPIED
+        assert new.call("GET", "/aws-identity", acme).json()["external_id"] == external_id
         assert leave_tenant(old.dsn, new.dsn).startswith(RETIRED)
         assert old.send(acme, "late").status_code == 401
         history, receipts = receipts, [new.send(acme, name).json()["receipt_id"] for name in names]

@@ -144,6 +144,18 @@ def test_a_portal_user_sees_and_uses_its_own_external_id(client, aws):
     add_queue(client, session, "portal", aws.role(trusting(own))).raise_for_status()
 
 
+def test_an_export_applies_without_changes(relay, client, aws, tmp_path):
+    owner = add_tenant(client, "acct_export")
+    role = aws.role(trusting(external_id(client, owner)))
+    add_queue(client, owner, "exported", role).raise_for_status()
+    before, file = client.get("/v1/endpoints", headers=owner).json(), tmp_path / "relay.yaml"
+    file.write_text(relay.run("export", "--tenant", "acct_export").stdout)
+    assert role["role_arn"] in file.read_text()
+    applied = relay.run("apply", str(file), "--tenant", "acct_export")
+    assert applied.returncode == 0, applied.stderr
+    assert client.get("/v1/endpoints", headers=owner).json() == before
+
+
 def test_the_command_prints_the_trust_policy(relay, client):
     (statement,) = json.loads(relay.run("aws-identity").stdout)["trust_policy"]["Statement"]
     assert statement["Principal"] == {"AWS": PRINCIPAL}

@@ -21,7 +21,7 @@ from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
 VERIFICATION_SECONDS = 15.0
 
-_USE_TRUST_POLICY = "Give the role the trust policy that Relay shows you (GET /v1/aws-identity)."
+_USE_TRUST_POLICY = "Give the role the trust policy from the endpoint form or GET /v1/aws-identity."
 
 
 class AwsIdentity(ResponseModel):
@@ -60,7 +60,8 @@ async def verify_identity(ctx: Context, config: EndpointConfig) -> None:
         return
     field = "role_arn" if credentials.role_arn else "use_relay_identity"
     if ctx.deps.platforms.aws_principal is None:
-        raise _invalid(field, "Relay has no AWS identity. Use an access key, or have RELAY_AWS_PRINCIPAL set.")
+        hint = "" if ctx.is_restricted else ", or ask the operator to set RELAY_AWS_PRINCIPAL"
+        raise _invalid(field, f"This is not turned on here. Use an access key{hint}.")
     if find_spec("botocore") is None:
         raise _invalid(field, "This needs an extra. Ask the operator to run: pip install 'relay-webhooks[aws]'")
     if credentials.role_arn:
@@ -80,7 +81,7 @@ async def _verify_role(ctx: Context, role: Role) -> None:
         remedy = _USE_TRUST_POLICY if failure.result.error_class is ErrorClass.MISCONFIGURED else "Try again later."
         raise _invalid("role_arn", f"Verification failed: {str(failure).rstrip('.')}. {remedy}") from None
     if not is_protected:
-        detail = f"The role works without your external ID, so other tenants could use it. {_USE_TRUST_POLICY}"
+        detail = f"The role works without your external ID, so others could use it. {_USE_TRUST_POLICY}"
         raise _invalid("role_arn", detail)
 
 
