@@ -56,7 +56,7 @@ class AwsAccount:
 
     def __init__(self, url, access_key_id="dummy", secret_access_key="dummy"):
         import boto3  # noqa: PLC0415 - most test runs do not need it
-        import botocore.session  # noqa: PLC0415
+        import botocore.session  # noqa: PLC0415 - most test runs do not need it
 
         self.url = url
         self.credentials = {"access_key_id": access_key_id, "secret_access_key": secret_access_key, "endpoint_url": url}
@@ -66,7 +66,7 @@ class AwsAccount:
         self._clients = {}
 
     def client(self, service):
-        from botocore.config import Config  # noqa: PLC0415
+        from botocore.config import Config  # noqa: PLC0415 - most test runs do not need it
 
         if service not in self._clients:
             config = Config(proxies={}, retries={"total_max_attempts": 1})
