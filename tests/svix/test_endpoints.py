@@ -172,6 +172,17 @@ def test_sdk_lists_a_pull_endpoint(svix, api):
     (listed,) = svix.endpoint.list("ada").data
     assert listed.url == "urn:relay:pull"
     assert svix.endpoint.get("ada", listed.id) == listed
+    assert api.put(f"{ENDPOINTS}/{listed.id}", json={"url": listed.url}).status_code == 200
+
+
+def test_sdk_lists_and_edits_a_queue_endpoint_but_cannot_create_one(svix, api):
+    url, native = "sqs://eu-west-1/123456789012/orders", api.base_url.copy_with(path="/v1/endpoints")
+    aws = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter", "endpoint_url": "http://127.0.0.1:9"}
+    api.post(native, json={"url": url, "aws": aws}, headers={"relay-tenant": "ada"}).raise_for_status()
+    (listed,) = svix.endpoint.list("ada").data
+    replaced = api.put(f"{ENDPOINTS}/{listed.id}", json={"url": listed.url, "description": "new"})
+    assert (replaced.json()["url"], "hunter" in replaced.text) == (url, False)
+    assert api.post(ENDPOINTS, json={"url": url}).status_code == 422
 
 
 def test_customers_own_key_cannot_move_an_endpoint(server, organization, api, app):

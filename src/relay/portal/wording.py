@@ -208,6 +208,8 @@ def form_errors(rejection: ProblemError, driver: TransportDriver | None = None) 
         if field == "filter":
             # These messages are about the customer's own JSON.
             errors[field] = f"At /{path}: {error['detail']}" if path else error["detail"]
+        elif field == "transport":
+            errors["url"] = f"This kind of destination is not available. {_EXAMPLE_URL}"
         elif field in CREDENTIALS:
             errors[f"{field}_{path}" if path else field] = error["detail"]
         elif field == "headers" and driver and field not in driver.options:

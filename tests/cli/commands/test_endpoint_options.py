@@ -59,3 +59,14 @@ def test_options_are_saved_and_credentials_are_neither_shown_nor_stored_in_plain
     # Every committed row is in the WAL. Finding the description proves that the search reads it.
     assert found_in_files(relay.log.parent, [*planted, DESCRIPTION]) == {DESCRIPTION}
     shell.run_json("endpoints", "remove", "erp", "--yes")
+
+
+def test_declared_credential_has_flags(relay, shell):
+    address = relay.started["receiver"].removeprefix("http://")
+    added = shell.run_json(
+        *("endpoints", "add", f"kafka://{address}/events", "--name", "broker", "--type", "never.sent"),
+        *("--login-username", "relay", "--login-password-file", "-", "--login-mechanism", "SCRAM-SHA-512"),
+        stdin=b"hunter",
+    )
+    assert added["login"] == {"username": "relay", "password": "***", "mechanism": "SCRAM-SHA-512"}
+    assert shell.run_json("endpoints", "change", "broker", "--reset", "login")["login"] is None

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.api.v1.test_declared_transports import BROKER, password
 from tests.api.v1.test_endpoints import destination
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.support.certificates import ClientCA
@@ -362,3 +363,18 @@ async def test_tls_and_oauth2_secrets_are_saved_kept_and_never_displayed(harness
     assert (loaded.oauth2.token_url, loaded.oauth2.client_secret.expose()) == (values["token_url"], "open sesame")
     assert loaded.oauth2.scopes == ("read", "write")
     assert (await only_endpoint(harness))["metadata"] == {"team": "bill\u2028ing"}
+
+
+async def test_declared_credential_is_saved_kept_and_never_shown(harness: ConsoleHarness, browser: Browser) -> None:
+    fields = form_fields(await browser.get(NEW)) | {"name": "a", "url": BROKER["url"], "login_password": "hunter"}
+    page = await browser.post(NEW, fields)
+    assert 'id="login_username-error"' in page.markup
+    assert ("hunter" in page.markup, form_fields(page)["url"]) == (False, BROKER["url"])
+    await browser.post(NEW, fields | {"login_username": "relay"})
+    created = await only_endpoint(harness)
+    assert not {"headers", "method", "aws_role_arn"} & set(
+        form_fields(await browser.get(f"{PATH}/{created['id']}/edit"))
+    )
+    await edit(browser, created, login_username="new")
+    assert (await only_endpoint(harness))["login"]["username"] == "new"
+    assert await password(harness.relay, created) == "hunter"

@@ -1,0 +1,125 @@
+"""The rules that derive from a transport's declaration. Nothing here sends a message."""
+
+import sys
+
+import pytest
+
+from relay.transports.login import LOGIN
+from tests.api.harness import ENDPOINTS, URL
+from tests.api.v1.test_config import apply, export
+from tests.api.v1.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.support.credentials import bearer
+
+USER = {"username": "relay", "password": "hunter"}
+BROKER = {"url": "kafkas://broker.example.com:9093/events", "login": USER}
+KEY = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter"}
+QUEUE = {"url": "sqs://eu-west-1/123456789012/orders", "aws": KEY}
+
+
+def rejected(reply):
+    """Return the fields of a 422, or its reason for refusing a URL."""
+    assert reply.status == 422, reply
+    assert "hunter" not in str(reply.json())
+    return reply.json().get("reason") or " ".join(each["pointer"] for each in reply.json()["errors"])
+
+
+async def password(harness, endpoint):
+    return LOGIN.read((await destination(harness, endpoint)).credentials).password.expose()
+
+
+async def use_customer_key(harness, organization):
+    key = await harness.credentials.key("admin", tenant=organization.customers["ada"])
+    harness.default_headers[:] = [bearer(key.secret)]
+
+
+async def offer(organization, *transports):
+    organization.act_in()
+    body = {"portal": {"transports": transports}}
+    return await organization.harness.send("PATCH", f"/v1/tenants/{organization.id}", body)
+
+
+async def test_secret_is_encrypted_masked_and_kept_by_its_mask(harness):
+    created = await harness.create(**BROKER)
+    assert (created["transport"], created["url"], created["rate_per_second"]) == ("kafka", BROKER["url"], 1000)
+    assert created["login"] == {"username": "relay", "password": "***", "mechanism": None}
+    assert (await change(harness, created, login=created["login"] | {"username": "new"})).status == 200
+    assert await password(harness, created) == "hunter"
+    await change(harness, created, login=USER | {"password": "hunter2"})
+    assert await password(harness, created) == "hunter2"
+    for table in ("endpoints", "secrets", "audit"):
+        assert "hunter" not in str(await harness.sql(f"table {table}"))
+
+
+async def test_invalid_configurations_are_rejected(harness):
+    for fields, expected in (
+        ({"url": "kafkas://relay:hunter/2@broker.example.com/prod"}, "userinfo"),
+        ({"url": URL}, "/login"),
+        ({"aws": KEY}, "/aws"),
+        ({"oauth2": OAUTH2}, "/oauth2"),
+        ({"headers": {"A": "b"}, "method": "PUT"}, "/headers /method"),
+        ({"signature": "stripe"}, "/signature"),
+        ({"login": {"username": "relay"}}, "/login/password"),
+        ({"login": USER | {"password": "***"}}, "/login/password"),
+        ({"login": USER | {"username": "a\0"}}, "/login/username"),
+        ({"login": USER | {"realm": "a"}}, "/login/realm"),
+        ({"url": QUEUE["url"], "login": None}, "/aws"),
+    ):
+        assert rejected(await harness.send("POST", ENDPOINTS, BROKER | fields)) == expected
+
+
+async def test_missing_extra_is_rejected(harness, monkeypatch):
+    monkeypatch.setitem(sys.modules, "aiokafka", None)
+    assert rejected(await harness.send("POST", ENDPOINTS, BROKER)) == "/transport"
+
+
+async def test_export_round_trips_and_apply_changes_a_password(harness):
+    created = await harness.create(name="broker", **BROKER)
+    assert await apply(harness, {"endpoints": {"queue": QUEUE}}) == ["create endpoints queue"]
+    exported = await export(harness)
+    assert "hunter" not in str(exported)
+    assert await apply(harness, exported) == []
+    exported["endpoints"]["broker"]["login"]["password"] = "hunter2"
+    assert await apply(harness, exported) == ["change endpoints broker"]
+    assert await password(harness, created) == "hunter2"
+
+
+@pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])
+async def test_customer_cannot_create_or_redirect_a_broker_endpoint(harness, organization, become_customer):
+    assert rejected(await offer(organization, "kafka")) == "/portal/transports/0"
+    organization.act_in("ada")
+    existing = await harness.create(**BROKER)
+    await become_customer(harness, organization)
+    for url in (BROKER["url"], "amqps://broker.example.com/a?exchange=b"):
+        assert rejected(await harness.send("POST", ENDPOINTS, BROKER | {"url": url})) == "/transport"
+    applied = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {"own": BROKER}}})
+    assert (applied.status, await harness.count("endpoints")) == (403, 1)
+    assert rejected(await change(harness, existing, url=BROKER["url"] + "2", login=USER)) == "/url"
+    assert rejected(await change(harness, existing, login=USER | {"username": "ada"})) == "/login"
+    assert (await change(harness, existing, url=existing["url"], login=existing["login"], name="a")).status == 200
+
+
+async def test_session_adds_only_listed_transports_within_its_caps(harness, organization):
+    await offer(organization, "s3")
+    await sign_in(harness, organization)
+    assert rejected(await harness.send("POST", ENDPOINTS, QUEUE)) == "/transport"
+    await offer(organization, "sqs")
+    await sign_in(harness, organization)
+    created = await harness.create(**QUEUE)
+    assert (created["rate_per_second"], created["public_only"]) == (10, True)
+    assert rejected(await change(harness, created, aws=KEY | {"endpoint_url": "https://127.0.0.1"})) == "loopback"
+    assert (await change(harness, created, aws={"use_relay_identity": True})).status == 403
+
+
+@pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])
+async def test_stored_credentials_do_not_follow_a_customers_change(harness, organization, become_customer):
+    await offer(organization, "sqs")
+    organization.act_in("ada")
+    existing, url = await harness.create(**QUEUE), QUEUE["url"] + "2"
+    await become_customer(harness, organization)
+    for fields in (
+        {"url": url},
+        {"url": url, "aws": existing["aws"]},
+        {"aws": existing["aws"] | {"endpoint_url": "https://queue.example.com"}},
+    ):
+        assert rejected(await change(harness, existing, **fields)) == "/aws"
+    assert (await change(harness, existing, url=url, aws=KEY)).status == 200

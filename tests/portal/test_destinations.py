@@ -1,0 +1,25 @@
+"""Queue endpoints in the portal."""
+
+from relay.portal import create_portal
+from tests.api.v1.test_declared_transports import QUEUE, offer
+from tests.portal.test_pages import BASE, Customer, new_session
+
+
+async def test_customer_adds_and_edits_a_listed_queue(harness, organization):
+    ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
+    new, edit = f"{BASE}/endpoints/new", f"{BASE}/endpoints/{{id}}/edit"
+    assert "aws_access_key_id" not in (await ada.open("GET", new)).markup
+    await offer(organization, "sqs")
+    fields = {"url": QUEUE["url"], "aws_secret_access_key": "hunter"}
+    incomplete = (await ada.open("POST", new, **fields)).markup
+    assert [each in incomplete for each in ("aws_access_key_id", "hunter", "aws_use_relay")] == [True, False, False]
+    fields["aws_access_key_id"] = "AKIDEXAMPLE"
+    await ada.open("POST", new, **fields)
+
+    organization.act_in("ada")
+    ada.ids["endpoints"] = (await harness.pages("/v1/endpoints"))[0]["id"]
+    fields["aws_secret_access_key"] = "***"
+    await ada.open("POST", edit, **fields, description="changed")
+    assert (await ada.open("POST", edit, **fields | {"url": QUEUE["url"] + "2"})).status == 422
+    (saved,) = await harness.pages("/v1/endpoints")
+    assert (saved["url"], saved["description"]) == (QUEUE["url"], "changed")
