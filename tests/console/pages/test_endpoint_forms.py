@@ -99,10 +99,14 @@ async def test_empty_fields_get_the_defaults_shown_in_hints(harness: ConsoleHarn
     await browser.post(NEW, {"name": "chat", "url": "telegram://42", "secret": f"1:{'a' * 35}"})
     chat = (await harness.relay.get("/v1/endpoints")).json()["data"][0]
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
-    hinted = {"rate_per_second": ["10", "2", "1", "0.33"], "burst": ["20", "3", "1"], "max_in_flight": ["32", "1"]}
+    hinted = {
+        "rate_per_second": ["10", "2", "1", "1000", "0.33"],
+        "burst": ["20", "3", "1000", "1"],
+        "max_in_flight": ["32", "1"],
+    }
     for field, defaults in hinted.items():
         (hint,) = form.texts(f'id="{field}-hint"')
-        assert re.findall(r"\d+(?:\.\d+)?", hint) == defaults
+        assert re.findall(r"\b\d+(?:\.\d+)?", hint) == defaults
 
 
 async def test_secret_is_shown_only_on_creation(harness: ConsoleHarness, browser: Browser) -> None:
