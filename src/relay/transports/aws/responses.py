@@ -24,7 +24,7 @@ _THROTTLING = re.compile(r"Throttl|(?:Throughput|Limit)Exceeded|SlowDown|TooMany
 _TEMPORARY = re.compile(r"Internal|RequestTimeout|ServiceUnavailable|OperationAborted|ConditionalRequestConflict")
 _INVALID = re.compile(
     r"InvalidMessageContents|InvalidParameter|ParameterValueInvalid|InvalidArgument|Validation|MalformedDetail"
-    r"|EntityTooLarge|MetadataTooLarge"
+    r"|EntityTooLarge|MetadataTooLarge|InvalidAttributeValue"
 )
 _ABOUT_CONFIGURATION = re.compile(r"(?:topic|stream) ?(?:arn|name)|queue ?url|event ?bus|encryption", re.IGNORECASE)
 """AWS uses the same codes for an invalid message and an invalid destination. Only the text tells them apart."""
