@@ -6,7 +6,10 @@ import sys
 import pytest
 
 ON_FIRST_USE = {
+    "aiokafka",
+    "aiormq",
     "aiosmtplib",
+    "botocore",
     "cryptography.x509",
     "httpx",
     "jinja2",
