@@ -26,6 +26,7 @@ pytest_plugins = [
     "tests.support.haproxy",
     "tests.support.aws",
     "tests.support.kafka",
+    "tests.support.aws_compatible",
 ]
 
 MISSING_TOOL = "missing tool"

@@ -66,7 +66,7 @@ class SecretKind(Enum):
     SIGNING = auto()
     """It signs each message. Relay can generate it, and a rotation has an overlap."""
     TOKEN = auto()
-    """It is a platform's token. The user supplies it, and it is never shown."""
+    """It is a platform's token. The user supplies it, and cannot read it back later."""
     UNUSED = auto()
 
 

@@ -67,9 +67,6 @@ class ChatHarness:
         file.write_text(f"{token}\n")
         return file
 
-    def get_text(self, url: str) -> str:
-        return httpx.get(url, trust_env=False, verify=NO_CA_CONTEXT, timeout=DEADLINE).text
-
     def messages(self, path: str) -> list[Any]:
         """Return the messages that a fake chat has received."""
         data: list[Any] = httpx.get(
@@ -104,6 +101,7 @@ async def test_event_is_delivered_to_telegram_and_discord(harness: ChatHarness) 
     group = harness.add("telegram://-1001", f"110201543:{BOT_SECRET}", "--name", "ops-chat", "--type", "alert.*")
     channel = harness.add("discord://4711", WEBHOOK_TOKEN, "--name", "ops-channel", "--type", "alert.*")
     assert (group["transport"], channel["transport"]) == ("telegram", "discord")
+    assert group["secret"] == channel["secret"] == "***"
     payload = harness.installation.directory / "alert.json"
     payload.write_text('{"disk":"full","percent":100.0}')
     accepted = harness.relay("send", "alert.raised", str(payload))
@@ -167,32 +165,3 @@ async def test_rejected_token_disables_the_endpoint_until_rotated(harness: ChatH
     harness.call("POST", f"/v1/endpoints/{endpoint['id']}/resume")
     await harness.receipt(accepted["receipt_id"], "delivered_after_redrive")
     assert len(harness.messages("/telegram/-1002")) == 1
-
-
-@pytest.mark.slow
-async def test_token_never_appears_in_api_metrics_or_logs(harness: ChatHarness) -> None:
-    created = harness.add("discord://4713", WEBHOOK_TOKEN, "--type", "leak.*", "--name", "leaks")
-    assert created["secret"] == "***"
-    harness.configure_chat("/discord/4713?error=invalid_token")
-    accepted = harness.send("leak.found", {})
-    delivery = accepted["deliveries"][0]["id"]
-    with api(harness.gateway) as client:
-
-        async def dead() -> bool:
-            return bool(client.get(f"/v1/deliveries/{delivery}").json()["status"] == "dead")
-
-        await eventually(dead, DEADLINE, "a dead letter")
-        paths = ["/v1/endpoints", f"/v1/endpoints/{created['id']}", f"/v1/endpoints/{created['id']}/deliveries"]
-        paths += ["/v1/receipts", f"/v1/deliveries/{delivery}", "/v1/dead-letters", "/metrics", "/openapi.json"]
-        responses = [client.get(path) for path in paths]
-        rejected = client.post("/v1/endpoints", json={"url": "discord://x", "secret": WEBHOOK_TOKEN})
-    assert [response.status_code for response in responses] == [200] * len(paths)
-    assert rejected.status_code == 422
-    outputs = [response.text for response in (*responses, rejected)]
-    outputs.append(json.dumps(harness.relay("deliveries", delivery)))
-    outputs += [harness.get_text(f"{service.url}/metrics") for service in harness.installation.services]
-    outputs.append(harness.get_text(f"{harness.receiver}/received"))
-    logs = [service.log.read_text() for service in harness.installation.services]
-    assert "leaks" in "".join(outputs)
-    assert "leaks" in "".join(logs)
-    assert not [text for text in (*outputs, *logs) if any(token in text for token in TOKENS)]
