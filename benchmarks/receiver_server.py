@@ -25,6 +25,8 @@ from relay.tools.loadtest.processes import print_json
 from relay.tools.loadtest.sink import FAILED, RESPONSE
 
 MAX_CONNECTIONS = 4_096
+_SQS_BODY = b'{"MessageId":"%b","MD5OfMessageBody":"%b","MD5OfMessageAttributes":"%b"}' % (b"0" * 36, *[b"0" * 32] * 2)
+SQS_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%b" % (len(_SQS_BODY), _SQS_BODY)
 
 
 @functools.cache
@@ -47,6 +49,7 @@ class Connection(asyncio.Protocol):
     def __init__(self, state: State) -> None:
         self._state = state
         self._url = self._delivery = b""
+        self._success = RESPONSE
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -65,13 +68,15 @@ class Connection(asyncio.Protocol):
     def on_header(self, name: bytes, value: bytes) -> None:
         if name.lower() == b"relay-delivery-id":
             self._delivery = value
+        elif value == b"AmazonSQS.SendMessage":
+            self._success = SQS_RESPONSE
 
     def on_message_complete(self) -> None:
         state, behavior, self._url = self._state, _behavior(self._url), b""
         state.counts["requests"] += 1
         if "untracked" not in behavior:
             state.arrivals.setdefault(self._delivery.decode(), time.monotonic())
-        response = FAILED if state.rng.random() < behavior.get("fail", 0) else RESPONSE
+        response = FAILED if state.rng.random() < behavior.get("fail", 0) else self._success
         if delay := behavior.get("delay", 0) + state.rng.random() * behavior.get("jitter", 0):
             asyncio.get_running_loop().call_later(delay, self._respond, response)
         else:

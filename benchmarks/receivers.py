@@ -38,6 +38,10 @@ class Receivers:
         not_listening.bind(("127.0.0.1", 0))
         self.refusing_url = f"{self._host}:{not_listening.getsockname()[1]}/"
 
+    def origin(self, index: int = 0) -> str:
+        """Return the scheme, host and port of a receiver. It also confirms SQS messages."""
+        return f"{self._host}:{self._ports[index]}"
+
     def url(self, index: int = 0, *, delay: float = 0, jitter: float = 0, fail: float = 0, tracked: bool = True) -> str:
         """Return a URL on the port with that index.
 
@@ -46,7 +50,7 @@ class Receivers:
         """
         behavior = {"delay": delay, "jitter": jitter, "fail": fail, "untracked": int(not tracked)}
         query = urlencode({name: value for name, value in behavior.items() if value})
-        return f"{self._host}:{self._ports[index]}/hooks{query and '?'}{query}"
+        return f"{self.origin(index)}/hooks{query and '?'}{query}"
 
     def counts(self) -> dict[str, int]:
         """Return the number of `requests`, of `connections`, and of distinct deliveries that have `arrived`."""
