@@ -20,6 +20,7 @@ from relay.transports.message import Message
 from tests.support.installation import LOOPBACK
 
 PRODUCE, METADATA, HANDSHAKE, VERSIONS, AUTHENTICATE = 0, 3, 17, 18, 36
+INVALID_RECORD = 87
 WAIT_SECONDS = 120
 LOCAL_POLICY = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 
@@ -36,6 +37,7 @@ class StubBroker:
     """A broker with the topic `orders`. `leaders` has each partition's `(host, port)`, or None if it is offline.
 
     A function in `handlers` takes a request. It returns the response's fields, or raw bytes to write instead.
+    The broker rejects a batch that contains the payload `invalid`.
     """
 
     def __init__(self, host=LOOPBACK):
@@ -98,11 +100,15 @@ class StubBroker:
         return 0, brokers, "stub", 0, [(0, "orders", False, partitions[::-1])]
 
     def _produce(self, request):
-        [(topic, [(partition, batch)])] = request.topics
-        offset = len(self.records)
-        if not self.error_code:
-            self.records.extend(MemoryRecords(batch).next_batch())
-        return [(topic, [(partition, self.error_code, offset, -1, 0)])], 0
+        [(topic, batches)] = request.topics
+        return [(topic, [self._append(*each) for each in reversed(batches)])], 0
+
+    def _append(self, partition, batch):
+        offset, records = len(self.records), list(MemoryRecords(batch).next_batch())
+        code = INVALID_RECORD if any(each.value == b"invalid" for each in records) else self.error_code
+        if not code:
+            self.records += records
+        return partition, code, offset, -1, 0
 
 
 class ProducerHarness:

@@ -64,9 +64,10 @@ async def test_missing_topic_is_not_created(kafka):
         assert (await producer.send()).platform_status == "confirmed"
 
 
-async def test_only_a_record_over_the_topics_own_limit_is_rejected(kafka):
-    topic = kafka.create_topic(config={"max.message.bytes": "2000000"})
-    bodies = [b"", b"x" * 2_000_000, bytes(range(256)) * 6000]
+@pytest.mark.parametrize("limit", [2_000, 2_000_000])
+async def test_only_a_record_over_the_topics_own_limit_is_rejected(kafka, limit):
+    topic = kafka.create_topic(config={"max.message.bytes": str(limit)})
+    bodies = [b"", b"x" * limit, bytes(range(256)) * (limit // 300)]
     async with producing(kafka.url(topic)) as producer:
         results = await asyncio.gather(*map(producer.send, bodies))
     assert [each.error_class for each in results] == [None, "message_rejected", None]
@@ -78,7 +79,8 @@ async def test_key_selects_the_same_partition_as_other_clients(kafka):
 
     topic, keys = kafka.create_topic(partitions=5), [f"order {number}" for number in range(40)]
     async with producing(kafka.url(topic)) as producer:
-        results = {key: (await producer.send(key=key)).snippet.decode() for key in keys}
+        sent = await asyncio.gather(*(producer.send(key=key) for key in keys))
+    results = {key: result.snippet.decode() for key, result in zip(keys, sent, strict=True)}
     records = kafka.read(topic)
     assert {each.key: each.partition for each in records} == {key: murmur2(key.encode(), 5) for key in keys}
     assert {each.key: f"partition {each.partition}, offset {each.offset}" for each in records} == results

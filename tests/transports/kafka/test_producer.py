@@ -36,14 +36,14 @@ async def other():
         yield stub
 
 
-async def test_concurrent_messages_share_a_connection_and_get_their_own_offsets(broker):
+async def test_concurrent_messages_share_a_request_and_get_their_own_offsets(broker):
     async with producing(broker.url) as producer:
         results = await asyncio.gather(*(producer.send(bytes([number])) for number in range(20)))
     await broker.wait_until_disconnected()
 
     offsets = {record.value[0]: offset for offset, record in enumerate(broker.records)}
     assert [each.snippet for each in results] == [b"partition 0, offset %d" % offsets[each] for each in range(20)]
-    assert {request.required_acks for request in broker.requests[PRODUCE]} == {-1}
+    assert [request.required_acks for request in broker.requests[PRODUCE]] == [-1]
     assert [request.allow_auto_topic_creation for request in broker.requests[METADATA]] == [False]
     assert len(broker.writers) == 2  # One for the metadata, and one for the records.
 
@@ -66,6 +66,26 @@ async def test_error_code_is_classified_and_named(broker, code, error_class, nam
     broker.error_code = code
     result = await send_one(broker.url)
     assert (result.error_class, result.detail.partition(":")[0]) == (error_class, name)
+
+
+async def test_rejected_record_neither_fails_nor_duplicates_the_others(broker):
+    broker.leaders *= 2
+    keys = ["invalid", *"abcdefgh"]
+    async with producing(broker.url) as producer:
+        results = await asyncio.gather(*(producer.send(key.encode(), key=key) for key in keys))
+    assert [each.error_class for each in results] == ["message_rejected", *[None] * 8]
+    assert sorted(record.value.decode() for record in broker.records) == keys[1:]
+
+
+async def test_message_is_stored_in_whichever_loop_iteration_it_starts(broker):
+    bodies, sends = [bytes([number]) * 10_000 * number for number in range(30)], []
+    async with producing(broker.url) as producer:
+        await producer.send()
+        for body in bodies:
+            sends.append(asyncio.create_task(producer.send(body)))
+            await asyncio.sleep(0)
+        results = await asyncio.gather(*sends)
+    assert [broker.records[int(each.snippet.split()[-1])].value for each in results] == bodies
 
 
 async def test_advertised_broker_must_pass_the_egress_policy(broker, other):

@@ -1,7 +1,7 @@
 """Send each message to the leader of its partition, and report success once every in-sync replica has it.
 
-Concurrent attempts share one metadata lookup and one connection per leader. Nothing is queued or resent in the
-background, so no record is written after its attempt has ended.
+Concurrent attempts share one metadata lookup and one connection per leader. Nothing is resent in the background, so
+Relay writes no record after its attempt has ended.
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from relay.domain.delivery import results
 from relay.domain.delivery.outcome import OutcomeClass, classify_result
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.transports.connector import Network, SendFailed
+from relay.transports.kafka.connector.appender import Appender
 from relay.transports.kafka.connector.connection import Connection
 from relay.transports.kafka.connector.errors import LEADER_NOT_AVAILABLE, NOT_LEADER, BrokerError
-from relay.transports.kafka.connector.requests import choose_partition, fetch_leaders, produce
+from relay.transports.kafka.connector.partitions import choose_partition, fetch_leaders
 from relay.transports.kafka.connector.sasl import log_in
 from relay.transports.kafka.url import STANDARD_PORTS, Broker, KafkaUrl
 from relay.transports.login import Login
@@ -46,6 +47,7 @@ class Producer:
         self._network = network
         self._url = url
         self._login = login
+        self._appender = Appender(url.topic)
         # The broker that responded last comes first.
         self._bootstrap = deque(url.brokers)
         self._lookup: asyncio.Task[_Metadata] | None = None
@@ -74,7 +76,7 @@ class Producer:
         partition = choose_partition(message.group_key, len(metadata.leaders))
         try:
             connection = await self._leader_connection(metadata, partition)
-            offset = await produce(connection, self._url.topic, partition, message, deadline - self._network.clock())
+            offset = await self._appender.append(connection, partition, message, deadline - self._network.clock())
         except SendFailed as error:
             has_moved = isinstance(error, BrokerError) and error.code == NOT_LEADER
             metadata.max_age = 0 if has_moved else min(metadata.max_age, METADATA_SECONDS_AFTER_FAILURE)
