@@ -96,7 +96,7 @@ _FIELD_PROBLEMS = {
 
 _FINAL_FAILURES: Mapping[object, str] = {
     DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
-    DeadReason.PERMANENT_FAILURE: "Your endpoint rejected this event, so we will not retry it.",
+    DeadReason.PERMANENT_FAILURE: "Your endpoint does not accept this event, so we will not retry it.",
     DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
     DeadReason.TOO_LARGE: "This event is too large for the endpoint.",
     DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted, so we stopped sending this event.",

@@ -29,7 +29,7 @@ MAX_QUOTED = 200
 _RANK = {code: rank for rank, code in enumerate(Code)}
 
 _DEAD_LETTER_CAUSES = {
-    DeadReason.PERMANENT_FAILURE: "the endpoint rejected it",
+    DeadReason.PERMANENT_FAILURE: "the endpoint does not accept it",
     DeadReason.EXHAUSTED: "it ran out of retries",
     DeadReason.REFUSED: "Relay is not allowed to send to the endpoint's address",
     DeadReason.TOO_OLD: "it reached the endpoint's maximum age",

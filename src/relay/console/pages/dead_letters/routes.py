@@ -31,7 +31,7 @@ MAX_GROUPS = 50
 
 REASONS: Mapping[str, str] = {
     DeadReason.EXHAUSTED: "all attempts failed, or the acknowledgment never arrived",
-    DeadReason.PERMANENT_FAILURE: "the endpoint returned an error that is not retryable",
+    DeadReason.PERMANENT_FAILURE: "the endpoint rejected the event or cannot carry it",
     DeadReason.REFUSED: "the egress policy blocks the endpoint's address",
     DeadReason.NO_ROUTE: "no endpoint was subscribed to the event type",
     DeadReason.TOO_LARGE: "the payload is too large to send",
