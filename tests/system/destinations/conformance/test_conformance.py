@@ -159,7 +159,8 @@ def test_redrive_sends_a_dead_letter_and_is_not_dropped_as_a_duplicate(destinati
     for generation in (1, 2):
         endpoint.redrive(delivery["id"])
         assert endpoint.delivered(delivery["id"])["generation"] == generation
-        assert destination.values() == [{"n": 1}] * (1 if destination.overwrites else generation)
+    # Read only now, because moto deduplicates only against the messages that are still in the queue.
+    assert destination.values() == [{"n": 1}] * (1 if destination.overwrites else 2)
     assert endpoint.receipt(delivery)["outcome"] == "delivered_after_redrive"
 
 
