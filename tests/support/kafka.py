@@ -115,7 +115,7 @@ class KafkaServer:
 
     def read(self, topic):
         """Return all of a topic's records so far, in order within each partition."""
-        from confluent_kafka import KafkaError, KafkaException, TopicPartition  # noqa: PLC0415
+        from confluent_kafka import KafkaError, KafkaException, TopicPartition  # noqa: PLC0415 - loaded on first use
 
         records, deadline = [], time.monotonic() + WAIT_SECONDS
         with self._consumer() as consumer:
@@ -136,7 +136,7 @@ class KafkaServer:
         return records
 
     def _consumer(self):
-        from confluent_kafka import Consumer  # noqa: PLC0415
+        from confluent_kafka import Consumer  # noqa: PLC0415 - loaded on first use
 
         options = {"group.id": "tests", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
         return closing(Consumer({**self._client_options, **options, "fetch.wait.max.ms": 10}))
