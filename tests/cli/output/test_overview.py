@@ -98,6 +98,12 @@ def test_p99_covers_only_the_window() -> None:
     )
 
 
+def test_p99_is_shown_as_the_range_of_its_bucket() -> None:
+    slow = Overview(**{**vars(build_overview([])), "delivery_p99_seconds": 29.2})
+    assert re.search(r"10\.0 s to 30\.0 s", text(slow))
+    assert slow.document()["delivery_p99_seconds"] == 29.2
+
+
 def test_gauges_show_latest_value() -> None:
     now = overview_of(source(dispatcher(late="3.5")))
     assert (now.late_seconds, now.oldest_open_receipt_seconds, now.depth) == (3.5, 42.0, {"pending": 7})

@@ -206,13 +206,13 @@ def render_overview(snapshot: Overview) -> Iterator[RenderableType]:
         [
             ("accepted", _per_second(snapshot.accepted_per_second)),
             ("delivered", _per_second(snapshot.delivered_per_second)),
-            ("ingest p99", _seconds(snapshot.ingest_p99_seconds)),
-            ("delivery p99", _seconds(snapshot.delivery_p99_seconds)),
-            ("queue lag", _seconds(snapshot.late_seconds)),
-            ("deliveries", depth),
+            ("ingest p99", _bucket(snapshot.ingest_p99_seconds, definitions.GATEWAY_REQUEST)),
+            ("delivery p99", _bucket(snapshot.delivery_p99_seconds, definitions.DELIVERY)),
             ("deferred", _deferred(snapshot.deferred_per_second)),
         ]
     )
+    yield escaped_text("Sampled every few seconds (lag excludes waits for endpoint limits)", "bold")
+    yield key_values([("queue lag", _seconds(snapshot.late_seconds)), ("deliveries", depth)])
     yield Text("")
     yield escaped_text("Excluding customers (see relay endpoints list --tenant '*')", "bold")
     yield key_values(
@@ -232,6 +232,14 @@ def _seconds(seconds: float | None) -> str | None:
     if seconds is None:
         return None
     return "above the highest bucket" if isinf(seconds) else format_duration(seconds * 1000)
+
+
+def _bucket(seconds: float | None, histogram: Metric) -> str | None:
+    """Format a quantile as the range of its bucket, because the estimate can exceed every observed value."""
+    for low, high in pairwise((0.0, *histogram.bounds)):
+        if seconds is not None and seconds <= high:
+            return f"{_seconds(low)} to {_seconds(high)}"
+    return _seconds(seconds)
 
 
 def _deferred(rates: Mapping[str, float] | None) -> str | None:
