@@ -8,12 +8,13 @@ import pytest
 from relay.dispatcher.maintenance.backlog_watch import FORGET_SECONDS, BacklogWatch
 from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.maintenance.health import HealthStore
+from relay.transports.registry import DRIVERS
 from tests.store.harness import TENANT, UNLIMITED, Harness, attempt
 
 PAUSE = "update endpoints set status = 'paused'"
 OTHER_CAUSES = {
     "paused": PAUSE,
-    "failing": "update endpoint_state set failures = 1",
+    "failing": "update endpoint_state set failures = 3",
     "often failing": "update deliveries set attempts = 1, claimed_at = now() where status = 'pending'",
     "between two 429s": "update endpoint_state set held_until = now() - interval '1 second'",
     "ordering": "update deliveries set due_at = parked_at() where status = 'pending'",
@@ -22,10 +23,12 @@ OTHER_CAUSES = {
 
 
 @pytest.fixture
-async def limited(database):
+async def limited(database, request):
     """An endpoint that has used its only token, and has 30 overdue deliveries."""
     store, logged = Harness.for_database(database), []
-    await store.enqueue(31, await store.add_endpoint(replace(UNLIMITED, name="ledger", rate_per_second=0.01, burst=1)))
+    transport = getattr(request, "param", "http")
+    config = replace(UNLIMITED, name="ledger", transport=transport, rate_per_second=0.01, burst=1)
+    await store.enqueue(31, await store.add_endpoint(config))
     await store.record(attempt(await store.claim_one()))
     await store.sql("update deliveries set due_at = now() - interval '1 minute'")
     watch = BacklogWatch(512, logged.append)
@@ -49,6 +52,13 @@ async def test_notice_is_logged_once_per_episode(limited):
     assert await limited.shown() == limited.logged
     await limited.check(3 * FORGET_SECONDS)
     assert len(limited.logged) == 2
+
+
+@pytest.mark.parametrize("limited", sorted(DRIVERS.keys() - {"pull", "slack", "discord", "telegram"}), indirect=True)
+async def test_transport_gets_a_notice_despite_a_stray_failure(limited):
+    await limited.sql("update endpoint_state set failures = 1, first_failed_at = now()")
+    await limited.check()
+    assert [each.limit for each in await limited.shown()] == ["rate_limit"]
 
 
 @pytest.mark.parametrize("cause", OTHER_CAUSES.values(), ids=OTHER_CAUSES)

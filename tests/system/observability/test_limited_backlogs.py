@@ -52,7 +52,8 @@ async def test_customers_backlog_is_explained_and_the_command_drains_it(installa
     top = installation.run("top", "--text", "--every", "0.2").stdout
     assert command in " ".join(top.replace("\\\n", "").split())
     checks = json.loads(installation.run("doctor", "--json").stdout)["checks"]
-    assert [each["level"] for each in checks if command in each["text"]] == ["warning"]
+    (check,) = (each for each in checks if command in each["text"])
+    assert (check["level"], "bakery / shop" in check["text"]) == ("warning", True)
     (logged,) = (json.loads(line) for line in dispatcher.log.read_text().splitlines() if "backlog_limited" in line)
 
     changed = installation.run(*shlex.split(logged["command"])[1:])

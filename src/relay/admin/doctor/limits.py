@@ -20,8 +20,8 @@ async def diagnose_limits(database: Database, endpoint: str | None) -> Findings:
     except StoreUnavailable as error:
         return (failure(_CHECK, one_line(error)),)
     findings = [
-        warning(_CHECK, f"{notice.consumer} in {notice.tenant}: {describe_bottleneck(notice)} `{notice.command}`")
-        for notice, _ in limited
+        warning(_CHECK, f"{tenant_name} / {notice.consumer}: {describe_bottleneck(notice)} `{notice.command}`")
+        for notice, tenant_name in limited
         if endpoint in (None, notice.endpoint_id, notice.consumer)
     ]
     if len(findings) > MAX_LISTED:

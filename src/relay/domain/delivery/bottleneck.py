@@ -1,6 +1,7 @@
 """Decide whether one of Relay's own limits causes an endpoint's backlog, and how to raise that limit.
 
 A limit is the cause only if deliveries are overdue, the receiver is accepting requests, and the limit is used up.
+Measurements are noisy, so a notice and its command need less evidence to stay than to appear.
 """
 
 from __future__ import annotations
@@ -16,8 +17,14 @@ from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
 MIN_BACKLOG, MIN_WAIT_SECONDS = 20, 2.0
 """Fewer due deliveries, or a shorter wait, are an ordinary burst."""
 
-FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE = 10.0, 0.1
+MIN_DRAIN_SECONDS, MIN_SHRINKING_DRAIN_SECONDS = 5.0, 30.0
+"""A backlog that drains sooner needs no notice. The second value applies to a new notice for a shrinking backlog."""
+
+FAILURE_WINDOW_SECONDS, MAX_FAILURE_SHARE, MAX_ONGOING_FAILURE_SHARE = 10.0, 0.25, 0.5
 """If a larger share of the recent requests failed, the receiver needs attention before any limit does."""
+
+HEADROOMS = (2.0, 1.25, 3.2)
+"""Multiples of the demand. A new command allows the first, and a previous command stays if it matches any."""
 
 BUSY, FULL = 0.7, 0.9
 """The use of a concurrency limit at which it can be the cause, and at which it certainly is.
@@ -65,8 +72,11 @@ class Workers:
     leased: int
 
 
-def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None:
-    """Return the limit that causes the backlog, or None if it is small or has another cause."""
+def find_bottleneck(backlog: Backlog, workers: Workers, previous: BacklogLimited | None) -> BacklogLimited | None:
+    """Return the limit that causes the backlog, or None if it is small or has another cause.
+
+    `previous` is the endpoint's notice from the last measurement.
+    """
     limit = _exhausted_limit(backlog, workers)
     if limit is None or not _is_behind(backlog, limit):
         return None
@@ -74,12 +84,21 @@ def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None
     per_second = backlog.rate_per_second
     if limit is not BacklogLimit.RATE_LIMIT:
         per_second = min(per_second, backlog.leased / backlog.lease_seconds)
-    is_failing = backlog.recent_failures > MAX_FAILURE_SHARE * per_second * FAILURE_WINDOW_SECONDS
+    value = {
+        BacklogLimit.RATE_LIMIT: backlog.rate_per_second,
+        BacklogLimit.ENDPOINT_CONCURRENCY: backlog.max_in_flight,
+        BacklogLimit.DISPATCHER_CAPACITY: workers.slots,
+    }[limit]
+    is_ongoing = previous is not None and (previous.limit, previous.value) == (limit, value)
+    failure_share = MAX_ONGOING_FAILURE_SHARE if is_ongoing else MAX_FAILURE_SHARE
+    is_failing = backlog.recent_failures > failure_share * per_second * FAILURE_WINDOW_SECONDS
     is_stalled = backlog.seconds_since_claim > MIN_WAIT_SECONDS + max(1 / per_second, backlog.lease_seconds)
-    if is_failing or is_stalled:
-        return None
     arrivals = size / max(backlog.oldest_seconds - backlog.newest_seconds, MIN_ARRIVAL_SECONDS)
-    value, command = _remedy(limit, backlog, workers, factor=2 * max(arrivals / per_second, 1))
+    is_growing = arrivals > per_second and backlog.newest_seconds < MIN_WAIT_SECONDS
+    drains_soon = size / per_second < (MIN_DRAIN_SECONDS if is_growing or is_ongoing else MIN_SHRINKING_DRAIN_SECONDS)
+    if is_failing or is_stalled or drains_soon:
+        return None
+    commands = [_remedy(limit, backlog, workers, target=each * max(arrivals, per_second)) for each in HEADROOMS]
     return BacklogLimited(
         consumer=backlog.name,
         endpoint_id=ids.write(ids.ENDPOINT, backlog.endpoint),
@@ -88,7 +107,7 @@ def find_bottleneck(backlog: Backlog, workers: Workers) -> BacklogLimited | None
         value=value,
         backlog=size,
         drain_seconds=math.ceil(size / per_second),
-        command=command,
+        command=previous.command if previous and previous.command in commands else commands[0],
     )
 
 
@@ -119,20 +138,28 @@ def _exhausted_limit(backlog: Backlog, workers: Workers) -> BacklogLimit | None:
     return BacklogLimit.DISPATCHER_CAPACITY
 
 
-def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, factor: float) -> tuple[float, str]:
-    """Return the limit's value, and a command that raises it. An endpoint's limit grows by about `factor`."""
+def _remedy(limit: BacklogLimit, backlog: Backlog, workers: Workers, *, target: float) -> str:
+    """Return a command that raises the limit, and any other endpoint limit that prevents `target` sends per second."""
+    if limit is BacklogLimit.DISPATCHER_CAPACITY:
+        return _capacity_remedy(backlog, workers)
     endpoint = ids.write(ids.ENDPOINT, backlog.endpoint)
-    change = f"relay endpoints change {endpoint} --tenant {shlex.quote(backlog.tenant)}"
-    if limit is BacklogLimit.RATE_LIMIT:
-        rate = min(_round_up(backlog.rate_per_second * factor), MAX_RATE)
-        return backlog.rate_per_second, f"{change} --rate {rate} --burst {max(rate, backlog.burst)}"
+    command = f"relay endpoints change {endpoint} --tenant {shlex.quote(backlog.tenant)}"
+    rate = min(_round_up(target), MAX_RATE)
+    if target > backlog.rate_per_second:
+        command += f" --rate {rate} --burst {max(rate, backlog.burst)}"
+    slots, ceiling = rate * backlog.request_seconds / workers.count, workers.slots // 2
     if limit is BacklogLimit.ENDPOINT_CONCURRENCY:
-        slots = min(_round_up(backlog.max_in_flight * factor), workers.slots // 2)
-        return backlog.max_in_flight, f"{change} --max-in-flight {slots}"
+        slots = max(slots, 2 * backlog.max_in_flight)
+    if min(slots, ceiling) > backlog.max_in_flight:
+        command += f" --max-in-flight {min(_round_up(slots), ceiling)}"
+    return command
+
+
+def _capacity_remedy(backlog: Backlog, workers: Workers) -> str:
     # More slots do not help an endpoint that has also reached its `max_in_flight`, as an adaptive one can.
     if workers.slots < MAX_WORKER_SLOTS and backlog.leased < BUSY * backlog.max_in_flight * workers.count:
-        return workers.slots, f"export RELAY_GLOBAL_CONCURRENCY={min(2 * workers.slots, MAX_WORKER_SLOTS)}"
-    return workers.slots, f"export RELAY_WORKERS={min(workers.count + 1, MAX_WORKERS)}"
+        return f"export RELAY_GLOBAL_CONCURRENCY={min(2 * workers.slots, MAX_WORKER_SLOTS)}"
+    return f"export RELAY_WORKERS={min(workers.count + 1, MAX_WORKERS)}"
 
 
 def _round_up(value: float) -> int:

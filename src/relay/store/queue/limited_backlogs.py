@@ -5,10 +5,12 @@ The dispatcher that reports the queue metrics stores them. The API, the console 
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 import msgspec
 
+from relay.domain import ids
 from relay.domain.delivery.bottleneck import FAILURE_WINDOW_SECONDS, MIN_BACKLOG, Backlog, Workers, find_bottleneck
 from relay.domain.telemetry.maintenance import BacklogLimited
 from relay.store.db import statements
@@ -26,7 +28,9 @@ class LimitedBacklog(NamedTuple):
     tenant_name: str
 
 
-async def refresh_limited_backlogs(connection: Connection, worker_slots: int) -> list[BacklogLimited]:
+async def refresh_limited_backlogs(
+    connection: Connection, worker_slots: int, previous: Sequence[BacklogLimited]
+) -> list[BacklogLimited]:
     """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open."""
     rows = await connection.fetch(
         statements.text("measure_backlogs"),
@@ -35,10 +39,11 @@ async def refresh_limited_backlogs(connection: Connection, worker_slots: int) ->
         FAILURE_WINDOW_SECONDS,
         timeout=MEASUREMENT_TIMEOUT_SECONDS,
     )
+    shown = {each.endpoint_id: each for each in previous}
     revisions, notices = {}, []
     for row in map(dict, rows):
         revision, workers = row.pop("revision"), Workers(row.pop("workers"), worker_slots, row.pop("all_leased"))
-        if notice := find_bottleneck(Backlog(**row), workers):
+        if notice := find_bottleneck(Backlog(**row), workers, shown.get(ids.write(ids.ENDPOINT, row["endpoint"]))):
             revisions[row["endpoint"]] = revision
             notices.append(notice)
     encoded = [msgspec.json.encode(each).decode() for each in notices]
