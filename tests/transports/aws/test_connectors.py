@@ -30,6 +30,7 @@ def error(code, text="", status=400):
 
 
 SENT, BUS, PUT = reply(MessageId="m1"), reply(Arn="arn"), reply(Entries=[{"EventId": "e1"}])
+STORED = SendResult(200, headers=(("etag", '"9b2cf535"'),))
 
 
 class Scripted:
@@ -81,7 +82,8 @@ class Scripted:
         ("eventbridge", [BUS, reply(Entries=[])], "unconfirmed"),
         ("eventbridge", [error("ValidationException")], "misconfigured"),
         ("eventbridge", [BUS, PUT, SendResult(error_class=ErrorClass.LOCAL)], "cut_short"),
-        ("s3", [SendResult(200, snippet=b"<html>Sign in</html>")], "unconfirmed"),
+        ("s3", [SendResult(200)], "unconfirmed"),
+        ("s3", [STORED._replace(snippet=b"<html>Sign in</html>")], "unconfirmed"),
         ("s3", [SendResult(200, snippet=b"<Error><Code>InternalError</Code></Error>")], "unavailable"),
         ("s3", [SendResult(503, snippet=b"<Error><Code>SlowDown</Code></Error>")], "throttled"),
         ("s3", [SendResult(301, snippet=b"<Error><Code>PermanentRedirect</Code></Error>")], "misconfigured"),
@@ -113,7 +115,7 @@ async def test_a_group_id_that_does_not_fit_is_hashed(key):
 
 
 async def test_an_object_is_dated_by_acceptance_in_utc():
-    aws = Scripted("s3", SendResult(200), name="abc/x y")
+    aws = Scripted("s3", STORED, name="abc/x y")
     assert (await aws.send()).snippet == b"Key x y/2026/03/04/d1"
     assert aws.requests[0].url == f"{URL}/abc/x%20y/2026/03/04/d1"
 

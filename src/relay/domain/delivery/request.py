@@ -72,6 +72,8 @@ class RequestOptions:
     keep_default_cas: bool = False
     # How much of the response body to keep, or 0 for the sender's default.
     snippet_bytes: int = 0
+    # Whether the result has the `headers` of a 2xx response too.
+    keep_success_headers: bool = False
 
 
 # This is not frozen, because freezing makes construction several times slower.
@@ -115,7 +117,7 @@ class SendResult(NamedTuple):
     # Set once the response headers arrive. If the body is then cut off, `error_class` is set too.
     status_code: int | None = None
     error_class: ErrorClass | None = None
-    # The response headers in order, with lowercase names. Empty for a 2xx response.
+    # The response headers in order, with lowercase names. Empty for a 2xx response, unless the request asked for them.
     headers: tuple[tuple[str, str], ...] = ()
     # The start of the response body: at most 4 KiB, unless the request asked for more.
     snippet: bytes = b""

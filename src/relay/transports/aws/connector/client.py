@@ -45,8 +45,12 @@ class Client:
         self.server = server
         self._keys = keys
         self._signer: Signer | None = None
+        confirms_in_header = server.service == "s3"
         self._options = {
-            each: RequestOptions(each, server.tls, snippet_bytes=MAX_RESPONSE_BYTES) for each in HttpMethod
+            each: RequestOptions(
+                each, server.tls, snippet_bytes=MAX_RESPONSE_BYTES, keep_success_headers=confirms_in_header
+            )
+            for each in HttpMethod
         }
 
     async def call(self, call: Call, attempt: Attempt) -> Response:

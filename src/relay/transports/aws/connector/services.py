@@ -108,8 +108,9 @@ class _S3(AwsConnector):
     async def _deliver(self, message: Message, attempt: Attempt) -> SendResult:
         key = calls.object_key(self._resource, message)
         response = await self._client.call(calls.put_object(self._route.bucket_path + key, message), attempt)
-        # S3 confirms with an empty body. Anything else comes from another server, such as a login page.
-        if not response.is_complete_success or response.result.snippet.strip():
+        # S3 confirms with an ETag and no body. Any other 200 is from another server, such as a proxy or a login page.
+        is_stored = dict(response.result.headers).get("etag") and not response.result.snippet.strip()
+        if not (response.is_complete_success and is_stored):
             return response.failure()
         return results.confirmed(f"Key {unquote(key)}")._replace(phases=response.result.phases)
 
