@@ -121,13 +121,7 @@ def test_every_declared_error():
             classes.setdefault(result.error_class, set()).add(shape.error_code)
     assert {"QueueDoesNotExist", "KmsDisabled", "AuthorizationError"} <= classes.pop("misconfigured")
     assert classes == {
-        "message_rejected": {
-            "InvalidMessageContents",
-            "InvalidParameter",
-            "ParameterValueInvalid",
-            "ValidationException",
-            "InvalidArgumentException",
-        },
+        "message_rejected": {"InvalidMessageContents"},
         "throttled": {
             "RequestThrottled",
             "KmsThrottled",

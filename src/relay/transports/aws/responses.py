@@ -22,12 +22,18 @@ ERROR_TEXT_FIELDS = ("message", "Message", "ErrorMessage")
 _XML_FIELD = re.compile(r"<(\w{1,64})>([^<]*)</\1>")
 _THROTTLING = re.compile(r"Throttl|(?:Throughput|Limit)Exceeded|SlowDown|TooManyRequests")
 _TEMPORARY = re.compile(r"Internal|RequestTimeout|ServiceUnavailable|OperationAborted|ConditionalRequestConflict")
-_INVALID = re.compile(
-    r"InvalidMessageContents|InvalidParameter|ParameterValueInvalid|InvalidArgument|Validation|MalformedDetail"
-    r"|EntityTooLarge|MetadataTooLarge|InvalidAttributeValue"
+_BAD_MESSAGE = re.compile(r"InvalidMessageContents|MalformedDetail|EntityTooLarge|MetadataTooLarge|MessageTooLong")
+_BAD_PARAMETER = re.compile(r"InvalidParameter|ParameterValueInvalid|InvalidArgument|InvalidAttributeValue|Validation")
+_ABOUT_SIZE = re.compile(
+    r"'[\w.]*(?:data|detail)' failed to satisfy"
+    r"|\b(?:message|records?|entry|entries|data)\b.{0,80}(?:too (?:long|large)|shorter than|exceed|over the limit)"
+    r"|MessageTooLong",
+    re.IGNORECASE,
 )
-_ABOUT_CONFIGURATION = re.compile(r"(?:topic|stream) ?(?:arn|name)|queue ?url|event ?bus|encryption", re.IGNORECASE)
-"""AWS uses the same codes for an invalid message and an invalid destination. Only the text tells them apart."""
+"""A bad parameter can be in the message or in the configuration, and only the error's text says which.
+
+Relay checks a message's content before sending it. That leaves its size, whose limit each destination sets.
+"""
 
 
 class Response(NamedTuple):
@@ -73,7 +79,8 @@ class Response(NamedTuple):
             return results.throttled(detail)
         if status >= 500 or status in (408, 409) or _TEMPORARY.match(code):
             return results.unavailable(detail)
-        if has_message and (status == 413 or (_INVALID.match(code) and not _ABOUT_CONFIGURATION.search(text))):
+        is_too_large = status == 413 or (_BAD_PARAMETER.match(code) and _ABOUT_SIZE.search(text))
+        if has_message and (is_too_large or _BAD_MESSAGE.match(code)):
             return results.rejected(detail)
         return results.misconfigured(detail)
 
