@@ -197,6 +197,11 @@ async def test_an_expired_session_is_replaced_once_and_never_shown(identity):
     assert (await aws.send()).detail == "ExpiredToken: *** expired"
 
 
+async def test_a_role_is_never_assumed_without_an_external_id(identity):
+    aws = Scripted("sqs", session("one"), SENT, credentials=ROLE, external_id=None)
+    assert (await aws.outcome(), aws.requests) == ("misconfigured", [])
+
+
 async def test_a_denied_role_does_not_fall_back_to_relays_identity(identity):
     assert await Scripted("sqs", error("AccessDenied"), credentials=ROLE).outcome() == "misconfigured"
 

@@ -66,12 +66,13 @@ class Role:
     """A tenant's IAM role, which Relay assumes with its own identity. The methods raise `SendFailed`."""
 
     def __init__(self, route: Route, arn: str) -> None:
-        assert route.external_id, "a role must never be used without the tenant's external ID"
         self._arn = arn
         self._route = route
         self._sts = Client(route.sts_server, _own_keys(route))
 
     async def assume(self, attempt: Attempt) -> AccessKey:
+        if not self._route.external_id:
+            raise SendFailed(results.misconfigured("cannot assume the role: the tenant has no external ID"))
         response = await self._call(self._route.external_id, attempt)
         key_id, secret, token = map(response.fields.get, ("AccessKeyId", "SecretAccessKey", "SessionToken"))
         if not (response.is_complete_success and key_id and secret and token):
@@ -99,8 +100,9 @@ def key_source(route: Route) -> KeySource:
         return StaticKey(credentials.access_key)
     if credentials.role_arn is not None:
         return CachedKey(Role(route, credentials.role_arn).assume, ROLE_KEY_SECONDS)
-    assert credentials.use_relay_identity
-    return _own_keys(route)
+    if credentials.use_relay_identity:
+        return _own_keys(route)
+    raise ValueError("the AWS credentials name no identity")
 
 
 def _own_keys(route: Route) -> KeySource:
