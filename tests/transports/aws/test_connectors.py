@@ -202,6 +202,11 @@ async def test_a_role_is_never_assumed_without_an_external_id(identity):
     assert (await aws.outcome(), aws.requests) == ("misconfigured", [])
 
 
+@pytest.mark.parametrize("refusal", [ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS])
+async def test_a_delivery_is_retried_while_the_egress_policy_blocks_sts(identity, refusal):
+    assert await Scripted("sqs", SendResult(error_class=refusal), credentials=ROLE).outcome() == "unavailable"
+
+
 async def test_a_denied_role_does_not_fall_back_to_relays_identity(identity):
     assert await Scripted("sqs", error("AccessDenied"), credentials=ROLE).outcome() == "misconfigured"
 

@@ -8,6 +8,7 @@ from math import inf
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery import results
+from relay.domain.delivery.request import ErrorClass
 from relay.transports.aws import calls
 from relay.transports.aws.connector import identity
 from relay.transports.aws.connector.client import Attempt, Client, KeySource
@@ -91,7 +92,11 @@ class Role:
 
     async def _call(self, external_id: str | None, attempt: Attempt) -> Response:
         call = calls.assume_role(self._arn, tenant=self._route.tenant, external_id=external_id)
-        return await self._sts.call(call, attempt)
+        response = await self._sts.call(call, attempt)
+        # These errors would dead-letter the backlog of every role, although no tenant chose the address of STS.
+        if response.result.error_class in (ErrorClass.REFUSED_URL, ErrorClass.REFUSED_ADDRESS):
+            raise SendFailed(results.unavailable("Relay's egress policy blocks AWS STS; the operator must allow it"))
+        return response
 
 
 def key_source(route: Route) -> KeySource:
