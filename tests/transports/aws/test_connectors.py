@@ -16,7 +16,7 @@ from relay.transports.connector import SendFailed
 from relay.transports.interface import Platforms
 from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL, role_credentials
 from tests.support.installation import eventually
-from tests.transports.aws.samples import MESSAGE, resource, route
+from tests.transports.aws.samples import KEY, MESSAGE, resource, route
 
 URL = "http://127.0.0.1"
 
@@ -127,6 +127,13 @@ async def test_an_object_is_dated_by_acceptance_in_utc():
     aws = Scripted("s3", STORED, name="abc/x y")
     assert (await aws.send()).snippet == b"Key x y/2026/03/04/d1"
     assert aws.requests[0].url == f"{URL}/abc/x%20y/2026/03/04/d1"
+
+
+@pytest.mark.parametrize("url", [f"{URL}/", f" {URL} "])
+async def test_a_pasted_server_url_gives_a_valid_request_url(url):
+    aws = Scripted("sqs", SENT, credentials=replace(KEY, endpoint_url=url))
+    await aws.send()
+    assert aws.requests[0].url == f"{URL}/"
 
 
 async def test_no_event_is_confirmed_after_its_bus_is_deleted():

@@ -54,4 +54,4 @@ class Route:
     @property
     def _custom_origin(self) -> str | None:
         url = self.credentials.endpoint_url or self.platforms.aws_url
-        return url and url.rstrip("/")
+        return url and url.strip().rstrip("/")
