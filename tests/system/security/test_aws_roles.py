@@ -132,6 +132,20 @@ def test_only_an_operator_chooses_where_relays_identity_sends(client, aws):
     assert aws.sender_to("internal") == "AKIAOWN"
 
 
+def test_a_configuration_file_follows_the_same_rules(client, aws):
+    admin = add_tenant(client, "acct_file", kind="organization")
+    existing = add_queue(client, {"relay-tenant": "acct_file"}, "file", OWN).json()["name"]
+    moved = {"url": f"{QUEUES}/elsewhere"}
+    endpoints = {existing: moved, "own": moved | {"aws": OWN}, "role": moved | {"aws": aws.role(bool)}}
+
+    def rejected(**config):
+        response = client.post("/v1/config/apply", json={"config": config}, headers=admin)
+        return {each["pointer"].removeprefix("/config") for each in response.json()["errors"]}
+
+    assert rejected(endpoints=endpoints) == {f"/endpoints/{existing}", "/endpoints/own", "/endpoints/role/aws/role_arn"}
+    assert rejected(settings={"endpoint_defaults": {"aws": OWN}}) == {"/settings/endpoint_defaults/aws"}
+
+
 def test_a_portal_user_sees_and_uses_its_own_external_id(client, aws):
     organization = add_tenant(client, "acct_org", kind="organization", portal={"transports": ["http", "sqs"]})
     client.post("/v1/tenants", json={"uid": "cus_1", "name": "Customer"}, headers=organization).raise_for_status()
