@@ -91,3 +91,13 @@ async def test_proxy_is_asked_for_the_checked_address(authorization, expected):
             assert await dial(Target("mq.test", port, None), proxy=proxy) == expected
             assert await dial(Target("mixed.test", port, None), proxy=proxy) == "refused_address"
     assert [each.line.split()[1] for each in server.requests] == [f"127.0.0.1:{port}"]
+
+
+async def test_abort_discards_the_data_that_the_kernel_holds():
+    with socket.create_server(("127.0.0.1", 0)) as listener, closing(make_dialer(ONE_ADDRESS, LONG_TIMEOUTS)) as dialer:
+        transport, _ = await dialer.connect(asyncio.Protocol, Target(*listener.getsockname(), None))
+        with listener.accept()[0] as accepted, accepted.makefile("rb") as stream:
+            transport.write(bytes(2**20))
+            transport.abort()
+            with pytest.raises(ConnectionResetError):
+                await asyncio.to_thread(stream.read)

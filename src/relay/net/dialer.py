@@ -12,6 +12,7 @@ import os
 import re
 import socket
 import ssl
+import struct
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 
@@ -155,6 +156,8 @@ async def _open(address: str, port: int) -> socket.socket:
     try:
         opened.setblocking(False)
         opened.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        # Otherwise, the kernel keeps sending after a close, and a timed-out message can arrive after later ones.
+        opened.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         await asyncio.get_running_loop().sock_connect(opened, (address, port))
     except BaseException:
         opened.close()
