@@ -14,6 +14,7 @@ from relay.transports.rabbitmq.driver import RabbitMqDriver
 from tests.support.connectors import cached, sending
 from tests.support.deliveries import destination, new_id
 from tests.support.rabbitmq import LOGIN, MAX_MESSAGE_BYTES
+from tests.support.rabbitmq_stub import stub_rabbitmq
 
 
 @pytest.fixture
@@ -57,6 +58,16 @@ async def test_broken_server_fails_every_attempt(send, response, seconds, error)
     async with await asyncio.start_server(respond, "127.0.0.1", 0) as server:
         target = endpoint(f"amqp://127.0.0.1:{server.sockets[0].getsockname()[1]}/?exchange=e", seconds=seconds)
         assert {each.error_class for each in await asyncio.gather(send(target), send(target))} == {error}
+
+
+async def test_mandatory_persistent_message_succeeds_only_with_an_ack(send):
+    async with stub_rabbitmq() as (url, frames):
+        target = endpoint(url)
+        assert (await send(target, payload=b"nack")).error_class == "throttled"
+        assert (await send(target, type="order.paid", payload=b"\0\xff")).platform_status == "confirmed"
+    publish, header, body = frames[-3:]
+    assert (publish.method.routing_key, publish.method.mandatory) == ("order.paid", True)
+    assert (header.properties.delivery_mode, body.fragment) == (2, b"\0\xff")
 
 
 async def test_event_type_that_cannot_be_a_routing_key_is_not_sent(send):

@@ -1,0 +1,41 @@
+"""A scripted AMQP server for the fast tests, because RabbitMQ needs ten seconds of CPU time to start."""
+
+import asyncio
+from collections import Counter
+from contextlib import asynccontextmanager, closing, suppress
+
+from pika import frame, spec
+
+_START = spec.Connection.Start(server_properties={"capabilities": {"publisher_confirms": True}})
+_REPLIES = {
+    spec.Connection.StartOk: spec.Connection.Tune(channel_max=8, frame_max=131072),
+    spec.Connection.Open: spec.Connection.OpenOk(),
+    spec.Connection.Close: spec.Connection.CloseOk(),
+    spec.Channel.Open: spec.Channel.OpenOk(),
+    spec.Channel.Close: spec.Channel.CloseOk(),
+    spec.Confirm.Select: spec.Confirm.SelectOk(),
+}
+
+
+@asynccontextmanager
+async def stub_rabbitmq():
+    """Yield a URL and the received frames. Every payload of one frame is confirmed, except for `nack`."""
+    frames = []
+
+    async def serve(reader, writer):
+        tags = Counter()
+        with closing(writer), suppress(asyncio.IncompleteReadError, ConnectionError):
+            await reader.readexactly(8)
+            writer.write(frame.Method(0, _START).marshal())
+            while head := await reader.readexactly(7):
+                _, received = frame.decode_frame(head + await reader.readexactly(int.from_bytes(head[3:]) + 1))
+                frames.append(received)
+                channel, reply = received.channel_number, _REPLIES.get(type(getattr(received, "method", None)))
+                if isinstance(received, frame.Body):
+                    tags[channel] += 1
+                    reply = (spec.Basic.Nack if received.fragment == b"nack" else spec.Basic.Ack)(tags[channel])
+                if reply is not None:
+                    writer.write(frame.Method(channel, reply).marshal())
+
+    with closing(await asyncio.start_server(serve, "127.0.0.1", 0)) as server:
+        yield f"amqp://127.0.0.1:{server.sockets[0].getsockname()[1]}/?exchange=events", frames
