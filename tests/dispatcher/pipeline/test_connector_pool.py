@@ -6,10 +6,14 @@ from dataclasses import replace
 
 import pytest
 
+from relay.dispatcher.pipeline.connector_pool import PoolLimits
+from relay.dispatcher.pipeline.delivery_sender import DeliverySender
 from relay.domain.delivery import results
+from relay.domain.telemetry.events import SendsFailedHere
 from relay.transports.message import prepare_messages
 from tests.support.connectors import cached, sending
 from tests.support.deliveries import destination, new_id
+from tests.support.kafka_stub import StubBroker
 
 
 class Connector:
@@ -107,9 +111,32 @@ async def test_bug_is_reported_and_the_connector_is_replaced(endpoint, made):
 
 async def test_missing_library_fails_only_its_endpoint(endpoint):
     def connect(_network):
-        raise ImportError
+        raise ModuleNotFoundError(name="aiokafka")
 
     async with sending() as sender:
         sent = await asyncio.gather(sender.send(replace(endpoint(), connect=connect)), sender.send(endpoint()))
         assert [each.error_class for each in sent] == ["local", None]
-        assert isinstance(sender.bugs.pop().error, ImportError)
+        assert "aiokafka" in sent[0].detail
+
+
+async def test_overdue_connector_gets_no_new_attempts_and_its_stuck_ones_time_out(endpoint, made):
+    target = endpoint()
+    target = replace(target, prepared=replace(target.prepared, timeout_seconds=0.2))
+    async with sending() as sender:
+        stuck = [sender.send(target, payload=b"wait") for _ in range(2)]
+        after_deadline = asyncio.Queue()
+        asyncio.get_running_loop().call_later(0.21, lambda: after_deadline.put_nowait(sender.send(target)))
+        await (await after_deadline.get())
+        assert len(made) == 2
+        assert [(await each).error_class for each in stuck] == ["total_timeout"] * 2
+
+
+async def test_full_pool_never_dead_letters(harness, monkeypatch):
+    monkeypatch.setitem(DeliverySender.__init__.__kwdefaults__, "limits", PoolLimits(connections=0))
+    async with StubBroker() as broker:
+        receipt = await harness.event(await harness.endpoint(broker.url, transport="kafka"))
+        await harness.execute("update deliveries set internal_failures = 1000000")
+        async with harness.dispatching():
+            await harness.until(lambda: bool(harness.emitted(SendsFailedHere)))
+    delivery = await harness.delivery(receipt)
+    assert (delivery.status, delivery.attempts) == ("pending", 0)

@@ -113,7 +113,7 @@ class ConnectorPool:
     def acquire(self, endpoint: CachedEndpoint) -> PoolEntry:
         entry = self._current.get(endpoint.endpoint_id)
         if entry is not None and entry.endpoint is not endpoint:
-            self._retire(entry)
+            self.retire(entry)
             entry = None
         if entry is None:
             entry = self._current[endpoint.endpoint_id] = PoolEntry(self, endpoint)
@@ -129,14 +129,14 @@ class ConnectorPool:
         if self._current.get(entry.endpoint.endpoint_id) is not entry:
             self._start_closing(entry)
             return
-        self._idle[entry] = asyncio.get_running_loop().call_later(self._limits.idle_seconds, self._retire, entry)
+        self._idle[entry] = asyncio.get_running_loop().call_later(self._limits.idle_seconds, self.retire, entry)
         if len(self._idle) > self._limits.idle_connectors:
-            self._retire(next(iter(self._idle)))
+            self.retire(next(iter(self._idle)))
 
     def discard(self, entry: PoolEntry) -> None:
         """Drop a connector's connections at once. The endpoint's next attempt gets a new connector."""
         entry.disconnect()
-        self._retire(entry)
+        self.retire(entry)
 
     def reserve_connection(self, entry: PoolEntry) -> None:
         """Make room for one more connection by discarding idle connectors, or raise `SendFailed`."""
@@ -149,7 +149,7 @@ class ConnectorPool:
             idle = [each for each in self._idle if counts.get(each) and each is not entry]
             if not idle:
                 detail = "the organization's share of this dispatcher's broker connections is in use"
-                raise SendFailed(results.failed(ErrorClass.LOCAL, detail))
+                raise SendFailed(results.failed(ErrorClass.LOCAL, detail)._replace(lacks_capacity=True))
             evicted = max(idle, key=lambda each: held[each.owner])
             held[evicted.owner] -= counts[evicted]
             self.discard(evicted)
@@ -157,12 +157,13 @@ class ConnectorPool:
     async def close(self) -> None:
         """Close every connector. All of them must have been released."""
         for entry in list(self._idle):
-            self._retire(entry)
+            self.retire(entry)
         if self._closing:
             await asyncio.wait(self._closing)
         self.dialer.close()
 
-    def _retire(self, entry: PoolEntry) -> None:
+    def retire(self, entry: PoolEntry) -> None:
+        """Give a connector no more attempts, and close it after its last one."""
         if self._current.get(entry.endpoint.endpoint_id) is entry:
             del self._current[entry.endpoint.endpoint_id]
         if entry in self._idle:

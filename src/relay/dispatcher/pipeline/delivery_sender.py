@@ -102,13 +102,17 @@ class DeliverySender:
     def _start_attempt(self, delivery: InFlightDelivery, outgoing: Outgoing) -> None:
         try:
             entry = self._pool.acquire(delivery.endpoint)
+        except ModuleNotFoundError as error:
+            detail = f"this dispatcher lacks the module {error.name}; install the transport's extra on every dispatcher"
+            self._report(delivery, failed(ErrorClass.LOCAL, detail))
+            return
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
             self._report(delivery, failed(ErrorClass.LOCAL, describe_exception(error, "loading the connector")))
             return
         loop, now, seconds = asyncio.get_running_loop(), self._clock(), outgoing.timeout_seconds
         task = loop.create_task(self._run_attempt(delivery, entry, outgoing, now + seconds))
-        timer = loop.call_later(seconds + GRACE_SECONDS, self._time_out, delivery, seconds)
+        timer = loop.call_later(seconds, self._start_grace, delivery, seconds)
         self._attempts[delivery] = _Attempt(entry, task, timer, now)
 
     async def _run_attempt(
@@ -125,12 +129,26 @@ class DeliverySender:
         if delivery in self._attempts:
             self._finish(delivery, result)
 
+    def _start_grace(self, delivery: InFlightDelivery, seconds: float) -> None:
+        """Drain an overdue attempt's connections, so that dropping them does not fail healthy attempts."""
+        attempt = self._attempts[delivery]
+        if attempt.entry.count_connections():
+            self._pool.retire(attempt.entry)
+        timer = asyncio.get_running_loop().call_later(GRACE_SECONDS, self._time_out, delivery, seconds)
+        self._attempts[delivery] = attempt._replace(timer=timer)
+
     def _time_out(self, delivery: InFlightDelivery, seconds: float) -> None:
         if self._clock() - self._attempts[delivery].started_at > seconds + GRACE_SECONDS + STALL_SECONDS:
             result = failed(ErrorClass.CUT_SHORT, "the attempt timed out while the Relay process was unresponsive")
         else:
             result = failed(ErrorClass.TOTAL_TIMEOUT, f"there was no confirmation within {seconds:g} s")
+        entry = self._attempts[delivery].entry
+        shares_connections = entry.count_connections() > 0
         self._abort(delivery, result)
+        if shares_connections:
+            dropped = result._replace(detail="Relay disconnected because an earlier message timed out")
+            for other in [each for each, attempt in self._attempts.items() if attempt.entry is entry]:
+                self._abort(other, dropped)
 
     def _abort(self, delivery: InFlightDelivery, result: SendResult) -> None:
         attempt = self._attempts[delivery]

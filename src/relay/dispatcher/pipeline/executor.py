@@ -137,7 +137,7 @@ class Executor:
             rules=endpoint.status_rules,
         )
         if isinstance(decision.verdict, HandBack):
-            self.failures.add(claimed, endpoint, result.detail)
+            self.failures.add(claimed, endpoint, result.detail, keep_waiting=result.lacks_capacity)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
         self._update_limits(delivery, decision.endpoint_feedback, now, is_complete=result.error_class is None)

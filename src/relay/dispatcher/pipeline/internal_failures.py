@@ -30,14 +30,18 @@ class InternalFailures:
         endpoint: CachedEndpoint | UnusableEndpoint,
         cause: str,
         error: Exception | None = None,
+        *,
+        keep_waiting: bool = False,
     ) -> None:
         """Requeue an unsent delivery, or dead-letter it if it has failed for too long.
 
         `cause` becomes the delivery's last error, so it must not contain a credential. `error` is the unexpected
-        exception to log, if there was one.
+        exception to log, if there was one. With `keep_waiting`, the delivery is always requeued.
         """
         lease, last_error = (claimed.id, claimed.lease_token), f"{ErrorClass.LOCAL}: {cause}"
         delay = internal_failure.next_delay(endpoint.retry, claimed.internal_failures)
+        if delay is None and keep_waiting:
+            delay = internal_failure.DELAYS[-1]
         if delay is None:
             self._recorder.dead_letter_unsent([lease], DeadReason.INTERNAL_ERROR, last_error)
         else:

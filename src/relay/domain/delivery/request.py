@@ -128,3 +128,5 @@ class SendResult(NamedTuple):
     platform_status: PlatformStatus | None = None
     # The raw header lines to store with the attempt. For a 2xx response, routine headers are omitted.
     header_lines: bytes = b""
+    # Whether a local error only means that other deliveries hold the connections.
+    lacks_capacity: bool = False

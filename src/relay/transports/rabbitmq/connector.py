@@ -49,15 +49,11 @@ class RabbitMqConnector:
             return results.unsupported(f"the event type exceeds a routing key's {MAX_SHORT_STRING_BYTES} bytes")
         if self._session is None or self._session.has_ended:
             self._session = _Session(self._exchange, self._login, self._network)
-        session = self._session
+        overdue = asyncio.get_running_loop().call_later(deadline - self._network.clock(), self._session.check_alarm)
         try:
-            async with asyncio.timeout(deadline - self._network.clock()):
-                return await session.publish(message)
-        except TimeoutError:
-            if await session.is_blocked():
-                return session.end(results.throttled("RabbitMQ is blocking publishers because of a resource alarm"))
-            detail = f"RabbitMQ did not respond within {message.timeout_seconds:g} s"
-            return session.end(results.failed(ErrorClass.TOTAL_TIMEOUT, detail))
+            return await self._session.publish(message)
+        finally:
+            overdue.cancel()
 
     async def close(self) -> None:
         if self._session is not None:
@@ -79,6 +75,7 @@ class _Session(aiormq.TransportFactory):
         self._free_channels: asyncio.LifoQueue[int] = asyncio.LifoQueue()
         self._transport: asyncio.Transport | None = None
         self._failure: SendResult | None = None
+        self._alarm_check: asyncio.Task[None] | None = None
         self._returnable_bytes = self._unexplained_bytes = 0
         self._opening = asyncio.create_task(self._open())
 
@@ -116,13 +113,17 @@ class _Session(aiormq.TransportFactory):
         finally:
             self._free_channels.put_nowait(number)
 
-    async def is_blocked(self) -> bool:
+    def check_alarm(self) -> None:
+        """End the session if RabbitMQ has blocked it. The dispatcher handles every other timeout."""
+        self._alarm_check = asyncio.create_task(self._end_if_blocked())
+
+    async def _end_if_blocked(self) -> None:
         try:
             async with asyncio.timeout(0):
                 await self._connection.ready()
         except TimeoutError:
-            return self._connection.is_opened
-        return False
+            if self._connection.is_opened:
+                self.end(results.throttled("RabbitMQ is blocking publishers because of a resource alarm"))
 
     def count_received(self, size: int) -> None:
         self._unexplained_bytes += size
