@@ -17,14 +17,18 @@ import pytest
 
 from benchmarks.seed import history
 from relay.domain import ids
+from relay.domain.delivery.backoff import PRESETS
+from relay.store.db.database import Database
 from relay.store.db.migrate import migrations
-from relay.store.encryption.vault import new_key
+from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.destinations import Destinations
 from relay.tools.embedded import running_dsn
 from relay.tools.embedded.account import account_for
 from relay.tools.embedded.files import write_atomically
 from relay.tools.embedded.postgres import data_directory
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
+from relay.transports.aws.credentials import AWS
 from tests.docs.tree import ROOT
 from tests.released.database.restore import Recording
 from tests.support.certificates import issue
@@ -126,6 +130,28 @@ async def test_restored_backup_delivers_its_backlog_with_the_same_secret(install
     assert target.dispatcher().started
     await target.wait_until_delivered(1, START_SECONDS)
     assert {(each.body, each.status) for each in receiver.received()} == {(EVENT, 200)}
+
+
+@pytest.mark.slow
+async def test_access_key_survives_reencryption_and_a_restore(installation, make, empty_dsn, receiver):
+    old, new = installation.environment["RELAY_SECRET_KEYS"], new_key()
+    aws = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter", "endpoint_url": receiver.url("/")}
+    gateway, file = installation.gateway(), installation.directory / "relay.dump"
+    endpoint = add_endpoint(gateway, "s3://events/?region=eu-west-1", aws=aws)
+    assert gateway.stop() == 0
+    installation.environment["RELAY_SECRET_KEYS"] = f"{new.expose()},{old}"
+    assert installation.gateway().started
+    assert run(installation, "keys", "reencrypt")["reencrypted"] == 2
+    run(installation, "backup", file)
+    run(make(empty_dsn, {"RELAY_SECRET_KEYS": new.expose()}), "restore", file)
+
+    database = await Database.connect(empty_dsn, name="test", size=1)
+    try:
+        destinations = Destinations(database, Vault([new]), default_retry=PRESETS["patient"])
+        (restored,) = (await destinations.read([ids.parse(ids.ENDPOINT, endpoint["id"])])).values()
+    finally:
+        await database.close()
+    assert (restored.transport, AWS.read(restored.credentials).secret_access_key.expose()) == ("s3", "hunter")
 
 
 @pytest.mark.slow

@@ -21,6 +21,7 @@ from relay.store.db.migrate import migrate
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.releases import RELEASES, ReleasedCode
 from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
+from tests.system.security.test_private_key_storage import DISCONNECT
 
 pytestmark = pytest.mark.requires_tool("git")
 
@@ -203,6 +204,36 @@ async def test_gate_keeps_a_new_feature_from_an_old_dispatcher_even_if_it_reconn
     await wait_for_open_receipts(installation)
     (arrival,) = receiver.received()
     assert dict(arrival.headers)["x-key"] == "sesame"
+
+
+@pytest.mark.slow
+async def test_old_processes_that_reconnect_leave_a_queue_endpoint_intact(installation, receiver):
+    old_gateway, old_dispatcher = installation.services
+    assert installation.run("migrate").returncode == 0
+    aws = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter", "endpoint_url": receiver.url("/")}
+    body = {"url": "s3://events/?region=eu-west-1", "aws": aws}
+    with api(installation.gateway()) as client:
+        assert client.post("/v1/endpoints", json=body).json()["code"] == "upgrade_in_progress"
+        for service in (old_gateway, old_dispatcher):
+            kill(service.worker(), signal.SIGSTOP)
+        await installation.fetch(DISCONNECT)
+        path = "/v1/endpoints/" + retry_503(lambda: client.post("/v1/endpoints", json=body)).json()["id"]
+        for service in (old_gateway, old_dispatcher):
+            kill(service.worker(), signal.SIGCONT)
+    stored = await installation.fetch("table endpoints")
+
+    async def claim_was_rejected():
+        return "upgrade this process" in old_dispatcher.log.read_text()
+
+    with api(old_gateway) as client:
+        client.headers["Connection"] = "close"  # The server can close a connection after a 500.
+        retry_503(lambda: publish(client, {}))
+        for response in (client.get(path), client.patch(path, json={"url": receiver.url()})):
+            assert (response.status_code, "hunter" in response.text) == (500, False)
+    await eventually(claim_was_rejected, TIMEOUT_SECONDS, "the old dispatcher tries to claim")
+    assert await installation.value("select attempts from deliveries") == 0
+    assert await installation.fetch("table endpoints") == stored
+    assert "hunter" not in old_gateway.log.read_text() + old_dispatcher.log.read_text()
 
 
 async def test_new_scopes_wait_for_old_gateways_and_cannot_break_one(installation):
