@@ -1,7 +1,7 @@
 """Queue endpoints in the portal."""
 
 from relay.portal import create_portal
-from tests.api.v1.test_declared_transports import QUEUE, offer
+from tests.api.v1.test_declared_transports import FORMS_WITH_A_SECRET_IN_A_URL, QUEUE, offer
 from tests.portal.test_pages import BASE, Customer, new_session
 
 
@@ -23,3 +23,11 @@ async def test_customer_adds_and_edits_a_listed_queue(harness, organization):
     assert (await ada.open("POST", edit, **fields | {"url": QUEUE["url"] + "2"})).status == 422
     (saved,) = await harness.pages("/v1/endpoints")
     assert (saved["url"], saved["description"]) == (QUEUE["url"], "changed")
+
+
+async def test_secret_in_a_queues_url_is_not_shown_again(harness, organization):
+    ada = Customer(create_portal(harness.api.state.deps), (await new_session(organization))["token"], {})
+    await offer(organization, "sqs")
+    for fields in FORMS_WITH_A_SECRET_IN_A_URL:
+        page = await ada.open("POST", f"{BASE}/endpoints/new", **fields)
+        assert (page.status, "hunter" in page.markup) == (422, False), fields

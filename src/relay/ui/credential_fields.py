@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any, NamedTuple
 
 from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT
 from relay.domain.endpoints.options import format_value
 from relay.transports.credentials import Credential, CredentialField
 from relay.transports.registry import CREDENTIALS, DRIVERS
 
 FIELDS = {f"{name}_{field.name}": (name, field) for name, each in CREDENTIALS.items() for field in each.fields}
 """The credential and field behind each input."""
+
+# A pasted password can contain any character, including `/` and `@`.
+_USERINFO = re.compile(r"^([^/]*//).+@", re.DOTALL)
+_MASKED_USERINFO = rf"\1{MASK}@"
 
 
 class Section(NamedTuple):
@@ -45,8 +51,20 @@ def facts(endpoint: Mapping[str, Any]) -> list[tuple[str, str]]:
 
 
 def cleared_secrets(form: Mapping[str, str]) -> dict[str, str]:
-    """Return an empty value for each submitted secret, so that it is not displayed again."""
-    return {key: "" for key, (_, field) in FIELDS.items() if field.is_secret and form.get(key, MASK) != MASK}
+    """Return a replacement for each submitted value that may hold a secret, so that it is not displayed again."""
+    cleared = {}
+    for key, (_, field) in FIELDS.items():
+        if field.is_secret and form.get(key, MASK) != MASK:
+            cleared[key] = ""
+        elif field.is_url and key in form:
+            server, mark, _ = _USERINFO.sub(_MASKED_USERINFO, form[key]).partition("?")
+            cleared[key] = server + (mark and mark + MASK)
+    return cleared
+
+
+def mask_login(url: str) -> str:
+    """Mask the username and password in a submitted connection string. An HTTP URL is returned unchanged."""
+    return url if DRIVERS[DEFAULT_TRANSPORT].has_scheme(url) else _USERINFO.sub(_MASKED_USERINFO, url)
 
 
 def edited_body(form: Mapping[str, str], before: Mapping[str, str]) -> dict[str, Any]:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.api.v1.test_declared_transports import BROKER, password
+from tests.api.v1.test_declared_transports import BROKER, FORMS_WITH_A_SECRET_IN_A_URL, password
 from tests.api.v1.test_endpoints import destination
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.support.certificates import ClientCA
@@ -382,3 +382,10 @@ async def test_declared_credential_is_saved_kept_and_never_shown(harness: Consol
     await edit(browser, created, login_username="new")
     assert (await only_endpoint(harness))["login"]["username"] == "new"
     assert await password(harness.relay, created) == "hunter"
+
+
+async def test_secret_in_a_queues_url_is_not_shown_again(browser: Browser) -> None:
+    empty = form_fields(await browser.get(NEW)) | {"name": "a"}
+    for fields in FORMS_WITH_A_SECRET_IN_A_URL:
+        page = await browser.post(NEW, empty | fields)
+        assert (page.status, "hunter" in page.markup) == (422, False), fields

@@ -127,7 +127,7 @@ def submitted_values(form: Form, deps: ServiceDeps) -> dict[str, str]:
 
 
 def _redact_url(url: str) -> str:
-    redacted = mask_url(_URL_CREDENTIALS.sub(MASK, url))
+    redacted = mask_url(_URL_CREDENTIALS.sub(MASK, credential_fields.mask_login(url)))
     return url if redacted == url else redacted.replace(MASK, REENTER)
 
 

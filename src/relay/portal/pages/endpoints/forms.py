@@ -81,15 +81,13 @@ async def _form(
     transports = [
         each for each in await list_transports(visit.client) if endpoint is None or each == endpoint.transport
     ]
+    values = {**(_EMPTY if endpoint is None else _values(endpoint)), **visit.form}
+    values["url"] = credential_fields.mask_login(values["url"])
     return visit.render(
         "endpoints/form.html",
         errors,
         endpoint=endpoint,
-        values={
-            **(_EMPTY if endpoint is None else _values(endpoint)),
-            **visit.form,
-            **credential_fields.cleared_secrets(visit.form),
-        },
+        values=values | credential_fields.cleared_secrets(visit.form),
         drivers=[DRIVERS[each] for each in transports],
         trust_policy=(await get_aws_identity(visit.client)).trust_policy,
         credentials=credential_fields.sections(transports, is_operator=False),
