@@ -14,6 +14,13 @@ USER = {"username": "relay", "password": "hunter"}
 BROKER = {"url": "kafkas://broker.example.com:9093/events", "login": USER}
 KEY = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter"}
 QUEUE = {"url": "sqs://eu-west-1/123456789012/orders", "aws": KEY}
+FORMS_WITH_A_SECRET_IN_A_URL = (
+    {"url": "amqps://relay:hunter/#?@2@broker.example.com/?exchange=events"},
+    {"url": "sqs://AKIDEXAMPLE:a/hunter@eu-west-1/123456789012/orders"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://AKIDEXAMPLE:a/hunter@queue.example.com"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://AKIDEXAMPLE:hunter/a@queue.example.com"},
+    {"url": QUEUE["url"], "aws_endpoint_url": "https://queue.example.com?key=hunter"},
+)
 
 
 def rejected(reply):
@@ -83,6 +90,17 @@ async def test_export_round_trips_and_apply_changes_a_password(harness):
     assert await password(harness, created) == "hunter2"
 
 
+async def test_plan_lists_a_new_server_apart_from_the_secret(harness):
+    await harness.create(name="queue", **QUEUE)
+    aws = KEY | {"secret_access_key": "hunter2", "endpoint_url": "https://queue.example.com"}
+    body = {"config": {"endpoints": {"queue": {"aws": aws}}}, "dry_run": True}
+    (planned,) = (await harness.send("POST", "/v1/config/apply", body)).json()["changes"]
+    assert {each["field"]: each["new"] for each in planned["fields"]} == {
+        "aws.endpoint_url": '"https://queue.example.com"',
+        "aws.secret_access_key": '"***"',
+    }
+
+
 @pytest.mark.parametrize("become_customer", [sign_in, use_customer_key])
 async def test_customer_cannot_create_or_redirect_a_broker_endpoint(harness, organization, become_customer):
     assert rejected(await offer(organization, "kafka")) == "/portal/transports/0"
@@ -95,6 +113,8 @@ async def test_customer_cannot_create_or_redirect_a_broker_endpoint(harness, org
     assert (applied.status, await harness.count("endpoints")) == (403, 1)
     assert rejected(await change(harness, existing, url=BROKER["url"] + "2", login=USER)) == "/url"
     assert rejected(await change(harness, existing, login=USER | {"username": "ada"})) == "/login"
+    for guess in ("wrong", USER["password"]):
+        assert rejected(await change(harness, existing, login=USER | {"password": guess})) == "/login"
     assert (await change(harness, existing, url=existing["url"], login=existing["login"], name="a")).status == 200
 
 

@@ -22,6 +22,7 @@ from relay.services.context import Client, Context
 from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
 from relay.services.endpoints import access, portal, service, validation
+from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import with_defaults, within_limits
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
@@ -179,21 +180,29 @@ def _value(config: EndpointConfig, field: str) -> object:
 
 
 def _diff_endpoint(old: EndpointConfig, new: EndpointConfig, names: list[str]) -> list[FieldDiff]:
-    """List the parts of `oauth2` separately, so that hiding a secret does not hide a change beside it."""
+    """List the parts of a credential separately, so that hiding a secret does not hide a change beside it."""
     before, after = export_endpoint(old), export_endpoint(new)
-    if old.oauth2 is None or new.oauth2 is None:
-        return diff(before, after, names)
-    stored, given = (
-        _oauth2_parts({name: getattr(each.oauth2, name) for name in before["oauth2"]}) for each in (old, new)
-    )
-    parts = [name for name in stored | given if stored.get(name) != given.get(name)]
-    others = diff(before, after, (name for name in names if name != "oauth2"))
-    return others + diff(_oauth2_parts(before["oauth2"]), _oauth2_parts(after["oauth2"]), parts)
+    objects = [name for name in ("oauth2", *CREDENTIALS) if before.get(name) and after.get(name)]
+    found = diff(before, after, (name for name in names if name not in objects))
+    for name in objects:
+        stored, given = (_parts(name, _unmasked(each, name)) for each in (old, new))
+        changed = [part for part in stored | given if stored.get(part) != given.get(part)]
+        found += diff(_parts(name, before[name]), _parts(name, after[name]), changed)
+    return found
 
 
-def _oauth2_parts(oauth2: Fields) -> Fields:
-    params = {f"oauth2.params.{name}": value for name, value in oauth2["params"].items()}
-    return {f"oauth2.{name}": value for name, value in oauth2.items() if name != "params"} | params
+def _unmasked(config: EndpointConfig, credential: str) -> Fields:
+    if values := config.credentials.get(credential):
+        return {**values.plain, **values.secrets}
+    return {name: getattr(config.oauth2, name) for name in OAuth2Shown.model_fields}
+
+
+def _parts(prefix: str, fields: Fields) -> Fields:
+    """Flatten an object to names such as `oauth2.params.audience`."""
+    parts: Fields = {}
+    for name, value in fields.items():
+        parts |= _parts(f"{prefix}.{name}", value) if isinstance(value, dict) else {f"{prefix}.{name}": value}
+    return parts
 
 
 def _with_plain_values(headers: dict[str, str], stored: EndpointConfig) -> dict[str, str]:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from pydantic import SecretStr
+
 from relay.domain.auth.credentials import Scope
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import EndpointConfig
@@ -37,6 +39,14 @@ def destination_changes(old: EndpointConfig, new: EndpointConfig) -> list[str]:
     """Return the changed fields among those that decide where messages go, and under whose identity."""
     credentials = [name for name in CREDENTIALS if old.credentials.get(name) != new.credentials.get(name)]
     return [name for name in ("url", "tls") if getattr(old, name) != getattr(new, name)] + credentials
+
+
+def with_real_secrets(body: EndpointChange) -> Iterator[str]:
+    """Yield the name of each credential in the request that has an unmasked secret."""
+    for name in CREDENTIALS:
+        values = dict(getattr(body, name) or ()).values()
+        if any(isinstance(each, SecretStr) and each.get_secret_value() != MASK for each in values):
+            yield name
 
 
 def plain_fields(config: EndpointConfig) -> Iterator[tuple[str, CredentialField, str | bool]]:

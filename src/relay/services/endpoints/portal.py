@@ -43,6 +43,9 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
         access.require_transport(allowed, current.transport, "url")
         if ctx.is_restricted:
             validation.validate_url(ctx.deps, current.transport, body.url, public_only=True)
+    # Accepting an unchanged secret would confirm a guess of the organization's password.
+    for name in access.with_real_secrets(body):
+        access.require_transport(allowed, current.transport, name)
     change = validation.read_change(ctx.deps, current.transport, body)
     caps = await _load_caps(ctx) if ctx.is_restricted else None
 
