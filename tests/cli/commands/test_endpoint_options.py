@@ -70,3 +70,16 @@ def test_declared_credential_has_flags(relay, shell):
     )
     assert added["login"] == {"username": "relay", "password": "***", "mechanism": "SCRAM-SHA-512"}
     assert shell.run_json("endpoints", "change", "broker", "--reset", "login")["login"] is None
+
+
+def test_new_access_key_keeps_the_server_unless_it_is_reset(relay, shell):
+    def saved(*arguments):
+        return shell.run_json("endpoints", *arguments, "--aws-secret-access-key-file", "-", stdin=b"hunter")["aws"]
+
+    added = saved(
+        *("add", "s3://events/?region=eu-west-1", "--name", "bucket", "--type", "never.sent"),
+        *("--aws-access-key-id", "OLD", "--aws-endpoint-url", relay.started["receiver"]),
+    )
+    assert saved("change", "bucket", "--aws-access-key-id", "NEW") == added | {"access_key_id": "NEW"}
+    assert saved("change", "bucket", "--reset", "aws", "--aws-access-key-id", "OLD") == added | {"endpoint_url": None}
+    shell.run_json("endpoints", "remove", "bucket", "--yes")

@@ -34,6 +34,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.tenants import ALL_TENANTS
+from relay.transports.registry import CREDENTIALS
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -150,33 +151,34 @@ def change(
 ) -> None:
     """Change an endpoint. Omitted options keep their values.
 
-    Event types, success statuses, metadata, scopes, the retry policy and a queue's credentials are replaced entirely.
-    `--oauth2-param NAME=` removes one parameter.
+    Event types, success statuses, metadata, scopes and the retry policy are replaced entirely.
+    `--oauth2-param NAME=` removes one parameter. To replace all of a queue's credentials, reset them too, as in
+    `--reset aws --aws-role-arn ARN`.
 
     To change the secret, use `relay endpoints rotate-secret`.
     """
     body = read_body(given, streams)
     for choice, (field, default) in RESETTABLE.items():
         if choice in reset:
-            if field in body:
+            if field in body and field not in CREDENTIALS:
                 raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
-            body[field] = default
+            body.setdefault(field, default)
     if not body and not removed:
         raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
     with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         path = endpoint_path(relay, endpoint)
         if removed or "headers" in body:
             body["headers"] = _merge_headers(relay.call("GET", path), body.get("headers", {}), removed)
-        for group in ("tls", "oauth2"):
-            if body.get(group):
-                body[group] = _merge_group(relay.call("GET", path)[group] or {}, body[group])
+        for group in ("tls", "oauth2", *CREDENTIALS):
+            if body.get(group) and group not in reset:
+                body[group] = _merge_group(relay.call("GET", path).get(group) or {}, body[group])
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the endpoint was updated")
     show_endpoint(changed, streams)
 
 
 def _merge_group(current: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
-    """Keep the omitted fields of `tls` or `oauth2`, and the omitted parameters. An empty parameter is removed."""
+    """Keep the omitted fields and parameters of an object such as `oauth2`. An empty parameter is removed."""
     merged = current | given
     if "params" in given:
         params = current.get("params", {}) | given["params"]

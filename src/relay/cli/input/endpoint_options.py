@@ -72,7 +72,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     "channels": ("channels", []),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
-    **{name: (name, None) for name, each in CREDENTIALS.items() if not each.is_required},
+    **{name: (name, None) for name in CREDENTIALS},
 }
 """Maps each `--reset` choice to a request field and the value that resets it."""
 
