@@ -62,7 +62,8 @@ async def test_repeating_a_file_or_its_export_changes_nothing(harness, name):
 async def test_export_has_every_field_that_the_api_can_set(harness):
     await harness.create(name="a")
     exported = await export(harness)
-    assert EndpointNew.model_fields.keys() - exported["endpoints"]["a"].keys() == {"name", "secret"}
+    # An HTTP endpoint takes neither `aws` nor `login`.
+    assert EndpointNew.model_fields.keys() - exported["endpoints"]["a"].keys() == {"name", "secret", "aws", "login"}
     assert TenantChange.model_fields.keys() - exported["settings"].keys() == {"name", "kind", "uid", "limits"}
 
 

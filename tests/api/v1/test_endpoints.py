@@ -87,6 +87,8 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "metadata": {},
         "tls": None,
         "oauth2": None,
+        "aws": None,
+        "login": None,
         "filter": None,
         "warnings": [],
         "channels": [],

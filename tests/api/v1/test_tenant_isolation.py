@@ -99,7 +99,15 @@ OPERATOR_ONLY: dict[str, object] = {
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }
-OWN_TENANT_ONLY = {"list_tenants", "get_tenant", "read_signals", "listen", "export_attempts", "export_config"}
+OWN_TENANT_ONLY = {
+    "list_tenants",
+    "get_tenant",
+    "read_signals",
+    "listen",
+    "export_attempts",
+    "export_config",
+    "get_aws_identity",
+}
 ORGANIZATIONS_ONLY = {"create_portal_session", "revoke_portal_sessions", "get_secret"}
 """Operations that a standard tenant cannot use. test_customer_isolation.py covers them."""
 PROCESS_ROUTES = {"healthz", "readyz", "metrics"}

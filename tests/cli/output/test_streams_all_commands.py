@@ -265,7 +265,7 @@ IMPORT_COMMAND = "import svix"
 
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
-    *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
+    *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list", "aws-identity"),
     *(
         "endpoints secret",
         "endpoints blocked-keys",
