@@ -104,4 +104,5 @@ nav:
       - decisions/quorum.md
       - decisions/retention.md
       - decisions/schema-validation.md
+      - decisions/script-sandbox.md
       - decisions/signals.md

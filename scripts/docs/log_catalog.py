@@ -152,6 +152,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "console_feed_met_bug": ("error", "A live console feed crashed. Open pages will reconnect."),
     "call_failed": ("warning", "An API call returned 503 because the database did not respond."),
     "download_failed": ("warning", "An export ended early because the database failed or the client stopped reading."),
+    "script_worker_lost": ("warning", "A process that runs transformations exited and is being restarted."),
     "schema_judge_lost": ("warning", "The schema validation process exited and is being restarted."),
     "schema_judge_lost_again": (
         "error",

@@ -28,7 +28,8 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
-from relay.sandbox.pool import ValidatorLimits, ValidatorPool
+from relay.sandbox.pool import ValidatorPool
+from relay.sandbox.workers import WorkerLimits
 from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
@@ -213,7 +214,7 @@ class Resources:
                 dsn, name=BARRIER, size=1, commits=CommitMode.SERVER_DEFAULT, connect_seconds=DEADLINE
             )
             stack.push_async_callback(barrier_database.close)
-            validator_pool = ValidatorPool(ValidatorLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
+            validator_pool = ValidatorPool(WorkerLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
             stack.push_async_callback(validator_pool.close)
             yield cls(dsn, database, barrier_database, validator_pool)
 

@@ -24,7 +24,8 @@ from relay.domain.runtime import Runtime
 from relay.domain.schemas.name import parse_schema_name
 from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
 from relay.gateway.append.appender import AppendTuning
-from relay.sandbox.pool import ValidatorLimits, ValidatorPool
+from relay.sandbox.pool import ValidatorPool
+from relay.sandbox.workers import WorkerLimits
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
@@ -46,7 +47,7 @@ JSON = ("Content-Type", "application/json")
 MAX_PAYLOAD_BYTES = 65_536
 MAX_BATCH_BYTES = 262_144
 POOL_OPTIONS = {"name": "relay-tests", "size": 4}
-VALIDATOR_LIMITS = ValidatorLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
+VALIDATOR_LIMITS = WorkerLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
 
 Headers = Iterable[tuple[str, str]]
 

@@ -17,13 +17,14 @@ import uvloop
 
 from relay.sandbox import pool
 from relay.sandbox import worker as worker_module
-from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorLimits, ValidatorPool
+from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
+from relay.sandbox.workers import WorkerLimits
 from relay.web.problems import ErrorCode, ProblemError
 from tests.support.installation import eventually
 
 BOMB = json.dumps({"properties": {"a": {"anyOf": [{"$ref": "#"}, {"$ref": "#"}]}}, "type": "object"}).encode()
 TENANT, OTHER = "acct_default", "acct_other"
-GENEROUS_LIMITS = ValidatorLimits(long_seconds=60.0, waiting_seconds=60.0, answering_seconds=60.0)
+GENEROUS_LIMITS = WorkerLimits(long_seconds=60.0, waiting_seconds=60.0, answering_seconds=60.0)
 DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 
 

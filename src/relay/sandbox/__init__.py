@@ -1,1 +1,1 @@
-"""The child process that compiles JSON Schemas and validates payloads, so that a slow schema cannot block a gateway."""
+"""Child processes that run JSON Schemas and scripts, so that a slow one cannot block a gateway or dispatcher."""

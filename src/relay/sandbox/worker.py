@@ -1,23 +1,16 @@
-"""The child process that compiles schemas and validates payloads.
-
-It reads requests from stdin, writes responses to stdout, and exits when stdin closes. It does no other I/O. A running
-validation cannot be interrupted from Python, so a kernel CPU timer kills the process when a request takes too long.
-"""
+"""The child process that compiles schemas and validates payloads."""
 
 from __future__ import annotations
 
-import os
-import resource
 import signal
 import sys
 import traceback
-from contextlib import suppress
-from typing import BinaryIO
 
 import msgspec
 
 from relay.domain.schemas.limits import InvalidSchema, analyze_schema
 from relay.portability.resources import limit_memory
+from relay.sandbox.child import LIMIT_SIGNAL, prepare_process, serve, set_cpu_timer
 from relay.sandbox.json_schema import (
     CompiledSchema,
     InvalidJson,
@@ -34,12 +27,8 @@ COMPILE_CPU_SECONDS = 1.0
 VALIDATE_CPU_SECONDS = 0.25
 """CPU time limit for one payload, including compiling its schema if that is not cached."""
 
-LIMIT_SIGNAL = signal.SIGPROF
-"""The signal that kills a worker that exceeds its time or memory limit."""
-
 MAX_MEMORY_BYTES = 2 * 1024 * 1024 * 1024
 
-LENGTH_BYTES = 4
 
 _MAX_CACHED_SCHEMAS = 200
 
@@ -107,31 +96,20 @@ def handle_request(request: WorkerRequest) -> WorkerResult:
         return WorkerError(traceback.format_exc())
 
 
-def serve(requests: BinaryIO, responses: BinaryIO) -> None:
-    while len(length := requests.read(LENGTH_BYTES)) == LENGTH_BYTES:
-        request = _request_decoder.decode(requests.read(int.from_bytes(length, "big")))
-        seconds = COMPILE_CPU_SECONDS if isinstance(request, CheckSchema) else VALIDATE_CPU_SECONDS
-        signal.setitimer(signal.ITIMER_PROF, seconds)
-        result = handle_request(request)
-        remaining, _ = signal.setitimer(signal.ITIMER_PROF, 0)
-        response = msgspec.msgpack.encode(WorkerResponse(result, seconds - remaining))
-        responses.write(len(response).to_bytes(LENGTH_BYTES, "big") + response)
-        responses.flush()
+def _respond(message: bytes) -> WorkerResponse:
+    request = _request_decoder.decode(message)
+    seconds = COMPILE_CPU_SECONDS if isinstance(request, CheckSchema) else VALIDATE_CPU_SECONDS
+    set_cpu_timer(seconds)
+    result = handle_request(request)
+    return WorkerResponse(result, seconds - set_cpu_timer(0))
 
 
 def main() -> None:
-    """Handle requests from the parent process. The only command-line argument is the process's nice value."""
-    if niceness := int(sys.argv[1]):
-        with suppress(PermissionError):  # A system call filter may deny it. Only fairness depends on the priority.
-            os.nice(niceness)
-    # Ctrl-C reaches the whole process group. Ignore it, because this process exits when its pipe closes.
-    signal.signal(signal.SIGINT, signal.SIG_IGN)
-    signal.signal(LIMIT_SIGNAL, signal.SIG_DFL)
+    prepare_process()
     sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
-    resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     compile_schema({})  # Load the library now, so that the time does not count against a request.
     limit_memory(MAX_MEMORY_BYTES)
-    serve(sys.stdin.buffer, sys.stdout.buffer)
+    serve(_respond)
 
 
 def _check_schema(request: CheckSchema) -> WorkerResult:

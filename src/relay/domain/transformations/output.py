@@ -1,0 +1,99 @@
+"""The rules for a script's output. The parent process applies them, because it does not trust the worker."""
+
+from __future__ import annotations
+
+import msgspec
+
+from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
+from relay.domain.egress.rejection import EgressRejection
+from relay.domain.egress.url import ParsedUrl, parse_url
+from relay.domain.endpoints.config import HttpMethod
+from relay.domain.transformations.script import (
+    MAX_MESSAGE_LENGTH,
+    Canceled,
+    FailureKind,
+    ScriptFailure,
+    ScriptInput,
+    ScriptOutcome,
+    Transformed,
+)
+
+_METHODS = tuple(HttpMethod)
+
+
+class _Properties(msgspec.Struct):
+    method: str | None = None
+    url: str | None = None
+    headers: dict[str, str | int | float | bool] | None = None
+    cancel: bool = False
+
+
+class _InvalidOutput(Exception):
+    pass
+
+
+_decoder = msgspec.json.Decoder(_Properties)
+
+
+def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, max_body_bytes: int) -> ScriptOutcome:
+    """Validate the object that a handler returned.
+
+    `body` is its serialized payload: None if that is unchanged, and empty if it is missing. `properties` is the rest,
+    as JSON. A missing method or URL keeps the endpoint's.
+    """
+    try:
+        returned = _decoder.decode(properties)
+        if returned.cancel:
+            return Canceled()
+        method = given.method if returned.method is None else returned.method.upper()
+        url = given.url if returned.url is None else returned.url
+        if not given.is_http and (method != given.method or url != given.url or returned.headers):
+            raise _InvalidOutput("`method`, `url` and `headers` can change only for an HTTP endpoint")  # noqa: TRY301 - like the checks below
+        return Transformed(
+            _check_method(method),
+            _check_url(url, given.url),
+            _check_headers(returned.headers, given.signature_headers) if returned.headers else {},
+            _check_body(given.payload if body is None else body, max_body_bytes),
+        )
+    except (_InvalidOutput, InvalidHeaders, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        return ScriptFailure(FailureKind.INVALID_OUTPUT, clean_message(f"The handler's result is invalid: {error}."))
+
+
+def clean_message(text: str) -> str:
+    """Shorten a script's text, and replace NUL, which PostgreSQL cannot store."""
+    return text[:MAX_MESSAGE_LENGTH].replace("\0", "\N{REPLACEMENT CHARACTER}")
+
+
+def _check_method(method: str) -> str:
+    if method not in _METHODS:
+        raise _InvalidOutput(f"`method` must be one of {', '.join(_METHODS)}")
+    return method
+
+
+def _check_url(url: str, endpoint_url: str) -> str:
+    if url == endpoint_url:
+        return url
+    new, old = parse_url(url), parse_url(endpoint_url)
+    if isinstance(new, EgressRejection):
+        # The rejection's detail can quote the URL, with the endpoint's token.
+        raise _InvalidOutput(
+            f"`url` must be an absolute URL without credentials, spaces or dot segments ({new.reason})"
+        )
+    if not isinstance(old, ParsedUrl) or (new.scheme, new.host, new.port) != (old.scheme, old.host, old.port):
+        raise _InvalidOutput("`url` must keep the endpoint's scheme, host and port")
+    return new.url
+
+
+def _check_headers(headers: dict[str, str | int | float | bool], signature_headers: frozenset[str]) -> dict[str, str]:
+    if names := [name for name in headers if name.lower() in signature_headers]:
+        raise _InvalidOutput(f"the endpoint's signature profile sets {', '.join(names)}")
+    texts = {name: value if isinstance(value, str) else str(value).lower() for name, value in headers.items()}
+    return dict(check_custom_headers(texts))
+
+
+def _check_body(body: bytes, max_bytes: int) -> bytes:
+    if not body:
+        raise _InvalidOutput("`payload` is missing; return the whole webhook object")
+    if len(body) > max_bytes:
+        raise _InvalidOutput(f"`payload` is larger than {max_bytes:,} bytes")
+    return body

@@ -1,0 +1,1 @@
+"""The child process that runs transformation scripts. Its parent imports only `messages`."""

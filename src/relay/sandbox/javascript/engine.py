@@ -1,0 +1,127 @@
+"""Run one script in a fresh QuickJS context.
+
+The engine gives all code the same file name. The prelude is therefore joined into line 1 and the script starts on
+line 2, which tells their stack frames apart. Prelude files need semicolons, and comments on lines of their own.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+import _quickjs  # The `quickjs` wrapper would start a thread, which the seccomp filter would not cover.
+import msgspec
+
+from relay.domain.transformations.script import (
+    MAX_LOG_LINES,
+    MAX_MEMORY_BYTES,
+    MAX_MESSAGE_LENGTH,
+    OUT_OF_MEMORY,
+    OUT_OF_TIME,
+    FailureKind,
+    ScriptFailure,
+)
+from relay.sandbox.javascript.messages import Call, Request, Response
+
+
+def _load(name: str) -> str:
+    lines = (Path(__file__).parent / "prelude" / f"{name}.js").read_text(encoding="utf-8").splitlines()
+    return " ".join(line for line in map(str.strip, lines) if not line.startswith("//"))
+
+
+_SETUP, _CHECK, _EXACT_INTEGERS = map(_load, ("setup", "check", "exact_integers"))
+_LAZY_SOURCES = tuple(map(_load, ("date", "random", "console")))
+
+_NO_CALL = Call(b"{}", b"{}", 0, "", 0)
+_MAX_PROPERTIES_LENGTH = 256 * 1024
+_DIGITS_TO_ZERO = bytes.maketrans(b"123456789", b"0" * 9)
+_UNSAFE_DIGITS = b"0" * len(str(2**53))
+
+# A frame above `JSON.parse` is a position in the parsed text.
+_FRAME = re.compile(r"<input>:(\d{1,6}):\d+\)?$(?!\n    at parse \(native\))", re.MULTILINE)
+
+_NOT_JSON = ScriptFailure(FailureKind.INVALID_PAYLOAD, "The payload is not valid JSON, or is nested too deeply.")
+_HAS_NUL = ScriptFailure(FailureKind.EXCEPTION, "The script contains a NUL character. Write it as \\0.")
+_NO_WEBHOOK = ScriptFailure(
+    FailureKind.INVALID_OUTPUT, "The handler must return the webhook object, and cannot be async."
+)
+_TOO_LARGE = ScriptFailure(FailureKind.INVALID_OUTPUT, "The returned URL or headers are too large.")
+_ENGINE_LIMITS = {
+    "InternalError: interrupted": OUT_OF_TIME,
+    "InternalError: out of memory": OUT_OF_MEMORY,
+    "InternalError: out of memory in regexp execution": OUT_OF_MEMORY,
+    "null": OUT_OF_MEMORY,  # The engine had no memory left for an error object.
+}
+
+
+def run_script(request: Request) -> Response:
+    call = request.call or _NO_CALL
+    # The engine takes C strings, which end at a NUL.
+    if b"\0" in request.code:
+        return Response(failure=_HAS_NUL)
+    if b"\0" in call.payload:
+        return Response(failure=_NOT_JSON)
+    context = _quickjs.Context()
+    context.set_memory_limit(MAX_MEMORY_BYTES)
+    context.set_time_limit(request.seconds)
+    try:
+        call_handler = _set_up(context, call)
+    except (_quickjs.JSException, UnicodeDecodeError) as error:
+        return Response(failure=_ENGINE_LIMITS.get(str(error).partition("\n")[0], _NOT_JSON))
+    try:
+        with suppress(TypeError, ValueError):  # Python cannot represent the last statement's value, which is unused.
+            context.eval(f"\n{request.code.decode()}")
+        if request.call is None:
+            context.eval(_CHECK)
+            return Response()
+        response = _read_output(call_handler(), call.max_body_bytes)
+    except (_quickjs.JSException, TypeError, ValueError) as error:
+        response = Response(failure=_describe(str(error)))
+    response.logs = _read_logs(context)
+    return response
+
+
+def _set_up(context: _quickjs.Context, call: Call) -> _quickjs.Object:
+    """Install the prelude and parse the input. Return a function that calls the handler."""
+    # A reviver makes parsing several times slower, so use it only if a number may need it.
+    has_long_number = _UNSAFE_DIGITS in (call.properties + call.payload).translate(_DIGITS_TO_ZERO)
+    return context.eval(_SETUP)(
+        call.properties.decode(),
+        call.payload.decode(),
+        context.eval(_EXACT_INTEGERS) if has_long_number else None,
+        float(call.epoch_milliseconds),
+        call.seed,
+        MAX_LOG_LINES,
+        MAX_MESSAGE_LENGTH,
+        *_LAZY_SOURCES,
+    )
+
+
+def _read_output(output: object, max_body_bytes: int) -> Response:
+    if not isinstance(output, str):
+        return Response(failure=_NO_WEBHOOK)
+    properties, is_changed, body = output.encode().partition(b"\n")
+    if len(properties) > _MAX_PROPERTIES_LENGTH:
+        return Response(failure=_TOO_LARGE)
+    # One extra byte is enough for the parent to reject the body.
+    return Response(properties, body[: max_body_bytes + 1] if is_changed else None)
+
+
+def _read_logs(context: _quickjs.Context) -> tuple[str, ...]:
+    context.set_memory_limit(2 * MAX_MEMORY_BYTES)
+    try:
+        logs = context.get("__logs")
+        lines = msgspec.json.decode(logs.json(), type=list[str]) if isinstance(logs, _quickjs.Object) else []
+    except (_quickjs.JSException, ValueError, TypeError):
+        return ("The logs are unreadable, because the script changed them.",)
+    return tuple(line[:MAX_MESSAGE_LENGTH] for line in lines[:MAX_LOG_LINES])
+
+
+def _describe(error: str) -> ScriptFailure:
+    """Convert an exception's text, which is its message and then its stack, to a failure."""
+    message, _, stack = error.removesuffix("\nundefined").partition("\n    at ")
+    message = message.strip()[:MAX_MESSAGE_LENGTH]
+    line = next((number - 1 for number in map(int, _FRAME.findall(stack)) if number > 1), None)
+    return replace(_ENGINE_LIMITS.get(message) or ScriptFailure(FailureKind.EXCEPTION, message), line=line)

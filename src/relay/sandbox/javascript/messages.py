@@ -1,0 +1,36 @@
+"""The messages between a script worker and its parent."""
+
+from __future__ import annotations
+
+import msgspec
+
+from relay.domain.transformations.script import MAX_CPU_SECONDS, ScriptFailure
+
+
+class Call(msgspec.Struct, array_like=True):
+    """A handler's input. `properties` is the webhook object without its payload, as JSON."""
+
+    properties: bytes
+    payload: bytes
+    epoch_milliseconds: int
+    seed: str
+    max_body_bytes: int
+
+
+class Request(msgspec.Struct, array_like=True):
+    """A request to run a script within `seconds` of CPU time. Without a `call`, the script is only checked."""
+
+    code: bytes
+    call: Call | None
+    needs_confinement: bool
+    seconds: float = MAX_CPU_SECONDS
+
+
+class Response(msgspec.Struct, array_like=True):
+    """A failure or the arguments for `check_output`, with the script's logs and CPU time."""
+
+    properties: bytes = b""
+    body: bytes | None = None
+    failure: ScriptFailure | None = None
+    logs: tuple[str, ...] = ()
+    seconds: float = 0.0

@@ -1,0 +1,156 @@
+"""Check and run transformation scripts in confined child processes.
+
+A call first gets a few milliseconds on the quick worker. If it needs more, it starts again on the slow worker. Scripts
+that recently exceeded a limit use a third worker, where they delay only each other.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+import msgspec
+
+from relay.domain.transformations.output import check_output, clean_message
+from relay.domain.transformations.script import (
+    MAX_CPU_SECONDS,
+    MAX_LOG_LINES,
+    OUT_OF_MEMORY,
+    OUT_OF_TIME,
+    FailureKind,
+    Script,
+    ScriptFailure,
+    ScriptInput,
+    ScriptResult,
+)
+from relay.sandbox.javascript.messages import Call, Request, Response
+from relay.sandbox.workers import SLOW_WORKER_NICENESS, LimitExceeded, Probation, Program, Worker, WorkerLimits
+
+DEFAULT_LIMITS = WorkerLimits(max_waiting=1000, long_seconds=0.015, probation_requests=10, answering_seconds=10.0)
+
+_MAX_QUICK_PAYLOAD_BYTES = 128 * 1024
+_LIMITS = (FailureKind.TIME_LIMIT, FailureKind.MEMORY_LIMIT)
+
+logger = logging.getLogger(__name__)
+
+
+class ScriptPool:
+    """A process's script workers. Each starts on first use.
+
+    `tenant` is the endpoint's own tenant, so that the customers of one organization also take turns. A script's failure
+    is a result. A lost or overloaded worker raises `WorkerUnavailable`.
+    """
+
+    def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS) -> None:
+        self._for_organizations = _WorkerGroup(limits)
+        self._for_customers = _WorkerGroup(limits)
+        self._is_confined: bool | None = None
+
+    async def check(self, tenant: str, code: str, *, by_customer: bool = False) -> ScriptFailure | None:
+        """Run a script's top level, and check that it declares a handler."""
+        response = await self._submit(tenant, Script(code, by_customer=by_customer), None)
+        return _failure(response)
+
+    async def run(self, tenant: str, script: Script, given: ScriptInput, *, max_body_bytes: int) -> ScriptResult:
+        """Call a script's handler, and validate its output."""
+        webhook = {
+            "method": given.method,
+            "url": given.url,
+            "eventType": given.event_type,
+            "env": dict(sorted(script.variables.items())),
+            "headers": {},
+            "cancel": False,
+            "transformationsParams": msgspec.Raw(given.params or b"{}"),
+        }
+        now = int(given.now.replace(microsecond=0).timestamp()) * 1000 + given.now.microsecond // 1000
+        call = Call(msgspec.json.encode(webhook), given.payload, now, given.seed, max_body_bytes)
+        response = await self._submit(tenant, script, call)
+        outcome = _failure(response) or check_output(
+            given, response.properties, response.body, max_body_bytes=max_body_bytes
+        )
+        return ScriptResult(outcome, tuple(map(clean_message, response.logs[:MAX_LOG_LINES])))
+
+    async def is_confined(self) -> bool:
+        """Return whether this system can confine workers. The first call starts one to find out."""
+        if self._is_confined is None:
+            self._is_confined = await self.check("", "function handler() {}", by_customer=True) is None
+        return self._is_confined
+
+    async def close(self) -> None:
+        """Stop the workers. A later request starts them again."""
+        await self._for_organizations.close()
+        await self._for_customers.close()
+
+    async def _submit(self, tenant: str, script: Script, call: Call | None) -> Response:
+        workers = self._for_customers if script.by_customer else self._for_organizations
+        # A lone surrogate becomes its JavaScript escape.
+        code = script.code.encode(errors="backslashreplace")
+        return await workers.submit(tenant, Request(code, call, needs_confinement=script.by_customer))
+
+
+class _WorkerGroup:
+    """A quick, a slow and a runaway worker, and the recent history that assigns scripts to them."""
+
+    def __init__(self, limits: WorkerLimits) -> None:
+        program = Program("relay.sandbox.javascript.worker", msgspec.msgpack.Decoder(Response).decode, _log_loss)
+        self._quick_seconds = limits.long_seconds
+        self._quick_worker = Worker(program, limits, has_spare=True)
+        self._slow_worker = Worker(program, limits)
+        self._runaway_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
+        self._slow = Probation(limits.probation_requests)
+        self._runaway = Probation(limits.probation_requests)
+
+    async def submit(self, tenant: str, request: Request) -> Response:
+        script = (tenant, hash(request.code))
+        needs_time = request.call is not None and len(request.call.payload) > _MAX_QUICK_PAYLOAD_BYTES
+        while True:
+            worker = self._choose(script, needs_time)
+            is_quick = worker is self._quick_worker
+            async with worker.acquire(tenant):
+                if worker is not self._runaway_worker and self._is_demoted(script, is_quick):
+                    continue  # Another call of the script was slow while this one was waiting.
+                response = await _call(worker, request, self._quick_seconds if is_quick else MAX_CPU_SECONDS)
+            hit_limit = response.failure is not None and response.failure.kind in _LIMITS
+            self._slow.record(script, is_slow=hit_limit or response.seconds > self._quick_seconds)
+            if not (is_quick and hit_limit):
+                self._runaway.record(script, is_slow=hit_limit)
+                return response
+            needs_time = True
+
+    async def close(self) -> None:
+        for worker in (self._quick_worker, self._slow_worker, self._runaway_worker):
+            await worker.close()
+
+    def _choose(self, script: tuple[str, int], needs_time: bool) -> Worker[Response]:
+        if script in self._runaway:
+            return self._runaway_worker
+        return self._slow_worker if needs_time or script in self._slow else self._quick_worker
+
+    def _is_demoted(self, script: tuple[str, int], is_quick: bool) -> bool:
+        return script in (self._slow if is_quick else self._runaway)
+
+
+@asynccontextmanager
+async def script_pool(limits: WorkerLimits = DEFAULT_LIMITS) -> AsyncIterator[ScriptPool]:
+    pool = ScriptPool(limits)
+    try:
+        yield pool
+    finally:
+        await pool.close()
+
+
+async def _call(worker: Worker[Response], request: Request, seconds: float) -> Response:
+    try:
+        return await worker.call(msgspec.structs.replace(request, seconds=seconds))
+    except LimitExceeded as error:
+        return Response(failure=OUT_OF_MEMORY if error.is_crash else OUT_OF_TIME)
+
+
+def _failure(response: Response) -> ScriptFailure | None:
+    failure = response.failure
+    return failure and ScriptFailure(failure.kind, clean_message(failure.message), failure.line)
+
+
+def _log_loss(detail: str, _is_retry: bool) -> None:
+    logger.warning("script_worker_lost", extra={"fields": {"detail": detail}})
