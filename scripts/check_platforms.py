@@ -13,6 +13,8 @@ ROOT = Path(__file__).parents[1]
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
 PYTHONS = [each.split()[-1] for each in PROJECT["classifiers"] if ":: Python :: 3." in each]
 LOCKED = ["--no-deps", f"--requirement={ROOT / 'requirements.lock'}"]
+# pip evaluates markers for this machine, not for the target.
+INTEL_MAC = [each for each in PROJECT["dependencies"] if not each.startswith("quickjs-ng")]
 
 
 def glibc_2_28(machine: str) -> list[str]:
@@ -24,7 +26,7 @@ PLATFORMS = [
     (glibc_2_28("x86_64"), LOCKED),
     (glibc_2_28("aarch64"), LOCKED),
     (["macosx_11_0_arm64"], LOCKED),
-    (["macosx_11_0_x86_64"], PROJECT["dependencies"]),  # The locked cryptography has no wheel for it.
+    (["macosx_11_0_x86_64"], INTEL_MAC),  # The locked cryptography has no wheel for it.
 ]
 
 

@@ -27,10 +27,14 @@ class FairLock:
         finally:
             self.release()
 
+    def try_acquire(self) -> bool:
+        """Take the lock if it is free."""
+        was_locked, self._is_locked = self._is_locked, True
+        return not was_locked
+
     async def acquire(self, tenant: str) -> None:
         """Wait for the lock. The caller must call `release`."""
-        if not self._is_locked:
-            self._is_locked = True
+        if self.try_acquire():
             return
         waiter = asyncio.get_running_loop().create_future()
         self._waiting.setdefault(tenant, deque()).append(waiter)

@@ -9,6 +9,8 @@ from __future__ import annotations
 import logging
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import cache
+from importlib.util import find_spec
 
 import msgspec
 
@@ -27,10 +29,11 @@ from relay.domain.transformations.script import (
 from relay.sandbox.javascript.messages import Call, Request, Response
 from relay.sandbox.workers import SLOW_WORKER_NICENESS, LimitExceeded, Probation, Program, Worker, WorkerLimits
 
-DEFAULT_LIMITS = WorkerLimits(max_waiting=1000, long_seconds=0.015, probation_requests=10, answering_seconds=10.0)
+DEFAULT_LIMITS = WorkerLimits(max_waiting=1000, long_seconds=0.01, probation_requests=10, answering_seconds=10.0)
 
 _MAX_QUICK_PAYLOAD_BYTES = 128 * 1024
 _LIMITS = (FailureKind.TIME_LIMIT, FailureKind.MEMORY_LIMIT)
+_NO_ENGINE = ScriptFailure(FailureKind.UNSUPPORTED, "Transformations need quickjs-ng. Install it, and restart Relay.")
 
 logger = logging.getLogger(__name__)
 
@@ -83,6 +86,8 @@ class ScriptPool:
         await self._for_customers.close()
 
     async def _submit(self, tenant: str, script: Script, call: Call | None) -> Response:
+        if not _has_engine():
+            return Response(failure=_NO_ENGINE)
         workers = self._for_customers if script.by_customer else self._for_organizations
         # A lone surrogate becomes its JavaScript escape.
         code = script.code.encode(errors="backslashreplace")
@@ -138,6 +143,11 @@ async def script_pool(limits: WorkerLimits = DEFAULT_LIMITS) -> AsyncIterator[Sc
         yield pool
     finally:
         await pool.close()
+
+
+@cache
+def _has_engine() -> bool:
+    return find_spec("_quickjs") is not None
 
 
 async def _call(worker: Worker[Response], request: Request, seconds: float) -> Response:

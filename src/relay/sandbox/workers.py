@@ -133,8 +133,9 @@ class Worker(Generic[ResponseT]):
         self._waiting[tenant] += 1
         try:
             try:
-                async with asyncio.timeout(self._limits.waiting_seconds):
-                    await self._lock.acquire(tenant)
+                if not self._lock.try_acquire():
+                    async with asyncio.timeout(self._limits.waiting_seconds):
+                        await self._lock.acquire(tenant)
             except TimeoutError:
                 raise WorkerUnavailable("the worker stayed busy for too long") from None
             try:

@@ -12,11 +12,15 @@ import subprocess
 import sys
 from pathlib import Path
 
+import msgspec
 import pytest
 
+from relay.sandbox.child import LENGTH_BYTES, frame
+from relay.sandbox.javascript.messages import Call, Request, Response
 from tests.support.installation import Installation, Service, add_endpoint, post
 from tests.support.main_job import run_main_job
 from tests.support.receiver import Receiver
+from tests.support.scripts import handler
 from tests.support.seccomp import filtered
 from tests.support.systemd_units import NAMES, command, environment, unit
 
@@ -93,7 +97,19 @@ async def test_main_job_runs_under_each_units_filter(installation: Installation,
 
 
 @pytest.mark.requires_tool("systemd-analyze")
-@pytest.mark.parametrize(("name", "status"), [("relay-gateway", 0), ("relay-dispatcher", -signal.SIGSYS)])
-def test_only_the_gateway_may_start_a_low_priority_validator(name: str, status: int, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("name", "status"), [("relay-gateway", 0), ("relay-migrate", -signal.SIGSYS)])
+def test_low_priority_validator_needs_the_units_exception(name: str, status: int, tmp_path: Path) -> None:
     validator = (*filtered(name), sys.executable, "-m", "relay.sandbox.worker", "10")
     assert subprocess.run(validator, input=b"", cwd=tmp_path, timeout=60, check=False).returncode == status
+
+
+@pytest.mark.requires_tool("systemd-analyze")
+@pytest.mark.parametrize("name", ["relay-gateway", "relay-dispatcher"])
+def test_confined_script_runs_under_the_units_filter(name: str, tmp_path: Path) -> None:
+    worker = (*filtered(name), sys.executable, "-m", "relay.sandbox.javascript.worker", "10")
+    if ctypes.CDLL(None).prctl(PR_GET_MDWE, 0, 0, 0, 0) >= 0:
+        worker = (sys.executable, "-c", SHIM, *worker)
+    code = handler("webhook.payload = Date.now()").encode()
+    request = Request(code, Call(b"{}", b"{}", 42, "seed", 100), needs_confinement=True)
+    output = subprocess.check_output(worker, input=frame(request), cwd=tmp_path, timeout=60)
+    assert msgspec.msgpack.decode(output[LENGTH_BYTES:], type=Response).body == b"42"

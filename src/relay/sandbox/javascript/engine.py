@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from contextlib import suppress
-from dataclasses import replace
 from pathlib import Path
 
 import _quickjs  # The `quickjs` wrapper would start a thread, which the seccomp filter would not cover.
@@ -32,7 +31,10 @@ def _load(name: str) -> str:
 
 
 _SETUP, _CHECK, _EXACT_INTEGERS = map(_load, ("setup", "check", "exact_integers"))
-_LAZY_SOURCES = tuple(map(_load, ("date", "random", "console")))
+_DATE, _RANDOM, _CONSOLE, _PROMISE = map(_load, ("date", "random", "console", "promise"))
+
+_DYNAMIC_LOOKUPS = (b"globalThis", b"this[", b"Math[", b"eval", b"Function")
+"""Code with one of these may use a global without naming it."""
 
 _NO_CALL = Call(b"{}", b"{}", 0, "", 0)
 _MAX_PROPERTIES_LENGTH = 256 * 1024
@@ -67,6 +69,7 @@ def run_script(request: Request) -> Response:
     context.set_memory_limit(MAX_MEMORY_BYTES)
     context.set_time_limit(request.seconds)
     try:
+        _replace_globals(context, request.code, call)
         call_handler = _set_up(context, call)
     except (_quickjs.JSException, UnicodeDecodeError) as error:
         return Response(failure=_ENGINE_LIMITS.get(str(error).partition("\n")[0], _NOT_JSON))
@@ -77,36 +80,56 @@ def run_script(request: Request) -> Response:
             context.eval(_CHECK)
             return Response()
         response = _read_output(call_handler(), call.max_body_bytes)
+        if response.body and _is_unchanged(call, response.body):
+            response.body = None
     except (_quickjs.JSException, TypeError, ValueError) as error:
         response = Response(failure=_describe(str(error)))
     response.logs = _read_logs(context)
     return response
 
 
+def _replace_globals(context: _quickjs.Context, code: bytes, call: Call) -> None:
+    """Remove every clock and source of randomness. To save time, compile only the replacements that `code` may use."""
+    uses_all = any(lookup in code for lookup in _DYNAMIC_LOOKUPS)
+    date = f"({_DATE})(Date, {call.epoch_milliseconds})" if uses_all or b"Date" in code else "null"
+    random = f"({_RANDOM})({msgspec.json.encode(call.seed).decode()})" if uses_all or b"random" in code else "null"
+    source = f"Date = {date}; Math.random = {random}; delete performance;"
+    if uses_all or b"console" in code:
+        source += f"console = ({_CONSOLE})({MAX_LOG_LINES}, {MAX_MESSAGE_LENGTH});"
+    if uses_all or b"Promise" in code or b"async" in code.lower():
+        source += _PROMISE
+    context.eval(source)
+
+
 def _set_up(context: _quickjs.Context, call: Call) -> _quickjs.Object:
-    """Install the prelude and parse the input. Return a function that calls the handler."""
+    """Parse the input, and return a function that calls the handler."""
     # A reviver makes parsing several times slower, so use it only if a number may need it.
     has_long_number = _UNSAFE_DIGITS in (call.properties + call.payload).translate(_DIGITS_TO_ZERO)
-    return context.eval(_SETUP)(
-        call.properties.decode(),
-        call.payload.decode(),
-        context.eval(_EXACT_INTEGERS) if has_long_number else None,
-        float(call.epoch_milliseconds),
-        call.seed,
-        MAX_LOG_LINES,
-        MAX_MESSAGE_LENGTH,
-        *_LAZY_SOURCES,
-    )
+    reviver = context.eval(_EXACT_INTEGERS) if has_long_number else None
+    return context.eval(_SETUP)(call.properties.decode(), call.payload.decode(), reviver)
+
+
+def _is_unchanged(call: Call, body: bytes) -> bool:
+    """Return whether a handler that changes nothing would also produce `body`."""
+    if body == call.payload:
+        return True
+    with suppress(msgspec.DecodeError, RecursionError):  # This is only a shortcut. The engine accepts more.
+        if msgspec.json.decode(body) != msgspec.json.decode(call.payload):
+            return False
+    # The script may have changed how its own context serializes values.
+    context = _quickjs.Context()
+    context.eval("var handler = (webhook) => webhook")
+    return body == _read_output(_set_up(context, call)(), call.max_body_bytes).body
 
 
 def _read_output(output: object, max_body_bytes: int) -> Response:
     if not isinstance(output, str):
         return Response(failure=_NO_WEBHOOK)
-    properties, is_changed, body = output.encode().partition(b"\n")
+    properties, _, body = output.encode().partition(b"\n")
     if len(properties) > _MAX_PROPERTIES_LENGTH:
         return Response(failure=_TOO_LARGE)
     # One extra byte is enough for the parent to reject the body.
-    return Response(properties, body[: max_body_bytes + 1] if is_changed else None)
+    return Response(properties, body[: max_body_bytes + 1])
 
 
 def _read_logs(context: _quickjs.Context) -> tuple[str, ...]:
@@ -124,4 +147,4 @@ def _describe(error: str) -> ScriptFailure:
     message, _, stack = error.removesuffix("\nundefined").partition("\n    at ")
     message = message.strip()[:MAX_MESSAGE_LENGTH]
     line = next((number - 1 for number in map(int, _FRAME.findall(stack)) if number > 1), None)
-    return replace(_ENGINE_LIMITS.get(message) or ScriptFailure(FailureKind.EXCEPTION, message), line=line)
+    return _ENGINE_LIMITS.get(message) or ScriptFailure(FailureKind.EXCEPTION, message, line)

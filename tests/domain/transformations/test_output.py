@@ -1,0 +1,69 @@
+import json
+
+import pytest
+
+from relay.domain.transformations.output import check_output
+from relay.domain.transformations.script import Canceled, FailureKind, ScriptFailure, Transformed
+from tests.support.scripts import URL, script_input
+
+
+def check(properties, body=None, **changes):
+    given = script_input(signature_headers=frozenset({"webhook-id"}), **changes)
+    return check_output(given, json.dumps(properties).encode(), body, max_body_bytes=4)
+
+
+def test_missing_properties_keep_the_original_request():
+    assert check({}, method="PUT") == Transformed("PUT", URL, {}, b"{}")
+
+
+def test_method_path_query_headers_and_body_can_change():
+    properties = {"method": "patch", "url": f"{URL}/é?a=1", "headers": {"A": "B", "N": 1, "T": True}}
+    assert check(properties, b"1234") == Transformed(
+        "PATCH", f"{URL}/%C3%A9?a=1", {"A": "B", "N": "1", "T": "true"}, b"1234"
+    )
+
+
+def test_cancel_needs_no_payload():
+    assert check({"cancel": True}, b"") == Canceled()
+
+
+@pytest.mark.parametrize(
+    "properties",
+    [
+        [],
+        {"method": "GET"},
+        {"method": 1},
+        *(
+            {"url": url}
+            for url in (
+                "https://127.0.0.1:9/",
+                "http://127.0.0.2:9/",
+                "http://127.0.0.1/",
+                "/hook",
+                f"{URL}/../a",
+                "http://u:p@127.0.0.1:9/",
+            )
+        ),
+        *({"headers": {name: "a"}} for name in ("Host", "Relay-Attempt", "Webhook-Id", "a b")),
+        *({"headers": {"A": value}} for value in ("a\r\nB: c", {}, "\ud800", "a" * 40_000)),
+    ],
+)
+def test_invalid_properties_fail(properties):
+    assert check(properties).kind is FailureKind.INVALID_OUTPUT
+
+
+@pytest.mark.parametrize("body", [b"", b"12345"])
+def test_missing_or_oversized_body_fails(body):
+    assert check({}, body).kind is FailureKind.INVALID_OUTPUT
+
+
+@pytest.mark.parametrize("properties", [{"method": "PUT"}, {"url": f"{URL}/a"}, {"headers": {"A": "b"}}])
+def test_other_transports_accept_only_a_new_body(properties):
+    assert check({"url": URL, "headers": {}}, b"1", is_http=False).body == b"1"
+    assert check(properties, is_http=False).kind is FailureKind.INVALID_OUTPUT
+
+
+def test_failure_is_described_with_its_line_and_hides_its_message_from_logs():
+    failure = ScriptFailure(FailureKind.EXCEPTION, "private", 3)
+    assert failure.description == "private (line 3)"
+    assert "private" not in repr(failure)
