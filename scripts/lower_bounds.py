@@ -24,7 +24,7 @@ def _lower_bounds(directory: Path, *extras: str) -> list[str]:
     """Return `name==version` for each dependency in the directory's `pyproject.toml`."""
     project = tomllib.loads((directory / "pyproject.toml").read_text())["project"]
     optional = [each for extra in extras for each in project["optional-dependencies"][extra]]
-    return [_pin(requirement) for requirement in project["dependencies"] + optional]
+    return [_pin(requirement.partition(";")[0]) for requirement in project["dependencies"] + optional]
 
 
 def _pin(requirement: str) -> str:
