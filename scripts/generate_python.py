@@ -27,6 +27,7 @@ RESOURCES = {
         "resume": "resume_endpoint",
         "disable": "disable_endpoint",
         "test": "send_test_event",
+        "test_transformation": "test_transformation",
         "secret": "get_secret",
         "rotate_secret": "rotate_secret",
     },

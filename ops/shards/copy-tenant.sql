@@ -47,11 +47,15 @@ select format($$select 'create temporary table moved_%1$s (like %1$I including d
                select unnest(array[secret_id, previous_secret_id, config_secret_id]) from endpoints
                where tenant = %1$L and removed_at is null
                union all
+               select t.secret_id from transformations t join endpoints e on e.id = t.endpoint_id
+               where e.tenant = %1$L and e.removed_at is null
+               union all
                select unnest(array[secret_id, previous_secret_id]) from sources where tenant = %1$L and removed_at is null)'
            when 'endpoints' then 'tenant = %1$L and removed_at is null'
            when 'sources' then 'tenant = %1$L and removed_at is null'
            -- Skip operator keys, so that access to one shard does not grant access to another.
            when 'keys' then $$tenant = %1$L and revoked_at is null and not 'operator' = any (scopes)$$
+           when 'transformations' then 'endpoint_id in (select id from endpoints where tenant = %1$L and removed_at is null)'
            when 'endpoint_state' then 'endpoint_id in (select id from endpoints where tenant = %1$L and removed_at is null)'
            else 'tenant = %1$L'
        end, :'tenant')),
@@ -97,7 +101,7 @@ select case p.move
          where a.attrelid = p.name::regclass and a.attnum > 0 and not a.attisdropped))
     else format(
         'delete from %1$I where %2$s; insert into %1$I table moved_%1$s;', p.name,
-        case p.name when 'endpoint_state' then 'endpoint_id in (select id from moved_endpoints)'
+        case when p.deletion = 'endpoint' then 'endpoint_id in (select id from moved_endpoints)'
                     else 'tenant = (select id from moved_tenants)' end)
     end
 from table_policies() with ordinality p where p.move in ('merge', 'replace') order by p.ordinality;

@@ -29,6 +29,7 @@ from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.sandbox.pool import ValidatorPool
+from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
 from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import AuditLog
@@ -201,6 +202,7 @@ class Resources:
     database: Database
     barrier_database: Database
     validator_pool: ValidatorPool
+    scripts: ScriptPool
 
     @classmethod
     @asynccontextmanager
@@ -216,7 +218,7 @@ class Resources:
             stack.push_async_callback(barrier_database.close)
             validator_pool = ValidatorPool(WorkerLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
             stack.push_async_callback(validator_pool.close)
-            yield cls(dsn, database, barrier_database, validator_pool)
+            yield cls(dsn, database, barrier_database, validator_pool, await stack.enter_async_context(script_pool()))
 
 
 @dataclass(frozen=True, slots=True)
@@ -310,6 +312,7 @@ class Harness:
                 event_types=EventTypeStore(database),
                 imports=ImportStore(database),
                 validators=validator_pool,
+                scripts=resources.scripts,
                 credentials=CredentialStore(database, vault),
                 tenants=TenantStore(database),
                 responses=ResponseStore(database),

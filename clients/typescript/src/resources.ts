@@ -75,6 +75,15 @@ export class Endpoints extends Resource {
     return this.relay.request("POST", "/v1/endpoints/{id}/test", { ...options, path: { id }, body });
   }
 
+  /** Run a script on a stored event or a sample. Nothing is saved or sent. */
+  testTransformation(
+    id: string,
+    body: Body<"test_transformation">,
+    options?: CallOptions,
+  ): Returns<"test_transformation"> {
+    return this.relay.request("POST", "/v1/endpoints/{id}/transformation/test", { ...options, path: { id }, body });
+  }
+
   secret(id: string, options?: CallOptions): Returns<"get_secret"> {
     return this.relay.request("GET", "/v1/endpoints/{id}/secret", { ...options, path: { id } });
   }

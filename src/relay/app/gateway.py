@@ -53,6 +53,7 @@ from relay.process.roles import LAST_APPENDS_SECONDS, Role
 from relay.process.sockets import bound_address
 from relay.process.worker import main
 from relay.sandbox.pool import ValidatorPool, validator_pool
+from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.services import EndpointLimits, ServiceDeps
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
@@ -133,6 +134,7 @@ class _Parts:
     gateway: Gateway
     authenticator: Authenticator
     validators: ValidatorPool
+    scripts: ScriptPool
     barrier: Barrier
     emit: Listener
 
@@ -162,13 +164,20 @@ async def run_gateway(work: WorkerContext) -> None:
             )
             telemetry = telemetry_tasks(work.log_writer, spans, stats, runtime, emit)
             conversion = convert_credentials(pools.api, vault, runtime)
-            async with telemetry, clocks, conversion, barrier.running(), validator_pool() as validators:
+            async with (
+                telemetry,
+                clocks,
+                conversion,
+                barrier.running(),
+                validator_pool() as validators,
+                script_pool() as scripts,
+            ):
                 authenticator = _authenticator(work, pools, vault, runtime)
                 rules = IngestRules(
                     EndpointStore(pools.appends, vault), SchemaStore(pools.appends), SchemaStore(pools.api), validators
                 )
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
-                parts = _Parts(gateway, authenticator, validators, barrier, emit)
+                parts = _Parts(gateway, authenticator, validators, scripts, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
                 apis = LazyApp(partial(_load_apis, work.settings, deps, pools, metrics))
                 async with record_key_usage(authenticator.credential_cache.used, deps.credentials, runtime):
@@ -306,6 +315,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         signals=_signals(pools, settings),
         schemas=SchemaStore(pools.api),
         validators=parts.validators,
+        scripts=parts.scripts,
         credentials=CredentialStore(pools.api, vault),
         tenants=TenantStore(pools.api),
         responses=ResponseStore(pools.api),
@@ -321,6 +331,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         platforms=platform_settings(settings),
         send_request=partial(_send_request, settings, gateway.runtime),
         limits=EndpointLimits(
+            max_payload_bytes=settings.max_payload_bytes,
             in_flight=settings.endpoint_concurrency,
             max_in_flight=settings.global_concurrency // 2,
             max_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,

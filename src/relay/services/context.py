@@ -111,8 +111,11 @@ class Context:
 
     async def use_portal_quota(self, quota: PortalQuota) -> None:
         """Count a restricted customer's request. Raise `ProblemError` (`rate_limited`) if it made too many."""
-        if not self.is_restricted:
-            return
+        if self.is_restricted:
+            await self.use_quota(quota)
+
+    async def use_quota(self, quota: PortalQuota) -> None:
+        """Count a request against the tenant's quota, whoever the caller is."""
         used, seconds_left = await self.deps.portal_sessions.count_request(self.tenant, quota)
         if used > PER_MINUTE[quota]:
             detail = f"The limit is {PER_MINUTE[quota]} {quota} a minute. Try again in {seconds_left} seconds."

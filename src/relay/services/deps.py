@@ -14,6 +14,7 @@ from relay.domain.events.envelope import JournalPosition
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
+from relay.sandbox.scripts import ScriptPool
 from relay.services.export.slots import ExportSlots
 from relay.services.publisher import Publisher
 from relay.services.readiness import CHECK_SECONDS, Readiness
@@ -61,7 +62,8 @@ class EndpointLimits:
 
     `in_flight` is an endpoint's default concurrency limit, and `max_in_flight` is the highest allowed.
     `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the delivery's
-    lease expires. `retry` and `timeout_seconds` are the defaults for those options.
+    lease expires. `retry` and `timeout_seconds` are the defaults for those options. `max_payload_bytes` limits a
+    script's output.
     """
 
     in_flight: int
@@ -69,6 +71,7 @@ class EndpointLimits:
     max_timeout_seconds: float
     retry: RetryPolicy
     timeout_seconds: float = 10.0
+    max_payload_bytes: int = 1_048_576
 
 
 @dataclass(frozen=True)
@@ -106,6 +109,7 @@ class ServiceDeps:
     event_types: EventTypeStore
     imports: ImportStore
     validators: ValidatorPool
+    scripts: ScriptPool
     credentials: CredentialStore
     tenants: TenantStore
     portal_sessions: PortalSessions

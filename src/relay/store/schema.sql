@@ -184,6 +184,8 @@ CREATE TABLE public.endpoints (
     max_in_flight_is_explicit boolean DEFAULT false NOT NULL,
     other_transport text,
     credentials jsonb DEFAULT '{}'::jsonb NOT NULL,
+    transformation_revision integer DEFAULT 0 NOT NULL,
+    transformation_enabled boolean,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -1153,6 +1155,16 @@ CREATE TABLE public.success_expiry (
     reached uuid NOT NULL
 );
 
+CREATE TABLE public.transformations (
+    endpoint_id uuid NOT NULL,
+    revision integer NOT NULL,
+    code text NOT NULL,
+    variable_names text[] NOT NULL,
+    secret_id uuid,
+    by_customer boolean NOT NULL,
+    replaced_at timestamp with time zone
+);
+
 CREATE TABLE public.unannounced_schema (
     number integer NOT NULL
 );
@@ -1386,6 +1398,9 @@ ALTER TABLE ONLY public.subject_key
 ALTER TABLE ONLY public.tenants
     ADD CONSTRAINT tenants_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.transformations
+    ADD CONSTRAINT transformations_pkey PRIMARY KEY (endpoint_id, revision);
+
 ALTER TABLE ONLY public.unannounced_schema
     ADD CONSTRAINT unannounced_schema_pkey PRIMARY KEY (number);
 
@@ -1593,6 +1608,8 @@ CREATE INDEX tenants_top_level ON public.tenants USING btree (id) WHERE (parent 
 
 CREATE UNIQUE INDEX tenants_uid ON public.tenants USING btree (parent, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
 
+CREATE INDEX transformations_secret ON public.transformations USING btree (secret_id) WHERE (secret_id IS NOT NULL);
+
 ALTER INDEX public.delivery_attempts_pkey ATTACH PARTITION public.delivery_attempts_default_pkey;
 
 ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.journal_default_partition_number_day_key;
@@ -1699,3 +1716,9 @@ ALTER TABLE ONLY public.sources
 
 ALTER TABLE ONLY public.tenants
     ADD CONSTRAINT tenants_parent_fkey FOREIGN KEY (parent) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.transformations
+    ADD CONSTRAINT transformations_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id);
+
+ALTER TABLE ONLY public.transformations
+    ADD CONSTRAINT transformations_secret_id_fkey FOREIGN KEY (secret_id) REFERENCES public.secrets(id);

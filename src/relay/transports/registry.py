@@ -37,6 +37,8 @@ DRIVERS: Mapping[str, TransportDriver] = {
 
 CREDENTIALS: Mapping[str, Credential[Any]] = {each.name: each for driver in _REGISTERED for each in driver.credentials}
 
+PULL_HAS_NO_SCRIPT = "A pull endpoint cannot have a transformation. Reshape events in your consumer."
+
 PORTAL_TRANSPORTS = tuple(
     name for name, each in DRIVERS.items() if each.customer_use in (CustomerUse.ALL, CustomerUse.IF_LISTED)
 )
@@ -59,6 +61,8 @@ def option_errors(driver: TransportDriver, given: Mapping[str, object]) -> Itera
     """Yield the field name and an error message for each given option that the transport does not support."""
     if driver.is_pulled and given.get("url"):
         yield "url", f"A {driver.name} endpoint has no URL. Omit `url`."
+    if driver.is_pulled and given.get("transformation"):
+        yield "transformation", PULL_HAS_NO_SCRIPT
     if "signature" in given and given["signature"] not in driver.signatures:
         yield (
             "signature",

@@ -30,6 +30,10 @@ BY_ID: dict[str, tuple[str, object]] = {
     "send_test_event": ("endpoint", None),
     "rotate_secret": ("endpoint", {}),
     "test_filter": ("endpoint", {"filter": {}}),
+    "test_transformation": (
+        "endpoint",
+        {"transformation": {"code": "function handler(w) { return w }"}, "type": "a", "payload": {}},
+    ),
     "receive_deliveries": ("endpoint", {}),
     "ack_leases": ("endpoint", {"leases": []}),
     "nack_leases": ("endpoint", {"leases": []}),

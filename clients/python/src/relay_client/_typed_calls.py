@@ -93,6 +93,17 @@ class Endpoints(Resource):
             self._client.request("POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant),
         )
 
+    def test_transformation(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.TransformationToTest]
+    ) -> types.TransformationTested:
+        """Run a script on a stored event or a sample."""
+        return cast(
+            "types.TransformationTested",
+            self._client.request(
+                "POST", f"/v1/endpoints/{segment(endpoint_id)}/transformation/test", json=fields, tenant=tenant
+            ),
+        )
+
     def secret(self, endpoint_id: str, /, *, tenant: str | None = None) -> types.SecretShown:
         """Retrieve an endpoint's signing secret."""
         return cast(
@@ -262,6 +273,17 @@ class AsyncEndpoints(AsyncResource):
             "types.EventAccepted",
             await self._client.request(
                 "POST", f"/v1/endpoints/{segment(endpoint_id)}/test", json=fields, tenant=tenant
+            ),
+        )
+
+    async def test_transformation(
+        self, endpoint_id: str, /, *, tenant: str | None = None, **fields: Unpack[types.TransformationToTest]
+    ) -> types.TransformationTested:
+        """Run a script on a stored event or a sample."""
+        return cast(
+            "types.TransformationTested",
+            await self._client.request(
+                "POST", f"/v1/endpoints/{segment(endpoint_id)}/transformation/test", json=fields, tenant=tenant
             ),
         )
 

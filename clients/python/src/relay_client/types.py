@@ -21,6 +21,7 @@ class PortalChange(TypedDict):
     logo: NotRequired[str | None]
     color: NotRequired[str | None]
     transports: NotRequired[list[str] | None]
+    transformations: NotRequired[bool]
 
 
 class TenantChange(TypedDict):
@@ -52,6 +53,7 @@ class PortalShown(TypedDict):
     logo: str | None
     color: str | None
     transports: list[str]
+    transformations: bool
 
 
 class TenantShown(TypedDict):
@@ -84,6 +86,13 @@ class ListTenantsQuery(TypedDict):
 Transport: TypeAlias = Literal[
     "http", "telegram", "discord", "slack", "pull", "sqs", "sns", "eventbridge", "kinesis", "s3", "kafka", "rabbitmq"
 ]
+
+
+class TransformationGiven(TypedDict):
+    code: NotRequired[str]
+    variables: NotRequired[dict[str, str]]
+    enabled: NotRequired[bool]
+    revision: NotRequired[int]
 
 
 class RetryRule(TypedDict):
@@ -147,6 +156,7 @@ class EndpointNew(TypedDict):
     transport: NotRequired[Transport]
     event_types: NotRequired[list[str]]
     filter: NotRequired[dict[str, Any] | None]
+    transformation: NotRequired[TransformationGiven | None]
     channels: NotRequired[list[str]]
     uid: NotRequired[str | None]
     rate_per_second: NotRequired[float]
@@ -173,6 +183,13 @@ class EndpointNew(TypedDict):
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]
     description: NotRequired[str | None]
+
+
+class TransformationShown(TypedDict):
+    code: str | None
+    variables: dict[str, str]
+    enabled: bool
+    revision: int
 
 
 class AwsShown(TypedDict):
@@ -216,6 +233,7 @@ class EndpointCreated(TypedDict):
     transport: Transport
     event_types: list[str]
     filter: dict[str, Any] | None
+    transformation: TransformationShown | None
     channels: list[str]
     uid: str | None
     rate_per_second: float
@@ -266,6 +284,7 @@ class EndpointShown(TypedDict):
     transport: Transport
     event_types: list[str]
     filter: dict[str, Any] | None
+    transformation: TransformationShown | None
     channels: list[str]
     uid: str | None
     rate_per_second: float
@@ -319,6 +338,7 @@ class EndpointChange(TypedDict):
     name: NotRequired[str]
     event_types: NotRequired[list[str]]
     filter: NotRequired[dict[str, Any] | None]
+    transformation: NotRequired[TransformationGiven | None]
     channels: NotRequired[list[str]]
     uid: NotRequired[str | None]
     rate_per_second: NotRequired[float]
@@ -368,6 +388,34 @@ class EventAccepted(TypedDict):
     received_at: str
     durability: EventAcceptedDurability
     deliveries: list[EventAcceptedDeliveriesItem]
+
+
+class TransformationToTest(TypedDict):
+    transformation: NotRequired[TransformationGiven]
+    receipt_id: NotRequired[str]
+    type: NotRequired[str]
+    payload: NotRequired[Any]
+
+
+FailureKind: TypeAlias = Literal[
+    "exception", "time_limit", "memory_limit", "invalid_payload", "invalid_output", "unsupported"
+]
+
+
+class TransformationError(TypedDict):
+    kind: FailureKind
+    message: str
+    line: int | None
+
+
+class TransformationTested(TypedDict):
+    method: str | None
+    url: str | None
+    headers: dict[str, str]
+    body: str | None
+    canceled: bool
+    logs: list[str]
+    error: TransformationError | None
 
 
 class SecretShown(TypedDict):

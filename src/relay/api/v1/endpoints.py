@@ -11,7 +11,7 @@ from starlette.background import BackgroundTask
 from relay.api.openapi.ingest import ACCEPTED
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
-from relay.services.endpoints import filters, health, secret, service
+from relay.services.endpoints import filters, health, secret, service, transformations
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
 from relay.services.endpoints.models import (
@@ -25,6 +25,7 @@ from relay.services.endpoints.models import (
 )
 from relay.services.endpoints.secret import SecretShown
 from relay.services.endpoints.service import DeliveryQuery, EndpointListQuery, EndpointQuery, Versioned
+from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
 from relay.services.receipts.models import DeliveryPage
 from relay.web.problems import ErrorCode
 
@@ -125,6 +126,7 @@ async def list_deliveries(
     *_CHANGE_ERRORS,
     ErrorCode.URL_REFUSED,
     ErrorCode.UPGRADE_IN_PROGRESS,
+    ErrorCode.LIMIT_REACHED,
     responses={200: _WITH_ETAG},
 )
 async def change_endpoint(
@@ -220,6 +222,25 @@ async def send_test_event(
 async def test_filter(client: ApiClient, endpoint_id: EndpointId, body: FilterToTest) -> FilterTested:
     """Try a filter on recent events of the endpoint's types. Nothing is saved or sent."""
     return await filters.try_filter(client, endpoint_id, body)
+
+
+@router.operation(
+    "test_transformation",
+    "POST /endpoints/{id}/transformation/test",
+    transformations.try_transformation.permission,
+    ErrorCode.NOT_FOUND,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.PAYLOAD_ERASED,
+)
+async def test_transformation(
+    client: ApiClient, endpoint_id: EndpointId, body: TransformationToTest
+) -> TransformationTested:
+    """Run a script on a stored event or a sample. Nothing is saved or sent.
+
+    A script that fails returns 200 with `error`. A tenant can run 120 tests a minute.
+    """
+    return await transformations.try_transformation(client, endpoint_id, body)
 
 
 @router.operation("get_secret", "GET /endpoints/{id}/secret", secret.get_secret.permission, ErrorCode.NOT_FOUND)

@@ -77,7 +77,9 @@ class FieldChange:
     new: object = None
 
 
-_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails"})
+_SENSITIVE_FIELDS = frozenset(
+    {"url", "headers", "tls", "oauth2", "metadata", "portal", "notification_emails", "transformation"}
+)
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
 _INTERNAL_FIELDS = frozenset(

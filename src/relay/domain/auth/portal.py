@@ -39,14 +39,22 @@ _DATA_IMAGE = re.compile(r"data:image/(?:png|jpeg|gif|webp|svg\+xml);base64,(?P<
 
 
 class PortalQuota(StrEnum):
-    """A kind of request that a customer's portal sessions can make only so often."""
+    """A kind of request that a customer's portal sessions can make only so often. Script tests count for any caller."""
 
     CHANGES = "changes"
     TEST_EVENTS = "test events"
     REPLAYS = "replays"
+    SCRIPT_TESTS = "script tests"
+    BULK_SCRIPT_TESTS = "script tests on recent events"
 
 
-PER_MINUTE = {PortalQuota.CHANGES: 600, PortalQuota.TEST_EVENTS: 60, PortalQuota.REPLAYS: 20}
+PER_MINUTE = {
+    PortalQuota.CHANGES: 600,
+    PortalQuota.TEST_EVENTS: 60,
+    PortalQuota.REPLAYS: 20,
+    PortalQuota.SCRIPT_TESTS: 120,
+    PortalQuota.BULK_SCRIPT_TESTS: 20,
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +97,8 @@ class PortalSettings:
     color: str | None = None
     transports: tuple[str, ...] = ()
     """The transports that sessions can use in addition to HTTP."""
+    transformations: bool = False
+    """Whether customers can write scripts, with sessions or with their own keys."""
 
     @property
     def logo_source(self) -> str | None:

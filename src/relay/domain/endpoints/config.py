@@ -15,6 +15,7 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.endpoints.options import Option, declared_options
+from relay.domain.transformations.script import Script
 
 _YEAR_SECONDS = 365 * 86_400
 
@@ -136,6 +137,15 @@ class CredentialValues:
 
 
 @dataclass(frozen=True, slots=True)
+class Transformation:
+    """An endpoint's script. The store assigns a new `revision` when the script changes."""
+
+    script: Script
+    enabled: bool = True
+    revision: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class Destination:
     """The endpoint configuration and secrets that a dispatcher needs to send a request."""
 
@@ -170,6 +180,8 @@ class Destination:
     adaptive_limit: int | None = None
     # The tenant's identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
+    # The revision of the endpoint's script, or None if it has no enabled script.
+    transformation_revision: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -360,6 +372,7 @@ class EndpointConfig:
     oauth2: OAuth2Options | None = None
     credentials: dict[str, CredentialValues] = field(default_factory=dict)
     filter: dict[str, object] | None = None
+    transformation: Transformation | None = None
     # Relay maintains these two: see `relay.domain.endpoints.portal`.
     public_only: bool = False
     portal_fields: tuple[str, ...] = ()

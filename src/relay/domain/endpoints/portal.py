@@ -20,8 +20,16 @@ from urllib.parse import urlsplit
 
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import AckMode, EndpointConfig, OnDeadLetter, Ordering, WhenDisabled
+from relay.domain.endpoints.config import (
+    DEFAULT_TRANSPORT,
+    AckMode,
+    EndpointConfig,
+    OnDeadLetter,
+    Ordering,
+    WhenDisabled,
+)
 from relay.domain.endpoints.credentials import masked_url
+from relay.domain.transformations.script import Script
 
 DEFAULT_MAX_ENDPOINTS = 50
 """How many endpoints portal sessions can create for a customer that has no `max_endpoints`."""
@@ -46,6 +54,7 @@ class CustomerAccess:
 
 
 SESSION = CustomerAccess(is_key=False, is_restricted=True)
+_KEY = CustomerAccess(is_key=True, is_restricted=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +107,7 @@ def header_field(name: str) -> str:
 
 
 def created_by_customer(access: CustomerAccess, config: EndpointConfig) -> EndpointConfig:
+    config = _with_customer_script(config)
     fields = tuple(map(access.entry, _credentials(config)))
     return replace(config, public_only=access.is_restricted, portal_fields=fields)
 
@@ -116,6 +126,9 @@ def changed_by_customer(
     as choosing it.
     """
     owned = {*access.owned(old), *supplied, *(["url"] if new.url != old.url else [])}
+    if _script(new) != _script(old):
+        new = _with_customer_script(new)
+        owned.add("transformation")
     new_urls = changed_urls(old, new)
     # A declared credential can name a server too.
     has_new_credentials = new.credentials != old.credentials
@@ -142,8 +155,33 @@ def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, s
     return {name: url for name, url in _urls(new).items() if old is None or _urls(old).get(name) != url}
 
 
+def hides_script(access: CustomerAccess | None, config: EndpointConfig) -> bool:
+    """Return whether the endpoint has a script that this caller can neither read nor change."""
+    return access is not None and config.transformation is not None and "transformation" not in access.owned(config)
+
+
+def exposes_variables(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether a customer is moving a hidden script, whose output can contain its variables, elsewhere."""
+    script = _script(old)
+    # For a chat or a queue, the path and the credentials also select the recipient.
+    is_http = old.transport == DEFAULT_TRANSPORT
+    has_moved = (
+        _origin(new.url) != _origin(old.url) if is_http else (new.url, new.credentials) != (old.url, old.credentials)
+    )
+    return has_moved and hides_script(access, old) and bool(script and script.variables)
+
+
+def exposes_url(config: EndpointConfig) -> bool:
+    """Return whether a customer's script could read a credential in the URL that the script's owner did not set."""
+    return masked_url(config) != config.url and any(
+        "transformation" in owned and "url" not in owned for owned in (SESSION.owned(config), _KEY.owned(config))
+    )
+
+
 def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointConfig:
-    """For a restricted customer, mask the header values and the credentials in the URL that it does not own."""
+    """Blank a script that a customer does not own. If it is restricted, also mask such headers and URL credentials."""
+    if config.transformation and hides_script(access, config):
+        config = replace(config, transformation=replace(config.transformation, script=Script("")))
     if access is None or not access.is_restricted:
         return config
     owned = access.owned(config)
@@ -151,8 +189,20 @@ def shown_to(access: CustomerAccess | None, config: EndpointConfig) -> EndpointC
     return replace(config, url=config.url if "url" in owned else masked_url(config), headers=headers)
 
 
+def _script(config: EndpointConfig) -> Script | None:
+    return config.transformation.script if config.transformation else None
+
+
+def _with_customer_script(config: EndpointConfig) -> EndpointConfig:
+    if config.transformation is None:
+        return config
+    script = replace(config.transformation.script, by_customer=True)
+    return replace(config, transformation=replace(config.transformation, script=script))
+
+
 def _credentials(config: EndpointConfig) -> dict[str, object]:
     values: dict[str, object] = {"url": config.url, "tls": config.tls, "oauth2": config.oauth2}
+    values["transformation"] = _script(config)
     values |= {header_field(name): value for name, value in config.headers.items()}
     return {name: value for name, value in values.items() if value is not None}
 

@@ -33,10 +33,8 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     unfiltered = Rule(
         endpoint_id, config.name, ctx.tenant, config.event_types, channels=frozenset(config.channels) or None
     )
-    rule, rules = replace(unfiltered, filter=check_filter(given.filter or {})), RuleSet(0, [unfiltered])
-    recent = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED)
-    subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}
-    unread: Sequence[UUID] = [receipt for receipt in recent if recent[receipt] in subscribed][:MAX_EXAMINED]
+    rule = replace(unfiltered, filter=check_filter(given.filter or {}))
+    unread = await recent_subscribed(ctx, unfiltered)
     examined = work = 0
     matches: list[FilterSample] = []
     while unread and work < MAX_WORK:
@@ -55,3 +53,10 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
             work += len(event.payload) + MAX_STEPS - event.steps_left
     warnings = filter_warnings(given.filter, config.event_types)
     return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES], warnings=warnings)
+
+
+async def recent_subscribed(ctx: Context, rule: Rule) -> Sequence[UUID]:
+    """Return the receipts of the newest events that have one of the rule's types."""
+    recent, rules = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED), RuleSet(0, [rule])
+    subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}
+    return [receipt for receipt in recent if recent[receipt] in subscribed][:MAX_EXAMINED]

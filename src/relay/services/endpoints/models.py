@@ -48,6 +48,7 @@ from relay.services.endpoints.auth_models import (
     shown_values,
 )
 from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
+from relay.services.endpoints.transformation_models import TransformationGiven, TransformationShown
 from relay.services.fields import (
     EndpointText,
     M,
@@ -74,6 +75,7 @@ _NULLABLE = (
     "tls",
     "oauth2",
     "filter",
+    "transformation",
     *CREDENTIALS,
     *(option.name for option in OPTIONS if option.nullable),
 )
@@ -249,6 +251,9 @@ class EndpointNew(RequestModel):
         description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
     )
     filter: FilterPattern | None = Field(None, description=FILTER_HELP)
+    transformation: TransformationGiven | None = Field(
+        None, description="A script that reshapes events. Not for `pull`."
+    )
     channels: Channels = Field([], description="If not empty, events must have at least one of these channels.")
     uid: Uid | None = Field(None, description="Your own ID for the endpoint in `/api/v1`. Unique within the tenant.")
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
@@ -290,8 +295,8 @@ class EndpointNew(RequestModel):
 @_with_options(_change_field, _GIVEN_CREDENTIALS)
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
-    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls` or
-    a credential object such as `oauth2`.
+    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls`,
+    `transformation` or a credential object such as `oauth2`.
     """
 
     model_config = request_config(
@@ -303,6 +308,7 @@ class EndpointChange(RequestModel):
     name: Name | None = None
     event_types: Patterns | None = None
     filter: FilterPattern | None = None
+    transformation: TransformationGiven | None = None
     channels: Channels | None = None
     uid: Uid | None = None
     retry: RetryRule | None = None
@@ -332,6 +338,7 @@ class EndpointShown(ResponseModel, _OptionTypes):
     transport: Transport
     event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
     filter: dict[str, Any] | None
+    transformation: TransformationShown | None  # type: ignore[assignment]  # the variables can be masked
     channels: list[str]  # type: ignore[assignment]  # JSON has no tuples
     uid: str | None
     retry: dict[str, Any] | None
@@ -419,6 +426,7 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
         "transport": config.transport,
         "event_types": list(config.event_types),
         "filter": config.filter,
+        "transformation": config.transformation and TransformationShown.of(config.transformation, with_values=full_url),
         "warnings": filter_warnings(config.filter, config.event_types),
         "channels": list(config.channels),
         "uid": config.uid,

@@ -9,7 +9,7 @@ from relay.domain.egress.policy import EgressRejection, check_url
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig
 from relay.services.context import Context
-from relay.services.endpoints import access, validation
+from relay.services.endpoints import access, transformation_rules, validation
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX, check_server_url
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew
@@ -24,6 +24,7 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
         validation.validate_url(ctx.deps, validation.requested_transport(new), new.url, public_only=True)
     config = validation.read_new(ctx.deps, new)
     access.check_operator_fields(ctx, config)
+    await transformation_rules.check_given(ctx, None, new.transformation)
     if ctx.customer_access is not None:
         config = portal.created_by_customer(ctx.customer_access, config)
     if ctx.is_restricted:
@@ -47,18 +48,17 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
     for name in access.with_real_secrets(body):
         access.require_transport(allowed, current.transport, name)
     change = validation.read_change(ctx.deps, current.transport, body)
+    await transformation_rules.check_given(ctx, current, body.transformation)
     caps = await _load_caps(ctx) if ctx.is_restricted else None
 
     def apply(old: EndpointConfig) -> EndpointConfig:
-        if ctx.customer_access is None:
-            new = portal.changed_by_organization(old, change(old))
-        else:
-            new = _changed_by_customer(ctx.customer_access, old, change(old), body)
+        new = _changed_by_caller(ctx, old, change, body)
         if changed := access.destination_changes(old, new):
             access.require_transport(allowed, new.transport, changed[0])
             access.check_operator_fields(ctx, new)
             if ctx.customer_access is not None:
                 access.require_resent_credentials(new, body)
+        transformation_rules.check_exposure(ctx, old, new)
         if caps is not None:
             _check_caps(caps, old, new)
         if new.public_only:
@@ -66,6 +66,14 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
         return new
 
     return apply
+
+
+def _changed_by_caller(ctx: Context, old: EndpointConfig, change: ConfigChange, body: EndpointChange) -> EndpointConfig:
+    if ctx.customer_access is None:
+        return portal.changed_by_organization(old, change(old))
+    if "transformation" in body.model_fields_set:
+        transformation_rules.require_owner(ctx, old)
+    return _changed_by_customer(ctx.customer_access, old, change(old), body)
 
 
 def _changed_by_customer(

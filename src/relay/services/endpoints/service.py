@@ -199,6 +199,9 @@ async def change_endpoint(
         raise invalid_field("name", _NAME_TAKEN) from None
     except EndpointUidTaken:
         raise UidTaken from None
+    except LimitReached as error:
+        detail = f"The endpoint has {error.limit} script revisions. Wait for old events to expire, or add an endpoint."
+        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
     except CredentialsUnreadable as error:
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
     return _versioned(ctx, changed)

@@ -30,6 +30,7 @@ from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.services.deps import ServiceDeps
+from relay.services.endpoints import transformation_rules
 from relay.services.endpoints.credentials import check_authorization, read_declared, read_oauth2, read_tls, restore_url
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
@@ -60,6 +61,7 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         "max_in_flight_is_explicit": values.get("max_in_flight") is not None,
         "headers": _restored(body.headers, {}),
         "tls": read_tls(body.tls, None),
+        "transformation": body.transformation and transformation_rules.merge(None, body.transformation),
         "oauth2": read_oauth2(body.oauth2, None, deps.egress),
         "credentials": read_declared(given_credentials(body), {}, deps.egress),
     }
@@ -125,6 +127,8 @@ def _changed(
         values["headers"] = _restored(values["headers"], newest.headers)
         if values["headers"].get(URL_AUTHORIZATION) != newest.headers.get(URL_AUTHORIZATION):
             values.setdefault("has_url_credentials", False)
+    if body.transformation is not None:
+        values["transformation"] = transformation_rules.merge(newest.transformation, body.transformation)
     if "tls" in values:
         values["tls"] = read_tls(body.tls, newest.tls)
     if "oauth2" in values:

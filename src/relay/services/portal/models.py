@@ -90,6 +90,9 @@ class PortalChange(RequestModel):
     transports: Transports | None = Field(
         None, description="The transports that customers can add in the portal, such as `sqs`. HTTP is always allowed."
     )
+    transformations: bool = Field(
+        False, strict=True, description="Whether customers can write scripts, in the portal or with their own keys."
+    )
 
     def applied_to(self, settings: PortalSettings) -> PortalSettings:
         given = self.model_dump(exclude_unset=True)
@@ -106,6 +109,7 @@ class PortalShown(ResponseModel):
     logo: str | None
     color: str | None
     transports: list[str] = Field(examples=[[]])
+    transformations: bool
 
     @classmethod
     def of(cls, settings: PortalSettings) -> PortalShown:

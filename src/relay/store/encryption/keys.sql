@@ -104,7 +104,9 @@ from endpoints e where e.removed_at is null and e.previous_secret_id = any ($1::
     and e.previous_secret_id not in (select g.id from abandoned g)
 union all
 select 'endpoint', e.id, e.tenant, e.name, false, true
-from endpoints e where e.removed_at is null and e.config_secret_id = any ($1::uuid[])
+from endpoints e where e.removed_at is null and (e.config_secret_id = any ($1::uuid[]) or e.id in (
+    select t.endpoint_id from transformations t where t.secret_id = any ($1::uuid[]) and t.replaced_at is null
+))
 union all
 select 'source', s.id, s.tenant, s.name, false, false
 from sources s where s.removed_at is null and s.secret_id = any ($1::uuid[])

@@ -13,7 +13,7 @@ from __future__ import annotations
 import builtins
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from uuid import UUID
 
 import asyncpg
@@ -29,6 +29,7 @@ from relay.domain.endpoints.config import (
     EndpointState,
     Health,
     SignatureProfile,
+    Transformation,
     WhenDisabled,
 )
 from relay.domain.endpoints.credentials import (
@@ -49,6 +50,7 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.listing import fetch_page
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, read_transport, store_credentials
+from relay.store.endpoints.transformations import read_transformations, save_transformation
 from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
@@ -127,6 +129,7 @@ class EndpointStore:
                 credentials_id,
                 public,
             )
+            saved = await save_transformation(connection, self._vault, row, None, config.transformation)
             if state is not EndpointState.ACTIVE:
                 row = await _write_unique(
                     connection, "set_endpoint_status", tenant, endpoint_id, state, CREATED_STOPPED
@@ -139,7 +142,7 @@ class EndpointStore:
             ):
                 raise LimitReached(limit)
             await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
-        return _endpoint(row, config)
+        return _endpoint(row, replace(config, transformation=saved))
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
         async with self._database.connection() as connection:
@@ -192,7 +195,8 @@ class EndpointStore:
         """Apply `change` to the current configuration under a row lock. Return None if the endpoint does not exist.
 
         Raise `EndpointChanged` if `revisions` is given and does not contain the current revision. Can also raise
-        `NameTaken`, `CredentialsUnreadable` or any error from `change`. A `rotation` is part of the same transaction.
+        `NameTaken`, `CredentialsUnreadable`, `LimitReached` or any error from `change`. A `rotation` is part of the
+        same transaction.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_endpoint_state"), tenant, endpoint_id)
@@ -201,7 +205,7 @@ class EndpointStore:
                 return None
             _require_revision(row, revisions)
             stored = await self._credentials(connection, [row])
-            old = _config(row, stored)
+            old = _config(row, stored, await read_transformations(connection, self._vault, [row]))
             config = change(old)
             await _require_sendable(connection, config)
             masked, credentials = split_credentials(config)
@@ -209,6 +213,7 @@ class EndpointStore:
             current = NO_CREDENTIALS if credentials_id is None else stored.get(credentials_id)
             if _must_store_credentials(current, old, config):
                 credentials_id = await store_credentials(connection, self._vault, credentials)
+            saved = await save_transformation(connection, self._vault, row, old.transformation, config.transformation)
             if config.url != old.url:
                 await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
             row = await _write_unique(
@@ -228,7 +233,7 @@ class EndpointStore:
         if is_reordered:
             # This locks deliveries, so it cannot run under the locks above. Dispatchers finish a larger backlog.
             await apply_order_change(self._database, endpoint_id)
-        return _endpoint(row, config)
+        return _endpoint(row, replace(config, transformation=saved))
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
         """Remove an endpoint and return whether it existed. A background task later dead-letters its pending
@@ -342,7 +347,8 @@ class EndpointStore:
 
     async def _read(self, connection: Connection, rows: Sequence[asyncpg.Record]) -> builtins.list[Endpoint]:
         stored = await self._credentials(connection, rows)
-        return [_endpoint(row, _config(row, stored)) for row in rows]
+        transformations = await read_transformations(connection, self._vault, rows)
+        return [_endpoint(row, _config(row, stored, transformations)) for row in rows]
 
     async def _credentials(
         self, connection: Connection, rows: Sequence[asyncpg.Record]
@@ -438,8 +444,11 @@ def _must_store_credentials(stored: ReceiverCredentials | None, old: EndpointCon
     return credentials != stored
 
 
-def _config(row: asyncpg.Record, stored: Mapping[UUID, ReceiverCredentials]) -> EndpointConfig:
-    return restore_credentials(read_config(row), stored.get(row["config_secret_id"], NO_CREDENTIALS))
+def _config(
+    row: asyncpg.Record, stored: Mapping[UUID, ReceiverCredentials], transformations: Mapping[UUID, Transformation]
+) -> EndpointConfig:
+    masked = replace(read_config(row), transformation=transformations.get(row["id"]))
+    return restore_credentials(masked, stored.get(row["config_secret_id"], NO_CREDENTIALS))
 
 
 def _endpoint(row: asyncpg.Record, config: EndpointConfig) -> Endpoint:

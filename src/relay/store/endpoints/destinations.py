@@ -18,11 +18,13 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.credentials import (
     restore_credentials,
 )
+from relay.domain.transformations.script import Script
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import decrypt_credentials, read_config
 from relay.store.endpoints.tokens import SharedToken
+from relay.store.endpoints.transformations import read_script
 
 _SECRET_CACHE_SIZE = 50_000
 
@@ -49,6 +51,11 @@ class Destinations:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {row["id"]: self._destination_or_error(row) for row in rows}
+
+    async def script(self, endpoint_id: UUID, revision: int) -> Script | None:
+        """Load a revision of an endpoint's script, or None if it was pruned. Can raise `DecryptionFailed`."""
+        async with self._database.connection() as connection:
+            return await read_script(connection, self._vault, endpoint_id, revision)
 
     async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
         """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
@@ -111,6 +118,7 @@ class Destinations:
             public_only=config.public_only,
             svix_id=config.svix_id,
             external_id=row["external_id"],
+            transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
         )
 

@@ -15,7 +15,9 @@ from relay.store.db.database import Connection
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
-_COLUMNS = tuple(field.name for field in fields(EndpointConfig) if field.name != "has_url_credentials")
+_COLUMNS = tuple(
+    field.name for field in fields(EndpointConfig) if field.name not in ("has_url_credentials", "transformation")
+)
 _JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials")
 _ENUM_TRANSPORTS = ("http", "telegram", "discord", "slack", "pull")
 """The values of the `transport` column that version 0.2.0 reads. Later transports are stored in `other_transport`."""

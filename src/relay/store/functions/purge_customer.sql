@@ -20,11 +20,12 @@ begin
 
     endpoint_ids := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
     if endpoint_ids <> '{}' then
+        unused := array(select t.secret_id from transformations t where t.endpoint_id = any (endpoint_ids));
         foreach target in array tables_deleted('endpoint') loop
             execute format('delete from %s where endpoint_id = any ($1)', target) using endpoint_ids;
         end loop;
         with deleted as (delete from endpoints e where e.id = any (endpoint_ids) returning e.*)
-        select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
+        select unused || array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
         into unused;
         delete from secrets s where s.id = any (unused);
         return false;

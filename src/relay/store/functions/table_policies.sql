@@ -32,6 +32,7 @@ language sql immutable as $$
         ('secrets',               'unused', null,     'custom',   'merge',   'rewrite'),
         ('endpoints',             null,     null,     'custom',   'merge',   null),
         ('endpoint_state',        null,     null,     'endpoint', 'replace', null),
+        ('transformations',       'unused', null,     'endpoint', 'replace', null),
         ('sources',               null,     null,     'custom',   'merge',   null),
         ('keys',                  null,     null,     'last',     'merge',   null),
         ('schemas',               null,     null,     'last',     'replace', null),

@@ -136,7 +136,12 @@ class Retention:
         changed = 0
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            for statement in ("detach_endpoint_secrets", "detach_source_secrets", "delete_unused_secrets"):
+            for statement in (
+                "detach_endpoint_secrets",
+                "detach_source_secrets",
+                "delete_unused_transformations",
+                "delete_unused_secrets",
+            ):
                 changed += len(await connection.fetch(statements.text(statement), batch, grace_seconds))
         return changed
 

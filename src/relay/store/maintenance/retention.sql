@@ -139,6 +139,7 @@ with unneeded as materialized (
       and not exists (select from endpoints e where e.secret_id = s.id)
       and not exists (select from endpoints e where e.previous_secret_id = s.id)
       and not exists (select from endpoints e where e.config_secret_id = s.id)
+      and not exists (select from transformations t where t.secret_id = s.id)
       and not exists (select from sources c where c.secret_id = s.id)
       and not exists (select from sources c where c.previous_secret_id = s.id)
     limit $1

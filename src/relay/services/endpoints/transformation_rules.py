@@ -1,0 +1,113 @@
+"""Decide who can write an endpoint's script, and validate it. The functions here raise `ProblemError`.
+
+A customer needs `portal.transformations` and a system that confines scripts. It can always remove its own script, and
+can never use or change the organization's. A script belongs to whoever last changed its code or variables.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalQuota
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import EndpointConfig, Transformation
+from relay.domain.transformations.script import Script
+from relay.sandbox.workers import WorkerUnavailable
+from relay.services.context import Context
+from relay.services.endpoints.transformation_models import MAX_VARIABLE_CHARACTERS, TransformationGiven
+from relay.services.parsing import invalid_field
+from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
+
+
+async def may_write_scripts(ctx: Context) -> bool:
+    if ctx.customer_access is None:
+        return True
+    organization = await ctx.tenants.get(ctx.caller.organization or ctx.tenant)
+    settings = organization.config.portal if organization else None
+    with worker_errors():
+        return settings is not None and settings.transformations and await ctx.deps.scripts.is_confined()
+
+
+async def require_script_access(ctx: Context, config: EndpointConfig | None) -> None:
+    if config is not None:
+        require_owner(ctx, config)
+    if not await may_write_scripts(ctx):
+        raise _forbidden("Transformations are not available to you. Ask your provider to turn them on.")
+
+
+def require_owner(ctx: Context, config: EndpointConfig) -> None:
+    if portal.hides_script(ctx.customer_access, config):
+        raise _forbidden("Your provider manages this endpoint's transformation. Ask it for any change.")
+
+
+async def check_given(ctx: Context, current: EndpointConfig | None, given: TransformationGiven | None) -> None:
+    """Check that the caller can write the script, and that new code declares a handler."""
+    if given is None:
+        return
+    await require_script_access(ctx, current)
+    stored = current.transformation if current else None
+    if given.code is None or (stored and stored.script.code == given.code):
+        return
+    by_customer = ctx.customer_access is not None
+    if by_customer:
+        await ctx.use_quota(PortalQuota.SCRIPT_TESTS)
+    with worker_errors():
+        failure = await ctx.deps.scripts.check(ctx.tenant, given.code, by_customer=by_customer)
+    if failure is not None:
+        raise _invalid(failure.description, "code")
+
+
+def merge(stored: Transformation | None, given: TransformationGiven) -> Transformation:
+    """Apply a request to the stored transformation. A changed script starts as the organization's."""
+    if stored is None:
+        if given.code is None:
+            raise _invalid("The endpoint has no script yet. Set `code`.", "code")
+        stored = Transformation(Script(given.code))
+    script = stored.script
+    code, variables = given.code or script.code, script.variables
+    if given.variables is not None:
+        variables = {
+            name: variables.get(name, MASK) if each == MASK else each for name, each in given.variables.items()
+        }
+    if (code, variables) != (script.code, script.variables):
+        script = Script(code, variables)
+        check_variables(script)
+    return replace(stored, script=script, enabled=stored.enabled if given.enabled is None else given.enabled)
+
+
+def check_variables(script: Script) -> None:
+    for name, value in script.variables.items():
+        if value == MASK:
+            raise _invalid(f"Relay has no readable value for {MASK}. Send the real value.", "variables", name)
+    if sum(len(name) + len(value) for name, value in script.variables.items()) > MAX_VARIABLE_CHARACTERS:
+        raise _invalid(f"Use at most {MAX_VARIABLE_CHARACTERS} characters in total.", "variables")
+
+
+def check_exposure(ctx: Context, old: EndpointConfig, new: EndpointConfig) -> None:
+    """Reject a change after which a script could pass the organization's secrets to a customer."""
+    if portal.exposes_variables(ctx.customer_access, old, new):
+        detail = "Your provider's transformation has private values for this host. Ask your provider to change the URL."
+        raise invalid_field("url", detail)
+    if portal.exposes_url(new):
+        detail = "A customer's script could read the provider's credential in this URL. Use another URL, or no script."
+        raise invalid_field("transformation" if new.url == old.url else "url", detail)
+
+
+@contextmanager
+def worker_errors() -> Iterator[None]:
+    try:
+        yield
+    except WorkerUnavailable:
+        raise reject(ErrorCode.OVERLOADED, "Relay cannot run scripts right now. Try again shortly.") from None
+
+
+def _invalid(detail: str, *path: str) -> ProblemError:
+    return invalid([FieldError(pointer("transformation", *path), detail)])
+
+
+def _forbidden(detail: str) -> ProblemError:
+    return reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN))

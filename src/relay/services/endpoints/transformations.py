@@ -1,0 +1,164 @@
+"""Try a transformation on a sample or on stored events. Nothing is saved or sent."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass, field, replace
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalQuota
+from relay.domain.delivery.headers import SIGNATURE_HEADERS
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.events.routing import Rule
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.pattern import check_filter
+from relay.domain.transformations.script import Canceled, Script, ScriptFailure, ScriptInput, Transformed
+from relay.services.context import Context, query
+from relay.services.endpoints import transformation_rules as rules
+from relay.services.endpoints.filters import recent_subscribed
+from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.transformation_models import (
+    TransformationError,
+    TransformationGiven,
+    TransformationTested,
+    TransformationToTest,
+)
+from relay.services.parsing import invalid_field, not_found, parse_id
+from relay.services.receipts.service import get_payload
+from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
+from relay.web.auth.caller import require_permission
+
+MAX_RECENT = 100
+RECENT_SECONDS = 2.0
+
+
+@dataclass(frozen=True, slots=True)
+class FailedEvent:
+    """A stored event on which a script fails."""
+
+    receipt_id: str
+    error: TransformationError
+
+
+@dataclass(slots=True)
+class RecentResults:
+    """A script's results on recent events, newest first. `is_complete` is false if the time ran out."""
+
+    examined: int = 0
+    canceled: int = 0
+    failures: list[FailedEvent] = field(default_factory=list)
+    is_complete: bool = True
+
+    @property
+    def failed(self) -> int:
+        return len(self.failures)
+
+
+@query(portal=True)
+async def may_transform(ctx: Context, endpoint_id: UUID) -> bool:
+    """Return whether the caller can edit and try the endpoint's script."""
+    config = (await load_endpoint(ctx, endpoint_id)).config
+    return (
+        Scope.ADMIN in ctx.caller.scopes
+        and not DRIVERS[config.transport].is_pulled
+        and not portal.hides_script(ctx.customer_access, config)
+        and await rules.may_write_scripts(ctx)
+    )
+
+
+@query(Scope.ADMIN, portal=True)
+async def try_transformation(ctx: Context, endpoint_id: UUID, given: TransformationToTest) -> TransformationTested:
+    config, script = await _prepare(ctx, endpoint_id, given.transformation, PortalQuota.SCRIPT_TESTS)
+    event = _sample(ctx, given) if given.receipt_id is None else await _stored_event(ctx, given.receipt_id)
+    return await _run(ctx, config, script, event)
+
+
+@query(Scope.ADMIN, portal=True)
+async def try_on_recent_events(
+    ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, *, seconds: float = RECENT_SECONDS
+) -> RecentResults:
+    """Run a script on the last `MAX_RECENT` events that match the endpoint. No run starts after `seconds`."""
+    require_permission(ctx.caller, get_payload.permission)
+    config, script = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
+    channels = frozenset(config.channels) or None
+    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=channels)
+    unread = await recent_subscribed(ctx, rule)
+    rule = replace(rule, filter=check_filter(config.filter or {}))
+    results, deadline = RecentResults(), ctx.deps.runtime.monotonic() + seconds
+    while unread:
+        events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
+        for receipt, event in events.items():
+            if ctx.deps.runtime.monotonic() >= deadline:
+                return replace(results, is_complete=False)
+            if not rule.accepts(event):
+                continue
+            result = await _run(ctx, config, script, event)
+            results.examined += 1
+            results.canceled += result.canceled
+            if result.error is not None:
+                results.failures.append(FailedEvent(ids.write(ids.RECEIPT, receipt), result.error))
+            if results.examined == MAX_RECENT:
+                return results
+    return results
+
+
+async def _prepare(
+    ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, quota: PortalQuota
+) -> tuple[EndpointConfig, Script]:
+    """Return the endpoint as the caller may see it, and the script to try."""
+    config = (await load_endpoint(ctx, endpoint_id)).config
+    await rules.require_script_access(ctx, config)
+    if DRIVERS[config.transport].is_pulled:
+        raise invalid_field("transformation", PULL_HAS_NO_SCRIPT)
+    script = rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
+    rules.check_variables(script)
+    await ctx.use_quota(quota)
+    by_customer = script.by_customer or ctx.customer_access is not None
+    return portal.shown_to(ctx.customer_access, config), replace(script, by_customer=by_customer)
+
+
+def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
+    try:
+        payload = json.dumps(given.payload, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+    except (ValueError, RecursionError):
+        raise invalid_field("payload", "Use JSON with finite numbers, valid Unicode and less nesting.") from None
+    return FilterInput("sample", given.type or "", "sample", ctx.deps.runtime.now(), payload)
+
+
+async def _stored_event(ctx: Context, receipt_id: str) -> FilterInput:
+    receipt = parse_id(ids.RECEIPT, receipt_id)
+    await get_payload(ctx.client, receipt)  # Rejects an erased payload, and a caller who cannot read payloads.
+    events, _ = await ctx.deps.stored_events.read(ctx.tenant, [receipt])
+    if receipt not in events:
+        raise not_found("receipt")
+    return events[receipt]
+
+
+async def _run(ctx: Context, config: EndpointConfig, script: Script, event: FilterInput) -> TransformationTested:
+    given = ScriptInput(
+        payload=event.payload,
+        event_type=event.type,
+        url=config.url,
+        now=event.received_at,
+        seed=event.event_id,
+        method=config.method,
+        signature_headers=SIGNATURE_HEADERS[config.signature],
+        is_http=DRIVERS[config.transport].is_webhook,
+    )
+    with rules.worker_errors():
+        result = await ctx.deps.scripts.run(ctx.tenant, script, given, max_body_bytes=ctx.deps.limits.max_payload_bytes)
+    outcome = result.outcome
+    request = outcome if isinstance(outcome, Transformed) else None
+    failure = outcome if isinstance(outcome, ScriptFailure) else None
+    return TransformationTested(
+        method=request.method if request else None,
+        url=request.url if request else None,
+        headers=dict(request.headers) if request else {},
+        body=request.body.decode(errors="replace") if request else None,
+        canceled=isinstance(outcome, Canceled),
+        logs=list(result.logs),
+        error=TransformationError(kind=failure.kind, message=failure.message, line=failure.line) if failure else None,
+    )

@@ -1,0 +1,51 @@
+-- The revisions of endpoints' transformation scripts.
+
+-- name: get_transformations
+-- parameters: endpoint ids uuid[], revisions integer[]
+-- index: transformations_pkey, secrets_pkey
+select t.*, (select s.ciphertext from secrets s where s.id = t.secret_id) as ciphertext
+from unnest($1::uuid[], $2::integer[]) as wanted (endpoint_id, revision)
+cross join lateral (
+    select * from transformations t0 where t0.endpoint_id = wanted.endpoint_id and t0.revision = wanted.revision offset 0
+) t;
+
+-- name: count_transformations
+-- parameters: endpoint id, by customer
+-- index: transformations_pkey
+select count(*) from transformations t where t.endpoint_id = $1 and t.by_customer = $2;
+
+-- name: insert_transformation
+-- parameters: endpoint id, revision, code, variable names, secret id, by customer
+-- index:
+insert into transformations (endpoint_id, revision, code, variable_names, secret_id, by_customer)
+values ($1, $2, $3, $4, $5, $6);
+
+-- name: set_transformation
+-- parameters: endpoint id, revision, enabled or null to remove the script
+-- index: endpoints_pkey, transformations_pkey
+with replaced as (
+    update transformations t set replaced_at = clock_timestamp()
+    where t.endpoint_id = $1 and t.replaced_at is null and (t.revision < $2 or $3::boolean is null)
+)
+update endpoints e set transformation_revision = $2, transformation_enabled = $3 where e.id = $1;
+
+-- name: delete_unused_transformations
+-- parameters: batch integer, grace seconds
+-- index: receipts_page
+-- Only an event that arrived before a revision was replaced can have used it. Delete the revision once its tenant has no
+-- event left from that day or earlier.
+with unused as materialized (
+    select t.endpoint_id, t.revision from transformations t
+    cross join lateral (
+        select e0.tenant, least(t.replaced_at, e0.removed_at) + $2::double precision * interval '1 second' as used_until
+        from endpoints e0 where e0.id = t.endpoint_id offset 0
+    ) e
+    where e.used_until < now() and (e.used_until at time zone 'UTC')::date < all (
+        select r.journal_day from receipts r where r.tenant <= e.tenant and r.tenant >= e.tenant
+        order by r.tenant, r.id limit 1
+    )
+    limit $1
+    for update of t skip locked
+)
+delete from transformations t using unused u where t.endpoint_id = u.endpoint_id and t.revision = u.revision
+returning t.endpoint_id;

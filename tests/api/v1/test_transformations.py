@@ -1,0 +1,118 @@
+"""Saving and trying an endpoint's script, and who can do either."""
+
+import pytest
+
+from relay.domain import ids
+from relay.domain.transformations.script import Script
+from tests.api.harness import ENDPOINTS, URL
+from tests.api.v1.test_customer_keys import ELSEWHERE, use_own_key
+from tests.api.v1.test_portal_endpoints import change, destination, sign_in
+
+CODE = "function handler(w) { w.payload = [w.payload, w.env.key]; console.log(w.url); return w }"
+SCRIPT = {"code": CODE, "variables": {"key": "private-value"}}
+SAMPLE = {"type": "invoice.paid", "payload": 9007199254740993}
+
+as_customer = pytest.mark.parametrize("become_customer", [use_own_key, sign_in])
+
+
+async def preview(harness, endpoint, **fields):
+    return await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/transformation/test", fields)
+
+
+async def allow_scripts(harness, organization):
+    reply = await harness.send("PATCH", f"/v1/tenants/{organization.id}", {"portal": {"transformations": True}})
+    assert reply.json()["portal"]["transformations"]
+    organization.act_in("ada")
+
+
+def pointers(reply):
+    assert reply.status == 422, reply
+    return [each["pointer"] for each in reply.json()["errors"]]
+
+
+async def test_revisions_are_immutable_and_never_reused(harness):
+    endpoint = await harness.create(transformation=SCRIPT)
+    assert endpoint["transformation"] == {**SCRIPT, "enabled": True, "revision": 1}
+    for given, active in (
+        ({"enabled": False}, None),
+        ({"enabled": True, "variables": {"key": "***"}}, 1),
+        ({"variables": {}}, 2),
+        (None, None),
+        (SCRIPT, 3),
+    ):
+        assert (await change(harness, endpoint, transformation=given)).status == 200
+        assert (await destination(harness, endpoint)).transformation_revision == active
+    assert await harness.deps.destinations.script(ids.parse(ids.ENDPOINT, endpoint["id"]), 1) == Script(**SCRIPT)
+    for table in ("endpoints", "transformations", "audit", "secrets"):
+        assert "private-value" not in str([dict(row) for row in await harness.sql(f"table {table}")])
+
+
+@pytest.mark.parametrize(
+    ("fields", "pointer"),
+    [
+        ({"transformation": {"code": "function handler( {"}}, "/transformation/code"),
+        ({"transformation": {"code": "const other = 1"}}, "/transformation/code"),
+        ({"transformation": {}}, "/transformation/code"),
+        ({"transformation": {"code": CODE, "variables": {"key": "***"}}}, "/transformation/variables/key"),
+        ({"transformation": SCRIPT, "transport": "pull", "url": None}, "/transformation"),
+    ],
+)
+async def test_unusable_script_is_rejected(harness, fields, pointer):
+    assert pointers(await harness.send("POST", ENDPOINTS, {"url": URL, **fields})) == [pointer]
+
+
+async def test_preview_saves_and_sends_nothing(harness):
+    endpoint = await harness.create(transformation=SCRIPT)
+    result = (await preview(harness, endpoint, **SAMPLE)).json()
+    assert (result["body"], result["logs"]) == ('[9007199254740993,"private-value"]', [URL])
+    failing = {"code": "function handler(w) {\nthrow new Error('no') }"}
+    result = (await preview(harness, endpoint, transformation=failing, **SAMPLE)).json()
+    assert (result["body"], result["error"]["line"]) == (None, 2)
+    assert (await harness.count("transformations"), await harness.count("deliveries")) == (1, 0)
+    await harness.sql("update portal_usage set used = 120")
+    assert (await preview(harness, endpoint, **SAMPLE)).status == 429
+
+
+async def test_stored_event_can_be_previewed_until_erased(harness):
+    endpoint = await harness.create(transformation=SCRIPT)
+    receipt = (await harness.post_event())["receipt_id"]
+    assert "private-value" in (await preview(harness, endpoint, receipt_id=receipt)).json()["body"]
+    await harness.send("DELETE", f"/v1/receipts/{receipt}/payload")
+    assert (await preview(harness, endpoint, receipt_id=receipt)).status == 410
+
+
+@as_customer
+async def test_customer_needs_the_organizations_permission(harness, organization, become_customer):
+    await become_customer(harness, organization)
+    endpoint = await harness.create()
+    assert (await harness.send("POST", ENDPOINTS, {"url": URL, "transformation": SCRIPT})).status == 403
+    assert (await change(harness, endpoint, transformation=SCRIPT)).status == 403
+    assert (await preview(harness, endpoint, transformation=SCRIPT, **SAMPLE)).status == 403
+
+
+@as_customer
+async def test_customer_reaches_only_its_own_scripts(harness, organization, become_customer):
+    await allow_scripts(harness, organization)
+    managed = await harness.create(transformation=SCRIPT)
+    await become_customer(harness, organization)
+    shown = (await change(harness, managed, name="renamed")).json()["transformation"]
+    assert shown == {"code": None, "variables": {}, "enabled": True, "revision": 1}
+    for given in (None, SCRIPT, {"enabled": False}):
+        assert (await change(harness, managed, transformation=given)).status == 403
+    assert (await preview(harness, managed, **SAMPLE)).status == 403
+    assert pointers(await change(harness, managed, url=ELSEWHERE)) == ["/url"]
+    assert (await harness.get("/v1/config")).status == 403
+    own = await harness.create(transformation=SCRIPT)
+    assert (await change(harness, own, transformation={"variables": {}})).json()["transformation"]["code"] == CODE
+    assert await harness.count("transformations where by_customer") == 2
+    assert (await change(harness, own, transformation=None)).status == 200
+
+
+async def test_customers_script_never_sees_the_organizations_url_token(harness, organization):
+    await allow_scripts(harness, organization)
+    endpoint = await harness.create(url=f"{URL}?token=url-secret")
+    await sign_in(harness, organization)
+    reply = await preview(harness, endpoint, transformation=SCRIPT, **SAMPLE)
+    assert reply.status == 200
+    assert b"url-secret" not in reply.body
+    assert pointers(await change(harness, endpoint, transformation=SCRIPT)) == ["/transformation"]
