@@ -42,7 +42,9 @@ async def test_revisions_are_immutable_and_never_reused(harness):
     ):
         assert (await change(harness, endpoint, transformation=given)).status == 200
         assert (await destination(harness, endpoint)).transformation_revision == active
-    assert await harness.deps.destinations.script(ids.parse(ids.ENDPOINT, endpoint["id"]), 1) == Script(**SCRIPT)
+    assert await harness.api.state.deps.destinations.script(ids.parse(ids.ENDPOINT, endpoint["id"]), 1) == Script(
+        **SCRIPT
+    )
     for table in ("endpoints", "transformations", "audit", "secrets"):
         assert "private-value" not in str([dict(row) for row in await harness.sql(f"table {table}")])
 
