@@ -4,6 +4,10 @@ import pytest
 
 from relay.domain import ids
 from relay.domain.transformations.script import Script
+from relay.services.context import Client
+from relay.services.endpoints.transformation_models import TransformationGiven
+from relay.services.endpoints.transformations import try_on_recent_events
+from relay.web.auth.caller import ANONYMOUS
 from tests.api.harness import ENDPOINTS, URL
 from tests.api.v1.test_customer_keys import ELSEWHERE, use_own_key
 from tests.api.v1.test_portal_endpoints import change, destination, sign_in
@@ -118,3 +122,18 @@ async def test_customers_script_never_sees_the_organizations_url_token(harness, 
     assert reply.status == 200
     assert b"url-secret" not in reply.body
     assert pointers(await change(harness, endpoint, transformation=SCRIPT)) == ["/transformation"]
+
+
+async def test_recent_results_cover_the_last_matching_events(harness):
+    endpoint = await harness.create(event_types=["invoice.*"], filter={"data": {"$gte": 1}})
+    await harness.post_batch(60)
+    await harness.post_batch(60)
+    await harness.post_batch(3, "other")
+    client, endpoint_id = Client(harness.api.state.deps, ANONYMOUS), ids.parse(ids.ENDPOINT, endpoint["id"])
+    given = TransformationGiven(
+        code="function handler(w) { if (w.payload && w.eventType != 'other') throw 1; return w }"
+    )
+    results = await try_on_recent_events(client, endpoint_id, given, seconds=60)
+    assert (results.examined, results.failed, results.is_complete) == (100, 100, True)
+    results = await try_on_recent_events(client, endpoint_id, given, seconds=0)
+    assert (results.examined, results.is_complete) == (0, False)

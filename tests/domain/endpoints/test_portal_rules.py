@@ -16,8 +16,10 @@ from relay.domain.endpoints.config import (
     OnDeadLetter,
     Ordering,
     TlsOptions,
+    Transformation,
     WhenDisabled,
 )
+from relay.domain.transformations.script import Script
 
 PLAIN = EndpointConfig("shop", "https://a.test/hook?key=1")
 OAUTH2 = OAuth2Options("https://auth.test/token", "id", Secret("secret"))
@@ -84,3 +86,15 @@ def test_only_restricted_customers_see_masked_values():
     for access in (None, portal.CustomerAccess(is_key=True, is_restricted=False)):
         assert portal.shown_to(access, FULL) == FULL
     assert portal.shown_to(portal.CustomerAccess(is_key=True, is_restricted=True), FULL).headers == {"X-Key": "***"}
+
+
+def test_script_belongs_to_its_last_author():
+    managed = replace(PLAIN, transformation=Transformation(Script("code", {"key": "1"})))
+    own = portal.changed_by_customer(portal.SESSION, PLAIN, managed, ())
+    assert portal.shown_to(portal.SESSION, own).transformation.script == Script("code", {"key": "1"}, by_customer=True)
+    taken_over = portal.changed_by_organization(own, replace(own, transformation=managed.transformation))
+    assert portal.shown_to(portal.SESSION, taken_over).transformation.script == Script("")
+    for config in (own, managed):
+        assert portal.exposes_url(config) == (config is own)
+        moved = replace(config, url="https://b.test/")
+        assert portal.exposes_variables(portal.SESSION, config, moved) == (config is managed)

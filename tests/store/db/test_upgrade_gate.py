@@ -107,6 +107,14 @@ async def test_only_patterns_that_the_first_release_cannot_route_are_gated(harne
         assert await harness.value(query, ["*", pattern]) == 1
 
 
+async def test_even_a_disabled_script_is_gated(harness, database_dsn):
+    await harness.add_endpoints(1)
+    await harness.sql("update unannounced_schema set number = 66")
+    async with session(database_dsn, application_name="relay dispatcher claims"):
+        with pytest.raises(OlderProcessRunning, match="transformations"):
+            await harness.sql("update endpoints set transformation_enabled = false")
+
+
 async def test_oauth2_is_gated_only_with_params(harness, database_dsn):
     await harness.add_endpoints(1)
     await harness.sql("update unannounced_schema set number = 66")

@@ -10,7 +10,8 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeliveryTransition
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.config import Destination, Transformation
+from relay.domain.transformations.script import Script
 from relay.store.db.database import Database
 from relay.store.encryption.reencryption import Reencryption, SecretCounts
 from relay.store.maintenance.retention import Retention
@@ -206,3 +207,18 @@ async def test_receiver_credentials_are_kept_until_replaced_or_removed(harness, 
     await advance_hours(harness, 2)
     await prune_all(retention)
     assert await harness.count_rows("secrets") == 0
+
+
+async def test_replaced_script_is_kept_while_an_event_may_have_used_it(harness, retention):
+    old, new = (Transformation(Script(code, {"key": code})) for code in ("old", "new"))
+    endpoint = await harness.add_endpoint(replace(UNLIMITED, name="ledger", transformation=old))
+    await harness.enqueue(1, endpoint)
+    await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, transformation=new))
+    await advance_hours(harness, 72)
+    await harness.sql("update transformations set replaced_at = replaced_at - interval '3 days'")
+    for event_age_days, kept in ((4, old.script), (0, None)):
+        await harness.sql("update receipts set journal_day = current_date - $1::integer", event_age_days)
+        await prune_all(retention)
+        assert await harness.destinations.script(endpoint, 1) == kept
+    assert await harness.destinations.script(endpoint, 2) == new.script
+    assert await harness.count_rows("secrets") == 2
