@@ -90,6 +90,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "aws": None,
         "login": None,
         "filter": None,
+        "transformation": None,
         "warnings": [],
         "channels": [],
         "uid": None,

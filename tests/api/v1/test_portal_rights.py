@@ -44,6 +44,7 @@ async def statuses(harness, owner, headers):
 
 @pytest.mark.parametrize("read_only", [False, pytest.param(True, marks=pytest.mark.slow)])
 async def test_token_reaches_only_the_listed_routes(harness, organization, read_only):
+    await harness.send("PATCH", f"/v1/tenants/{organization.id}", {"portal": {"transformations": True}})
     ada = await customer(harness, organization, "ada")
     headers = await portal_headers(harness, organization, "ada", read_only=read_only)
     before = await ada.rows()

@@ -109,7 +109,14 @@ async def test_portal_settings_change_one_at_a_time(harness, organization):
     async def change(portal, tenant=organization.id):
         return await harness.send("PATCH", f"/v1/tenants/{tenant}", {"portal": portal})
 
-    empty = {"frame_ancestors": [], "name": None, "logo": None, "color": None, "transports": []}
+    empty = {
+        "frame_ancestors": [],
+        "name": None,
+        "logo": None,
+        "color": None,
+        "transports": [],
+        "transformations": False,
+    }
     assert (await harness.get(f"/v1/tenants/{organization.id}")).json()["portal"] == empty
     logo = "data:image/png;base64," + base64.b64encode(bytes(10)).decode()
     await change({"frame_ancestors": ["https://App.example.com:443/"], "name": "<b>", "logo": logo})
