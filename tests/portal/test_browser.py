@@ -151,6 +151,27 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         assert await monitor.context.cookies() == []
 
 
+async def test_customer_tries_and_saves_a_transformation(relay, browser, receiver, axe_script):
+    portal = Portal.create(relay)
+    endpoint = portal.customer.endpoint("crm", receiver.url("/ok"))
+    portal.customer.send("invoice.paid", {"email": "ada@example.com", "note": HOSTILE})
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await open_page(page, portal.link())
+        await open_page(page, f"{portal.base}/endpoints/{endpoint}")
+        await page.locator(".menu summary").click()
+        await page.get_by_role("link", name="Transformation").click()
+        await page.get_by_role("button", name="Remove private fields").click()
+        await expect(page.locator("#code")).to_have_value(re.compile("PRIVATE_FIELDS"))
+        await page.get_by_label("Sample type").press("Enter")
+        await expect(page.locator("#input")).to_contain_text("ada@example.com")
+        await expect(page.locator("#output")).to_contain_text("<x-evil")
+        await expect(page.locator("#output")).not_to_contain_text("ada@example.com")
+        await assert_accessible(page, axe_script)
+        await page.get_by_role("button", name="Save transformation").click()
+        await expect(page.locator("[data-transformation=on]")).to_be_visible()
+
+
 async def test_renewal_keeps_the_form_for_the_same_customer_only(relay, browser, host, receiver):
     portal = Portal.create(relay, frame_ancestors=[host])
     portal.api.call("POST", "/v1/tenants", {"name": "Bob", "uid": "bob"})

@@ -56,6 +56,7 @@ async def new_session(organization, uid="ada", **fields):
 async def customer(organization, uid):
     harness = organization.harness
     token = (await new_session(organization, uid))["token"]
+    await harness.send("PATCH", "/v1/tenants/acct_org", {"portal": {"transformations": True}})
     await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": HOSTILE, "example": {HOSTILE: HOSTILE}})
     field = {"description": HOSTILE, "const": HOSTILE}
     await harness.send("PUT", "/v1/schemas/invoice.paid/v1", {"properties": {HOSTILE: field}})

@@ -42,7 +42,7 @@ class Portal:
     def create(cls, relay: Showcase, customer_name: str = "Ada's Bakery", **settings: Any) -> Portal:
         """Create an organization with the portal `settings`, and its customer `ada`."""
         operator = replace(relay, admin=relay.operator)
-        new = {"name": "Acme", "kind": "organization", "portal": settings}
+        new = {"name": "Acme", "kind": "organization", "portal": {"transformations": True, **settings}}
         tenant = operator.call("POST", "/v1/tenants", new)["id"]
         key = operator.call("POST", "/v1/keys", {"name": "backend", "scopes": ["admin"], "tenant": tenant})
         api = replace(relay, admin=key["secret"])
@@ -86,7 +86,10 @@ class Portal:
             "endpoint-added": f"/endpoints/{customer.endpoints['Order system']}?notice=added",
             "endpoint-paused": f"/endpoints/{customer.endpoints['Staging']}",
             "endpoint-edit": f"/endpoints/{customer.endpoints['Staging']}/edit",
-            **{each: f"{endpoint}/{each}" for each in ("rotate-secret", "delete", "recover", "replay")},
+            **{
+                each: f"{endpoint}/{each}"
+                for each in ("rotate-secret", "delete", "recover", "replay", "transformation")
+            },
             "replay-progress": f"/replays/{replay['id']}",
             "recovery-progress": f"/recoveries/{recovery['id']}",
             "deliveries": "/deliveries",

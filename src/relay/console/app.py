@@ -17,7 +17,7 @@ from relay.console.feeds import Feeds
 from relay.console.pages.customers import routes as customers
 from relay.console.pages.dead_letters import bulk
 from relay.console.pages.dead_letters import routes as dead_letters
-from relay.console.pages.endpoints import actions, filters, forms
+from relay.console.pages.endpoints import actions, filters, forms, transformations
 from relay.console.pages.endpoints import routes as endpoints
 from relay.console.pages.erasures import routes as erasures
 from relay.console.pages.events import routes as events
@@ -54,6 +54,7 @@ PAGE_MODULES = (
     export,
     forms,
     filters,
+    transformations,
     replays,
     recoveries,
     actions,

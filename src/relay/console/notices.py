@@ -24,6 +24,8 @@ NOTICES: Mapping[str, str] = {
     "endpoint_not_tried": "Nothing was sent, because the endpoint is paused or disabled. Resume it instead.",
     "endpoint_token_changed": "Token updated. Relay will use it for the next message.",
     "endpoint_removed": "Endpoint removed. Its pending deliveries become dead letters (endpoint_removed).",
+    "transformation_saved": "Transformation saved. Deliveries that were already attempted keep their script.",
+    "transformation_removed": "Transformation removed. New deliveries send the original payload.",
     "key_revoked": "Key revoked. Requests that use it are now rejected.",
     "source_made": "Source created. It authenticates with its certificate.",
     "source_removed": "Source removed, along with its keys. Its requests are now rejected.",

@@ -14,7 +14,7 @@ from starlette.types import ASGIApp
 
 from relay.portal.pages.catalog import routes as catalog
 from relay.portal.pages.deliveries import routes as deliveries
-from relay.portal.pages.endpoints import forms
+from relay.portal.pages.endpoints import forms, transformations
 from relay.portal.pages.endpoints import routes as endpoints
 from relay.portal.pages.export import routes as export
 from relay.portal.pages.recoveries import routes as recoveries
@@ -29,6 +29,7 @@ from relay.web.middleware import ErrorMiddleware
 
 PAGES = (
     *forms.routes,
+    *transformations.routes,
     *endpoints.routes,
     *recoveries.routes,
     *replays.routes,

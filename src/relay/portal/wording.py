@@ -35,6 +35,8 @@ NOTICES = {
     "added": "Endpoint added. Copy its signing secret to your server, then send a test event.",
     "added_with_key": "Endpoint added. Copy its public key to your server, then send a test event.",
     "destination_added": "Endpoint added. Send a test event to check its credentials.",
+    "transformation_saved": "Transformation saved. Deliveries that were already attempted keep their script.",
+    "transformation_removed": "Transformation removed. New deliveries send the original payload.",
     "saved": "Endpoint saved.",
     "deleted": "Endpoint deleted.",
     "paused": "Endpoint paused.",

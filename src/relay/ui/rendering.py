@@ -12,6 +12,7 @@ from pydantic import BaseModel
 
 from relay.domain.events.routing import SEPARATORS
 from relay.store.endpoints.health import MAX_COUNTED
+from relay.ui import payloads
 from relay.ui.assets import Assets
 from relay.ui.bidi import reveal_bidi_controls
 from relay.web.story.signals import format_count
@@ -43,6 +44,7 @@ class Renderer:
             "shorten": shorten,
             "picker_value": picker_value,
             "by_prefix": by_prefix,
+            "payload_view": payloads.shown,
         }
 
     def render(self, template: str, view: Mapping[str, Any]) -> str:

@@ -445,6 +445,7 @@ ACTIONS: Mapping[str, Action] = {
 """The action that tests each route."""
 
 TESTED_ELSEWHERE = {
+    "/console/endpoints/{id}/transformation": "../pages/test_transformations.py",
     "/console/endpoints/{id}/try-now": "../pages/test_endpoints.py",
     "/console/dead-letters/jobs/{id}/cancel": "../pages/test_bulk.py",
     "/console/recoveries": "../pages/test_recoveries.py",

@@ -21,7 +21,7 @@ from playwright.async_api import Page
 
 from tests.console.browser.conftest import Visitor, http_client, session_token
 from tests.console.browser.pages import key_for, patterns, urls
-from tests.support.browser import PHONE, assert_fits_viewport
+from tests.support.browser import PHONE, assert_accessible, assert_fits_viewport
 from tests.support.scripted_server import Peer, ScriptedServer
 from tests.support.showcase import RETRY_THREE_TIMES, Showcase
 
@@ -180,6 +180,23 @@ async def test_hostile_text_is_inert_on_the_pages_that_show_it(visitor: Visitor,
         await page.goto(f"/console/{path}")
         read += await assert_inert(page)
     assert [kind for kind in EXPECTED_KINDS if f"<{MARK}>{kind}" not in read] == []
+
+
+@pytest.mark.slow
+async def test_a_scripts_results_are_inert_and_accessible(visitor, showcase, axe_script):
+    _, page = await visitor.signed_in(PHONE, key=showcase.admin)
+    for ending, shown in (("return {...w, payload: w.env}", "#output"), ("throw Error(w.env.text)", ".error")):
+        await page.goto(f"/console/endpoints/{showcase.endpoints[hostile('consumer', 100)]}/transformation")
+        code = f"function handler(w) {{ console.log(w.env.text); {ending} }} // {hostile('code')}"
+        await page.fill("#code", code)
+        await page.fill("#variables", json.dumps({"text": hostile("variable") + BIDI + "W" * 300}))
+        await page.select_option("#receipt_id", "")
+        await page.get_by_role("button", name="Try script").click()
+        for selector in (shown, "#logs"):
+            assert f"<{MARK}>variable" in await page.inner_text(selector)
+        assert code in await assert_inert(page)
+        await assert_fits_viewport(page)
+        await assert_accessible(page, axe_script)
 
 
 @pytest.mark.slow

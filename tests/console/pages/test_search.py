@@ -116,6 +116,14 @@ async def test_customer_keeps_its_cause_of_failure_while_disabled(harness, brows
         assert (await browser.get(path)).values("data-cause") == ["http_503"]
 
 
+async def test_customers_transformations_are_turned_on_and_off(harness, browser, incident):
+    tenant = incident.organization.id
+    incident.organization.act_in()
+    for text, expected in (("true", True), ("false", False)):
+        await browser.post(f"/console/settings/tenants/{tenant}/branding", {"portal_transformations": text})
+        assert (await harness.relay.get(f"/v1/tenants/{tenant}")).json()["portal"]["transformations"] is expected
+
+
 async def test_portal_branding_is_validated_and_saved(harness, browser, incident):
     path = f"/console/settings/tenants/{incident.organization.id}/branding"
     rejected = await browser.post(path, {"portal_color": "reddish"})

@@ -34,6 +34,7 @@ from relay.services.endpoints.service import (
     list_deliveries,
     list_endpoints,
 )
+from relay.services.endpoints.transformations import may_transform
 from relay.services.recoveries.service import get_manual_disabling
 from relay.services.signals.service import find_limited_backlog
 from relay.transports.registry import DRIVERS
@@ -92,6 +93,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         endpoint=endpoint,
         url=endpoint_url(endpoint.id),
         driver=DRIVERS[endpoint.transport],
+        may_transform=await may_transform(visit.client, endpoint_id),
         address=redacted_url(endpoint),
         state=endpoint_status(endpoint),
         why=blocked_reason(endpoint),

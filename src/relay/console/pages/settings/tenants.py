@@ -127,6 +127,7 @@ async def save_branding(visit: PageVisit) -> Response:
     portal: dict[str, object] = {name: visit.form.text(f"portal_{name}") or None for name in _BRANDING}
     portal["frame_ancestors"] = visit.form.text("portal_frame_ancestors").split()
     portal["transports"] = visit.form.text("portal_transports").replace(",", " ").split()
+    portal["transformations"] = visit.form.text("portal_transformations") == "true"
     reference = parse_tenant_id(visit.request.path_params["id"])
     try:
         tenant = await tenants.change_tenant(visit.own_client, reference, parse_body(TenantChange, {"portal": portal}))
@@ -143,6 +144,7 @@ def _branding_values(tenant: TenantShown) -> dict[str, str]:
     return values | {
         "portal_frame_ancestors": "\n".join(tenant.portal.frame_ancestors),
         "portal_transports": ", ".join(tenant.portal.transports),
+        "portal_transformations": json.dumps(tenant.portal.transformations),
     }
 
 

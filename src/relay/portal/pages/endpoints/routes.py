@@ -16,6 +16,7 @@ from relay.services.endpoints import service
 from relay.services.endpoints.health import get_endpoint_health, list_endpoint_health
 from relay.services.endpoints.models import SecretGiven
 from relay.services.endpoints.secret import get_secret
+from relay.services.endpoints.transformations import may_transform
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_filter
@@ -66,6 +67,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         filter_text=filter_text(endpoint),
         secret=secret,
         driver=DRIVERS[endpoint.transport],
+        may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
         credentials=credential_fields.facts(endpoint.model_dump()),
         snippets=endpoint_snippets(endpoint),
     )

@@ -1,0 +1,31 @@
+"""The transformation editor in the portal."""
+
+from __future__ import annotations
+
+from starlette.responses import Response
+
+from relay.domain import ids
+from relay.portal.requests import Visit, page
+from relay.services.endpoints.transformation_editor import Editor, open_editor, submit_editor
+from relay.ui.transformations import TEMPLATES
+
+
+async def show(visit: Visit) -> Response:
+    return _page(visit, await open_editor(visit.client, visit.path_id(ids.ENDPOINT)))
+
+
+async def submit(visit: Visit) -> Response:
+    result = await submit_editor(visit.client, visit.path_id(ids.ENDPOINT), visit.form, TEMPLATES)
+    if isinstance(result, Editor):
+        return _page(visit, result)
+    return visit.redirect(f"/endpoints/{visit.request.path_params['id']}", result)
+
+
+def _page(visit: Visit, editor: Editor) -> Response:
+    return visit.render("endpoints/transformation.html", editor.errors, editor=editor, templates=TEMPLATES)
+
+
+routes = [
+    page("GET", "/endpoints/{id}/transformation", show, is_form=True),
+    page("POST", "/endpoints/{id}/transformation", submit),
+]

@@ -1,0 +1,161 @@
+"""The transformation editor's form, which the console and the portal share.
+
+A rejected form comes back with the user's text. If the endpoint changed after the form was opened, the first save is
+rejected and a second one overwrites the script.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Literal, cast
+from uuid import UUID
+
+import msgspec
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.services.context import Client
+from relay.services.endpoints.models import EndpointChange, EndpointShown
+from relay.services.endpoints.service import change_endpoint, get_endpoint
+from relay.services.endpoints.transformation_models import TransformationTested, TransformationToTest
+from relay.services.endpoints.transformations import (
+    RecentResults,
+    may_transform,
+    try_on_recent_events,
+    try_transformation,
+)
+from relay.services.parsing import invalid_field, parse_body, parse_filter, parse_id
+from relay.services.receipts.service import ReceiptQuery, get_payload, list_receipts
+from relay.transports.registry import DRIVERS
+from relay.web.problems import ErrorCode, ProblemError, reject
+
+FIELDS = ("code", "variables", "enabled", "receipt_id", "type", "payload", "seen")
+BUTTONS = ("template", "show", "save", "remove")
+
+Done = Literal["transformation_saved", "transformation_removed"]
+
+_LISTED_EVENTS = 20
+_NEW_CODE = "function handler(webhook) {\n  // Change webhook.payload here.\n  return webhook;\n}"
+_SAMPLE = {"type": "invoice.paid", "data": {"id": "in_1042", "amount": 12900, "email": "ada@example.com"}}
+_STALE = "The endpoint changed while you were editing, so nothing was saved. Submit again to overwrite its script."
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """The results of an unsaved script for one payload and for the recent events."""
+
+    input: bytes
+    result: TransformationTested
+    recent: RecentResults | None
+    """None if the caller has used up its quota for that check."""
+
+
+@dataclass(frozen=True, slots=True)
+class Editor:
+    """The form's state. `events` holds receipt IDs and their labels. `errors` has a general message under ""."""
+
+    endpoint: EndpointShown
+    events: list[tuple[str, str]]
+    values: Mapping[str, str]
+    errors: Mapping[str, str] = field(default_factory=dict)
+    trial: Trial | None = None
+
+    @property
+    def is_saved(self) -> bool:
+        return self.endpoint.transformation is not None
+
+    @property
+    def is_webhook(self) -> bool:
+        return DRIVERS[self.endpoint.transport].is_webhook
+
+
+async def open_editor(client: Client, endpoint_id: UUID) -> Editor:
+    """Fill the form from the saved script. Raise `ProblemError` if the caller may not edit it."""
+    current = await get_endpoint(client, endpoint_id)
+    endpoint, saved = current.value, current.value.transformation
+    if not await may_transform(client, endpoint_id):
+        raise reject(ErrorCode.SCOPE_MISSING, "You cannot edit a script for this endpoint.", scope=str(Scope.ADMIN))
+    # A new endpoint has no deliveries yet, so it offers the tenant's other events.
+    events = await _list_events(client, consumer=endpoint.name) or await _list_events(client)
+    values = {
+        "code": (saved and saved.code) or _NEW_CODE,
+        "variables": json.dumps(saved.variables, ensure_ascii=False, indent=2) if saved and saved.variables else "",
+        "enabled": "on" if saved is None or saved.enabled else "",
+        "receipt_id": events[0][0] if events else "",
+        "type": "invoice.paid",
+        "payload": json.dumps(_SAMPLE, indent=2),
+        "seen": str(current.revision),
+    }
+    return Editor(endpoint, events, values)
+
+
+async def submit_editor(
+    client: Client, endpoint_id: UUID, form: Mapping[str, str], templates: Mapping[str, str]
+) -> Editor | Done:
+    """Act on the button that the user pressed. Without one of `BUTTONS`, try the script."""
+    editor = await open_editor(client, endpoint_id)
+    values = {name: form.get(name, "").replace("\r\n", "\n") for name in FIELDS}
+    values["receipt_id"] = form.get("show", values["receipt_id"])
+    if values["code"] == editor.values["code"].replace("\r\n", "\n").strip():
+        # Forms normalize whitespace, which would count as an edit and could change the script's owner.
+        values["code"] = editor.values["code"]
+    if form.get("template") in templates:
+        return replace(editor, values=values | {"code": templates[form["template"]]})
+    try:
+        if "save" not in form and "remove" not in form:
+            return replace(editor, values=values, trial=await _try(client, endpoint_id, values))
+        revision = editor.values["seen"]
+        if values["seen"] != revision:
+            return replace(editor, values=values | {"seen": revision}, errors={"": _STALE})
+        change = parse_body(EndpointChange, {"transformation": None if "remove" in form else _script(values)})
+        await change_endpoint(client, endpoint_id, change, frozenset({int(revision)}))
+    except ProblemError as rejection:
+        return replace(editor, values=values, errors=_errors(rejection))
+    return "transformation_removed" if "remove" in form else "transformation_saved"
+
+
+async def _list_events(client: Client, **filters: str) -> list[tuple[str, str]]:
+    receipts = await list_receipts(client, parse_filter(ReceiptQuery, {"limit": _LISTED_EVENTS, **filters}))
+    return [(each.receipt_id, f"{each.type} ({each.event_id})") for each in receipts.data]
+
+
+async def _try(client: Client, endpoint_id: UUID, values: Mapping[str, str]) -> Trial:
+    body: dict[str, object] = {"transformation": _script(values)}
+    if values["receipt_id"]:
+        body["receipt_id"] = values["receipt_id"]
+        original = (await get_payload(client, parse_id(ids.RECEIPT, values["receipt_id"]))).body
+    else:
+        body |= {"type": values["type"], "payload": _parse_json("payload", values["payload"])}
+        original = values["payload"].encode()
+    given = parse_body(TransformationToTest, body)
+    result = await try_transformation(client, endpoint_id, given)
+    try:
+        recent = await try_on_recent_events(client, endpoint_id, given.transformation)
+    except ProblemError as rejection:
+        if rejection.problem.kind.status != 429:
+            raise
+        recent = None
+    return Trial(original, result, recent)
+
+
+def _script(values: Mapping[str, str]) -> dict[str, object]:
+    variables = _parse_json("variables", values["variables"] or "{}")
+    return {"code": values["code"], "variables": variables, "enabled": bool(values["enabled"])}
+
+
+def _parse_json(name: str, text: str) -> object:
+    try:
+        return msgspec.json.decode(text)
+    except (msgspec.DecodeError, RecursionError):
+        raise invalid_field(name, "Enter valid JSON.") from None
+
+
+def _errors(rejection: ProblemError) -> dict[str, str]:
+    problem = rejection.problem
+    errors = {}
+    for error in cast("list[dict[str, str]]", problem.extra.get("errors", [])):
+        name = error["pointer"].removeprefix("/transformation").removeprefix("/").partition("/")[0]
+        errors[name if name in FIELDS else ""] = error["detail"]
+    return errors or {"": problem.detail}

@@ -1,0 +1,33 @@
+"""Who may use the transformation editor in the portal. The console's tests cover the editor itself."""
+
+import pytest
+
+from tests.console.pages.test_endpoint_forms import form_fields
+from tests.portal.test_pages import BASE, customer
+
+ENDPOINT = f"{BASE}/endpoints/{{id}}"
+EDITOR = f"{ENDPOINT}/transformation"
+CODE = "function handler(webhook) { return webhook; }"
+
+
+async def test_the_endpoint_form_keeps_the_script(organization):
+    ada = await customer(organization, "ada")
+    seen = form_fields(await ada.open("GET", EDITOR))["seen"]
+    assert (await ada.open("POST", EDITOR, seen=seen, code=CODE, enabled="on", save="yes")).status == 303
+    assert (await ada.open("POST", f"{ENDPOINT}/edit", description="changed")).status == 303
+    assert (await ada.open("GET", EDITOR)).texts('name="code"') == [CODE]
+
+
+@pytest.mark.parametrize("reason", ["setting_off", "organizations_script"])
+async def test_the_editor_is_closed(harness, organization, reason):
+    ada = await customer(organization, "ada")
+    if reason == "setting_off":
+        organization.act_in()
+        await harness.send("PATCH", "/v1/tenants/acct_org", {"portal": {"transformations": False}})
+    else:
+        await harness.send("PATCH", ada.path("/v1/endpoints/{id}"), {"transformation": {"code": CODE}})
+    detail = await ada.open("GET", ENDPOINT)
+    assert (detail.status, ada.path(EDITOR) in detail.values("href")) == (200, False)
+    assert (await ada.open("GET", EDITOR)).status == 403
+    for button in ({}, {"save": "yes"}, {"remove": "yes"}):
+        assert (await ada.open("POST", EDITOR, code=CODE, **button)).status == 403
