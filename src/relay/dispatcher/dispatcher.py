@@ -28,6 +28,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_PAYLOADS
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import Recorder
+from relay.dispatcher.pipeline.transformer import Transformer
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
@@ -107,6 +108,7 @@ class Dispatcher:
             make_sender, dialer, on_results=self._on_results, clock=runtime.monotonic, emit=emit
         )
         self._executor.sender = self._sender
+        self._transformer = self._build_transformer()
         self._claimer = self._build_claimer(endpoint_cache)
         self._mode = BrokerMode(
             wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
@@ -149,6 +151,16 @@ class Dispatcher:
             if not task.cancelled():
                 task.result()
 
+    def _build_transformer(self) -> Transformer:
+        return Transformer(
+            executor=self._executor,
+            runs=self._stores.queue.script_runs,
+            destinations=self._stores.destinations,
+            max_payload_bytes=self._config.max_payload_bytes,
+            runtime=self._runtime,
+            on_settled=partial(self._on_results, ()),
+        )
+
     def _build_claimer(self, endpoint_cache: EndpointCache) -> Claimer:
         quorum_check = QuorumCheck(
             queue=self._stores.queue,
@@ -161,6 +173,7 @@ class Dispatcher:
             quorum_check=quorum_check,
             endpoint_cache=endpoint_cache,
             executor=self._executor,
+            transformer=self._transformer,
             recorder=self._recorder,
             lease_seconds=self._config.claim.lease_seconds,
             runtime=self._runtime,
@@ -239,6 +252,7 @@ class Dispatcher:
     async def _drain(self) -> int:
         """Finish or release every in-flight delivery. Return how many outcomes were not written in time."""
         await _wait_up_to(self._config.drain_seconds, self._wait_for_sends())
+        await self._transformer.close()
         # Closing the sender aborts the remaining sends, and their deliveries are released.
         await self._sender.close(timeout=1.0)
         await _wait_up_to(RECORD_GRACE_SECONDS, self._recorder.drain())

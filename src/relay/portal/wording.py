@@ -15,6 +15,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.endpoints.error_labels import OUR_ERROR, error_label
+from relay.domain.transformations.runs import RunResult
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
 from relay.transports.interface import TransportDriver
@@ -100,6 +101,7 @@ _FINAL_FAILURES: Mapping[object, str] = {
     DeadReason.EXHAUSTED: "This delivery ran out of attempts, so we stopped retrying.",
     DeadReason.PERMANENT_FAILURE: "Your endpoint does not accept this event, so we will not retry it.",
     DeadReason.REFUSED: "We cannot send to this URL. Change it to a public HTTPS URL.",
+    DeadReason.TRANSFORMATION_FAILED: "The endpoint's transformation failed, so this event was not sent.",
     DeadReason.TOO_LARGE: "This event is too large for the endpoint.",
     DeadReason.ENDPOINT_REMOVED: "The endpoint was deleted, so we stopped sending this event.",
     DeadReason.ENDPOINT_DISABLED: "The endpoint was disabled, so we stopped sending this event.",
@@ -131,6 +133,8 @@ def is_our_error(endpoint: EndpointShown) -> bool:
 
 
 def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
+    if delivery.canceled:
+        return Status("Not sent", "good", "The endpoint's transformation canceled this delivery.")
     if delivery.status == "delivered":
         return Status("Delivered", "good", "Your endpoint accepted this event.")
     if delivery.status == "dead":
@@ -163,8 +167,14 @@ def failure_cause(delivery: DeliveryShown) -> str:
     return f"HTTP {code}" if code.isdecimal() else error_label(code, "")
 
 
+def _was_stopped_by_script(attempt: AttemptShown) -> bool:
+    return attempt.transformation is not None and attempt.transformation.result is not RunResult.TRANSFORMED
+
+
 def attempt_note(attempt: AttemptShown) -> str:
-    """Describe an attempt without an HTTP status. Only a queue's errors are quoted, because others name settings."""
+    """Describe an attempt without an HTTP status. Only queue and script errors are quoted. Others name settings."""
+    if _was_stopped_by_script(attempt):
+        return (attempt.reason or "").removeprefix("not sent: ")
     if attempt.error_class in SERVICE_ERRORS:
         return (attempt.reason or "").removeprefix(f"{attempt.error_class}: ")
     return "There was no response." if attempt.error_class else attempt.snippet or ""
@@ -174,6 +184,8 @@ def attempt_status(attempt: AttemptShown) -> Status:
     tone = "good" if attempt.outcome_class is OutcomeClass.SUCCESS else "bad"
     if attempt.status_code is not None:
         return Status(f"HTTP {attempt.status_code}", tone)
+    if _was_stopped_by_script(attempt):
+        return Status("Not sent", tone)
     if attempt.error_class is None:  # This is a queue's confirmation, or a pull consumer's ack or nack.
         return Status("Acknowledged" if tone == "good" else "Rejected", tone)
     return Status(error_label(attempt.error_class, "Interrupted on our side"), tone)

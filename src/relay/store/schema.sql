@@ -29,7 +29,8 @@ CREATE TYPE public.dead_reason AS ENUM (
     'internal_error',
     'endpoint_disabled',
     'too_old',
-    'erased'
+    'erased',
+    'transformation_failed'
 );
 
 CREATE TYPE public.delivery_status AS ENUM (
@@ -354,6 +355,7 @@ CREATE TABLE public.deliveries (
     success_url text,
     success_headers text,
     batch_token uuid,
+    script_runs jsonb,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -1093,7 +1095,8 @@ CREATE VIEW public.shown_deliveries AS
                      LIMIT 1) f
               WHERE (f.id <> d.id))
             ELSE NULL::text[]
-        END AS awaited
+        END AS awaited,
+    d.script_runs
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))

@@ -51,6 +51,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     (delivery,) = view.pop("deliveries")
     assert TIMESTAMP.fullmatch(delivery.pop("next_attempt_at"))
     assert delivery == {
+        "canceled": False,
         "id": accepted["deliveries"][0]["id"],
         "endpoint_id": endpoint["id"],
         "consumer": "ledger",
@@ -243,6 +244,7 @@ async def test_delivery_lists_every_attempt(harness: Harness) -> None:
     assert TIMESTAMP.fullmatch(second.pop("at"))
     assert (second.pop("request")["method"], second.pop("response_headers")) == ("POST", {})
     assert second == {
+        "transformation": None,
         "attempt": 2,
         "generation": 0,
         "outcome_class": "success",

@@ -72,3 +72,15 @@ class SlotMachine(RuleBasedStateMachine):
 
 TestSlots = SlotMachine.TestCase
 TestSlots.settings = settings(max_examples=25, stateful_step_count=30, deadline=None)
+
+
+def test_large_script_outputs_share_the_payload_budget():
+    output = bytes(100_000)
+    in_flight = InFlightDeliveries(limit=LIMIT, budget_bytes=len(output))
+    deliveries = [make_delivery(payload=bytes(SIZE)) for _ in range(2)]
+    for each in deliveries:
+        in_flight.admit(each, HOLDERS[0], is_large=True)
+    assert [in_flight.replace_payload(each, output) for each in deliveries] == [True, False]
+    for each in deliveries:
+        in_flight.finish(each)
+    assert in_flight.payloads.shares.free() == len(output)

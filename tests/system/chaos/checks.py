@@ -75,7 +75,7 @@ def nothing_else_arrives(world):
             for arrival in endpoint.arrivals_of(event):
                 if arrival.at < delivery.held_until:
                     yield f"{endpoint} received {event.id} despite a pause, a disabling or an erasure"
-                if event.type != TEST_TYPE and arrival.payload != event.payload:
+                if event.type != TEST_TYPE and arrival.payload != endpoint.payload_for(event):
                     yield f"{endpoint} received {event.id} with the payload {arrival.payload}"
 
 

@@ -66,6 +66,7 @@ class Endpoint:
     ordering: str = "none"
     when_disabled: str = "skip"
     test_status: int = OK
+    is_transformed: bool = False
     state: str = field(default="active", repr=False)
     id: str | None = field(default=None, repr=False)
     deliveries: dict[Event, Delivery] = field(default_factory=dict, repr=False)
@@ -81,6 +82,9 @@ class Endpoint:
     @property
     def is_skipping(self):
         return self.state == "disabled" and self.when_disabled == "skip"
+
+    def payload_for(self, event):
+        return event.payload | {"shaped": event.type} if self.is_transformed else event.payload
 
     def subscribes_to(self, event):
         has_type = any(fnmatchcase(event.type, pattern) for pattern in self.types)

@@ -24,6 +24,7 @@ ORDERINGS = ("none", "key", "key", "endpoint")
 KEYS = ("a", "b", "c", None)
 SUBJECTS = ("ada", "bob", "cyd", "dee")
 RESPONSES = [(OK,)] * 7 + [(RETRY, OK)] * 2 + [(REJECTED,)]
+SCRIPT = "function handler(w) { w.payload.shaped = w.eventType; return w }"
 
 OPERATIONS = []
 
@@ -100,6 +101,17 @@ def change_filter(world):
     change = {"event_types": endpoint.types, "filter": endpoint.filter}
     world.note(change)
     world.call_endpoint(endpoint, "PATCH", body=change)
+
+
+@operation(times=1)
+def use_transformations(world):
+    """Add endpoints with a script, and edit it while they have deliveries."""
+    customer = world.rng.choice(world.customers)
+    for consumer in ("push", "sqs"):
+        options = {"types": ["order.*"], "ordering": world.rng.choice(ORDERINGS), "is_transformed": True}
+        endpoint = _create_endpoint(world, customer, consumer=consumer, **options)
+        _post_batch(world, [(customer, _random_event(world, customer)) for _ in range(3)])
+        world.call_endpoint(endpoint, "PATCH", body={"transformation": {"code": f"{SCRIPT} // 2", "enabled": True}})
 
 
 @operation(times=1)
@@ -410,6 +422,8 @@ def _create_endpoint(world, customer, **options):
         "when_disabled": endpoint.when_disabled,
         "retry": None,  # Use the installation's fast retries instead of the organization's default.
     }
+    if endpoint.is_transformed:
+        body["transformation"] = {"code": SCRIPT, "enabled": True}
     if endpoint.consumer == "push":
         body |= {"url": f"{world.receiver_url}/{endpoint.name}", "retry_on": "transient", **UNLIMITED}
     elif endpoint.consumer == "sqs":

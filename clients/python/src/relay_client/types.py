@@ -494,6 +494,7 @@ DeadReason: TypeAlias = Literal[
     "endpoint_disabled",
     "too_old",
     "erased",
+    "transformation_failed",
 ]
 
 
@@ -512,6 +513,7 @@ class DeliveryShown(TypedDict):
     consumer: str
     endpoint_state: Literal["active", "paused", "disabled", "removed"]
     status: Literal["pending", "in_flight", "delivered", "dead"]
+    canceled: NotRequired[bool]
     attempts: int
     generation: int
     acked_at: str | None
@@ -553,6 +555,7 @@ DiagnosisCode: TypeAlias = Literal[
     "refused",
     "too_old",
     "too_large",
+    "transformation_failed",
     "internal_error",
     "event_missing",
     "endpoint_disabled",
@@ -580,6 +583,7 @@ DiagnosisCode: TypeAlias = Literal[
     "skipped_while_disabled",
     "no_route",
     "no_subscribers",
+    "canceled",
     "delivered",
 ]
 

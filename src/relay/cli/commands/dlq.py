@@ -40,6 +40,7 @@ REASONS = (
     "internal_error",
     "endpoint_disabled",
     "too_old",
+    "transformation_failed",
 )
 
 BATCH_SIZE = 1_000

@@ -21,6 +21,8 @@ _STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending"
 
 def status(delivery: Mapping[str, Any]) -> Text:
     """Return a delivery's colored status, marking dead letters that were discarded."""
+    if delivery.get("canceled"):
+        return escaped_text("canceled, not sent", "")
     text = "dead, discarded" if delivery.get("discarded_at") else delivery["status"]
     return escaped_text(text, _STYLES.get(delivery["status"], ""))
 

@@ -14,6 +14,7 @@ from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import Recorder
+from relay.dispatcher.pipeline.transformer import Transformer
 from relay.domain.delivery.internal_failure import EVENT_MISSING
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import HandBackReason
@@ -37,6 +38,7 @@ class Admission:
         quorum_check: QuorumCheck,
         endpoint_cache: EndpointCache,
         executor: Executor,
+        transformer: Transformer,
         recorder: Recorder,
         lease_seconds: float,
         runtime: Runtime,
@@ -44,6 +46,7 @@ class Admission:
         self._quorum_check = quorum_check
         self._endpoint_cache = endpoint_cache
         self._executor = executor
+        self._transformer = transformer
         self._recorder = recorder
         self._lease_seconds = lease_seconds
         self._runtime = runtime
@@ -88,6 +91,9 @@ class Admission:
             self._executor.in_flight.admit(each, holders[each.claimed.endpoint_id], is_large=is_large)
         self._executor.in_flight.queues.mark_suspect(claim.suspect)
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
+        if scripted := [each for each in admitted if each.endpoint.scripted is not None]:
+            self._transformer.submit(scripted)
+            admitted = [each for each in admitted if each.endpoint.scripted is None]
         self._executor.send(admitted)
 
     def settle_unread(self, claim: Claim) -> None:

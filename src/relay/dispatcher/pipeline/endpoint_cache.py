@@ -52,6 +52,8 @@ class CachedEndpoint:
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
     public_only: bool = False
+    # Set if the endpoint has a script, or had one that a delivery may have pinned.
+    scripted: Destination | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,6 +142,7 @@ class EndpointCache:
             _connector_factory(prepared, tokens),
             found.tls,
             found.public_only,
+            found if found.had_script else None,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

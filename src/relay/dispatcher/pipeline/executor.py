@@ -17,6 +17,7 @@ from relay.domain.delivery.circuit_breaker import early_probe_policy
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
+    Acked,
     Decision,
     EndpointFeedback,
     HandBack,
@@ -74,7 +75,7 @@ class Executor:
     def _build_request(self, delivery: InFlightDelivery, entropy: bytes) -> Outgoing | None:
         """Build the request and mark the delivery as started. Return None if it must not be sent."""
         now = self._runtime.monotonic()
-        if self._reject_unsendable(delivery, now):
+        if self.reject_unsendable(delivery, now):
             return None
         timestamp = int(_database_time(delivery, now).timestamp())
         request = delivery.endpoint.prepared.request(delivery.claimed, timestamp=timestamp, entropy=entropy)
@@ -160,18 +161,16 @@ class Executor:
         if feedback.disable or feedback.hold_seconds:
             queues.pause(delivery.claimed.endpoint_id)
 
-    def _reject_unsendable(self, delivery: InFlightDelivery, now: float) -> bool:
+    def reject_unsendable(self, delivery: InFlightDelivery, now: float) -> bool:
         """Release or dead-letter the delivery if it must not be sent, and return True in that case."""
         claimed, endpoint = delivery.claimed, delivery.endpoint
         queues = self.in_flight.queues
         if queues.is_paused(claimed.endpoint_id) or queues.is_blocked_since(claimed.endpoint_id, delivery.requested_at):
-            self.in_flight.finish(delivery)
-            self._recorder.release([delivery.lease], HandBackReason.GATE, 0.0)
+            self.release(delivery, HandBackReason.GATE)
         elif delivery.lease_ends_at - now < endpoint.prepared.timeout_seconds:
-            self.in_flight.finish(delivery)
-            self._recorder.release([delivery.lease], HandBackReason.LEASE, 0.0)
+            self.release(delivery, HandBackReason.LEASE)
         elif len(claimed.payload) > self._max_payload_bytes:
-            self._dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
+            self.dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > endpoint.retry.max_attempts and not repeats_lost_attempt(
             endpoint.retry, claimed.generation_attempt, claimed.cut_short_tries
         ):
@@ -182,12 +181,23 @@ class Executor:
                 f"{claimed.generation_attempt - 1} attempts"
             )
             cause = "either the last attempt's result was lost, or the limit was lowered after that attempt"
-            self._dead_letter(delivery, DeadReason.EXHAUSTED, f"{summary}: {cause}")
+            self.dead_letter(delivery, DeadReason.EXHAUSTED, f"{summary}: {cause}")
         else:
             return False
         return True
 
-    def _dead_letter(self, delivery: InFlightDelivery, dead_reason: DeadReason, detail: str) -> None:
+    def release(self, delivery: InFlightDelivery, reason: HandBackReason, delay_seconds: float = 0.0) -> None:
+        """Return an unsent delivery to its queue without using an attempt."""
+        self.in_flight.finish(delivery)
+        self._recorder.release([delivery.lease], reason, delay_seconds)
+
+    def cancel(self, delivery: InFlightDelivery) -> None:
+        """Complete a delivery that its script canceled, even if the endpoint acknowledges explicitly."""
+        self.in_flight.finish(delivery)
+        decision = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Acked(), None)
+        self._recorder.add(delivery, SendResult(detail="canceled by the transformation"), decision, wait_ms=0.0)
+
+    def dead_letter(self, delivery: InFlightDelivery, dead_reason: DeadReason, detail: str) -> None:
         self.in_flight.finish(delivery)
         decision = Decision(
             OutcomeClass.PERMANENT, OutcomeReason.REJECTED, MoveToDeadLetters(dead_reason, OutcomeReason.REJECTED), None

@@ -1,11 +1,12 @@
 """Track this process's deliveries and their concurrency slots, from claim to response.
 
-A process claims only what it can send at once, so no delivery waits here. `admit` takes a slot of the endpoint, a slot
-of the process and memory for a large payload. `finish` frees them all and is idempotent.
+A process claims only what it can send at once, so a delivery waits only for its script. `admit` takes a slot of the
+endpoint, a slot of the process and memory for a large payload. `finish` frees them all and is idempotent.
 """
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from uuid import UUID
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
@@ -13,6 +14,9 @@ from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQue
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES, Payloads
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.shares import Holder, Shares
+
+SMALL_OUTPUT_BYTES = 16 << 10
+"""A script's output up to this size is not charged to the budget, because the concurrency limit bounds its memory."""
 
 FEW_SLOTS = 8
 """A tenant can use the reserved slots until it holds this many."""
@@ -68,7 +72,8 @@ class InFlightDeliveries:
     """The deliveries that one process is sending: up to `limit`, with `budget_bytes` for their large payloads."""
 
     def __init__(self, *, limit: int, budget_bytes: int = MIN_BUDGET_BYTES) -> None:
-        self._sending: dict[InFlightDelivery, tuple[Holder, bool]] = {}
+        # Each delivery's holder and, if its payload is large, the payload's key in `payloads`.
+        self._sending: dict[InFlightDelivery, tuple[Holder, Hashable | None]] = {}
         self.finished_count = 0
         self.queues = EndpointQueues(limit)
         self.slots = Shares(limit, few=FEW_SLOTS)
@@ -82,10 +87,25 @@ class InFlightDeliveries:
         """Add a claimed delivery, and charge it to the holder."""
         claimed = delivery.claimed
         delivery.queue = self.queues.acquire(claimed.endpoint_id, delivery.claimed_at)
-        self._sending[delivery] = holder, is_large
+        self._sending[delivery] = holder, claimed.receipt_id if is_large else None
         self.slots.add(holder, 1)
         if is_large:
             self.payloads.acquire(holder, claimed.receipt_id, claimed.payload)
+
+    def replace_payload(self, delivery: InFlightDelivery, output: bytes) -> bool:
+        """Hold a script's output instead of the payload. Return False if it does not fit in the holder's share."""
+        holder, key = self._sending[delivery]
+        if key is not None:
+            self.payloads.release(holder, key)
+        self._sending[delivery] = holder, None
+        delivery.claimed = delivery.claimed._replace(payload=output)
+        if len(output) <= SMALL_OUTPUT_BYTES:
+            return True
+        if not self.payloads.shares.headroom(holder):
+            return False
+        self._sending[delivery] = holder, delivery
+        self.payloads.acquire(holder, delivery, output)
+        return True
 
     def finish(self, delivery: InFlightDelivery) -> None:
         """Free the delivery's slots and memory."""
@@ -95,7 +115,7 @@ class InFlightDeliveries:
         delivery.is_finished = True
         self.finished_count += 1
         self.queues.release(delivery.queue)
-        holder, is_large = self._sending.pop(delivery)
+        holder, key = self._sending.pop(delivery)
         self.slots.add(holder, -1)
-        if is_large:
-            self.payloads.release(holder, delivery.claimed.receipt_id)
+        if key is not None:
+            self.payloads.release(holder, key)

@@ -6,7 +6,7 @@ Small payloads arrive with the claim and are not counted here, because the concu
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from uuid import UUID
 
 from relay.domain.delivery.shares import Holder, Shares
@@ -21,12 +21,12 @@ MIN_BUDGET_PAYLOADS = 8
 class Payloads:
     """The large payloads of the deliveries in flight, by receipt id. They can exceed the budget by one payload.
 
-    Each holder that uses a payload is charged for it once.
+    Each holder that uses a payload is charged for it once. A script's output is not shared, so its key is its delivery.
     """
 
     def __init__(self, budget_bytes: int) -> None:
         self.shares = Shares(budget_bytes, few=max(1, budget_bytes // 32))
-        self._held: dict[UUID, tuple[bytes, Counter[Holder]]] = {}
+        self._held: dict[Hashable, tuple[bytes, Counter[Holder]]] = {}
 
     def select(
         self, holders: Mapping[UUID, Holder], wanted: Sequence[LargePayload]
@@ -47,17 +47,17 @@ class Payloads:
             self.shares.add(holder, -size)
         return selected
 
-    def acquire(self, holder: Holder, receipt: UUID, content: bytes) -> None:
-        _, users = self._held.setdefault(receipt, (content, Counter()))
+    def acquire(self, holder: Holder, key: Hashable, content: bytes) -> None:
+        _, users = self._held.setdefault(key, (content, Counter()))
         if holder not in users:
             self.shares.add(holder, len(content))
         users[holder] += 1
 
-    def release(self, holder: Holder, receipt: UUID) -> None:
-        content, users = self._held[receipt]
+    def release(self, holder: Holder, key: Hashable) -> None:
+        content, users = self._held[key]
         users[holder] -= 1
         if not users[holder]:
             del users[holder]
             self.shares.add(holder, -len(content))
         if not users:
-            del self._held[receipt]
+            del self._held[key]

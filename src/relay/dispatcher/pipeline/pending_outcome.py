@@ -82,6 +82,7 @@ def build_outcome(
 ) -> PendingOutcome:
     claimed, endpoint = delivery.claimed, delivery.endpoint
     transition, delay_seconds, dead_reason = _transition(decision)
+    is_plain_success = transition is DeliveryTransition.ACK and not decision.control and delivery.started_at is not None
     # Keyword arguments would make this call four times slower, and it runs for every delivery.
     record = AttemptRecord(
         claimed.id,
@@ -95,7 +96,7 @@ def build_outcome(
         transition,
         delay_seconds,
         dead_reason,
-        None if transition is DeliveryTransition.ACK and not decision.control else _failure_reason(result, decision),
+        None if is_plain_success else _failure_reason(result, decision),
         result.status_code,
         result.error_class,
         snippet_text(result.snippet) if result.snippet else "",

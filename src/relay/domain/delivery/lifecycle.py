@@ -58,6 +58,7 @@ class DeadReason(StrEnum):
     ENDPOINT_DISABLED = "endpoint_disabled"
     TOO_OLD = "too_old"
     ERASED = "erased"
+    TRANSFORMATION_FAILED = "transformation_failed"
 
 
 # This is a named tuple for speed.

@@ -182,6 +182,8 @@ class Destination:
     external_id: str | None = None
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None
+    # Whether the endpoint has ever had a script.
+    had_script: bool = False
 
 
 @dataclass(frozen=True, slots=True)

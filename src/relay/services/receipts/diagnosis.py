@@ -33,6 +33,7 @@ _DEAD_LETTER_CAUSES = {
     DeadReason.EXHAUSTED: "it ran out of retries",
     DeadReason.REFUSED: "Relay is not allowed to send to the endpoint's address",
     DeadReason.TOO_OLD: "it reached the endpoint's maximum age",
+    DeadReason.TRANSFORMATION_FAILED: "the endpoint's transformation failed",
     DeadReason.TOO_LARGE: "the payload is too large to send",
     DeadReason.INTERNAL_ERROR: "Relay could not complete an attempt",
     DeadReason.EVENT_MISSING: "the event was missing from the journal",
@@ -59,7 +60,7 @@ def diagnose(receipt: ReceiptView, evidence: Evidence) -> Diagnosis:
         code, text = _unacknowledged(receipt, evidence)
         return _diagnosis(code, text, skipped)
     if receipt.deliveries:
-        return _diagnosis(Code.SKIPPED_WHILE_DISABLED if skipped else Code.DELIVERED, skipped, _delivered(receipt))
+        return _completed(receipt, skipped)
     return _unrouted(receipt, skipped)
 
 
@@ -71,16 +72,35 @@ def _join(*sentences: str) -> str:
     return " ".join(filter(None, sentences))
 
 
-def _delivered(receipt: ReceiptView) -> str:
-    count = len(receipt.deliveries)
-    last_ack = max(each.acked_at or receipt.received_at for each in receipt.deliveries)
-    elapsed = format_duration(max(milliseconds_between(receipt.received_at, last_ack), 0.0))
-    return _join(
-        f"Delivered to {receipt.deliveries[0].consumer if count == 1 else f'{count} endpoints'}"
-        f"{' after a re-drive' if receipt.redriven else ''}.",
-        f"The last acknowledgment came {elapsed} after the request.",
+def _completed(receipt: ReceiptView, skipped: str) -> Diagnosis:
+    sent = [each for each in receipt.deliveries if not each.is_canceled]
+    canceled = [each for each in receipt.deliveries if each.is_canceled]
+    code = Code.DELIVERED if sent else Code.CANCELED
+    return _diagnosis(
+        Code.SKIPPED_WHILE_DISABLED if skipped else code,
+        skipped,
+        _delivered(receipt, sent) if sent else "",
+        _canceled(canceled) if canceled else "",
         "The payload was erased." if receipt.erased_at else "",
     )
+
+
+def _delivered(receipt: ReceiptView, deliveries: Sequence[DeliveryView]) -> str:
+    last_ack = max(each.acked_at or receipt.received_at for each in deliveries)
+    elapsed = format_duration(max(milliseconds_between(receipt.received_at, last_ack), 0.0))
+    return _join(
+        f"Delivered to {_recipients(deliveries)}{' after a re-drive' if receipt.redriven else ''}.",
+        f"The last acknowledgment came {elapsed} after the request.",
+    )
+
+
+def _canceled(deliveries: Sequence[DeliveryView]) -> str:
+    when = " on the last attempt" if any(each.attempts > 1 for each in deliveries) else ""
+    return f"Nothing was sent to {_recipients(deliveries)}{when}: a transformation canceled the delivery."
+
+
+def _recipients(deliveries: Sequence[DeliveryView]) -> str:
+    return deliveries[0].consumer if len(deliveries) == 1 else f"{len(deliveries)} endpoints"
 
 
 def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
@@ -178,7 +198,8 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
     if delivery.endpoint_removed:
         remedy = "You cannot re-drive it to a removed endpoint, so discard it."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
-        remedy = "Re-drive it to try again."
+        is_script = reason is DeadReason.TRANSFORMATION_FAILED
+        remedy = "Fix the script, then re-drive it." if is_script else "Re-drive it to try again."
     else:
         remedy = f"Resume the {delivery.endpoint_state} endpoint, then re-drive it."
     return _Finding(Code(reason), cause, f"The delivery is in the dead-letter queue. {remedy}")

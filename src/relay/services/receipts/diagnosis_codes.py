@@ -14,6 +14,7 @@ class DiagnosisCode(StrEnum):
     REFUSED = "refused"
     TOO_OLD = "too_old"
     TOO_LARGE = "too_large"
+    TRANSFORMATION_FAILED = "transformation_failed"
     INTERNAL_ERROR = "internal_error"
     EVENT_MISSING = "event_missing"
     ENDPOINT_DISABLED = "endpoint_disabled"
@@ -47,4 +48,5 @@ class DiagnosisCode(StrEnum):
     SKIPPED_WHILE_DISABLED = "skipped_while_disabled"
     NO_ROUTE = "no_route"
     NO_SUBSCRIBERS = "no_subscribers"
+    CANCELED = "canceled"
     DELIVERED = "delivered"

@@ -9,6 +9,7 @@ from pydantic import Field, field_validator, model_validator
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
+from relay.domain.transformations.runs import RunResult
 from relay.services.fields import (
     CONSUMER_HELP,
     EXAMPLE_DELIVERY,
@@ -29,6 +30,7 @@ Status = Literal["pending", "in_flight", "delivered", "dead"]
 EndpointNow = Literal["active", "paused", "disabled", "removed"]
 
 
+_CANCELED_HELP = "Whether a transformation canceled the delivery. Its status is then `delivered`, but nothing was sent."
 _AWAITED_HELP = "The event that has the turn on this delivery's ordering key. Null unless `waiting_for` is `order`."
 
 
@@ -48,6 +50,7 @@ class DeliveryShown(ResponseModel):
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
+    canceled: bool = Field(False, description=_CANCELED_HELP)
     attempts: int = Field(description="The total number of attempts, including those before a re-drive.", examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
@@ -247,10 +250,28 @@ class RequestShown(ResponseModel):
         examples=[{"Content-Type": "application/json", "Relay-Signature": "v1=***"}],
     )
     body_is_payload: bool = Field(
-        description="Whether this was a webhook, whose HTTP body is the event's payload.", examples=[True]
+        description="Whether this was a webhook whose body is the event's untransformed payload.", examples=[True]
     )
     endpoint_changed: bool = Field(
         description="Whether the endpoint changed after the attempt. If so, the method and headers may have differed."
+    )
+
+
+class AttemptTransformation(ResponseModel):
+    """The script run behind an attempt. Relay stores only the output's hash, and runs the script again to show it."""
+
+    revision: int = Field(examples=[3])
+    result: RunResult
+    output_sha256: str | None = Field(description="Null if there was no output, or the event was erased.")
+    verified: bool | None = Field(
+        None, description="Whether running the script again produced the same hash. Null if it did not run again."
+    )
+    output: str | None = Field(
+        None,
+        description=(
+            "The verified output, on the latest attempt that sent it. It may contain the script's variables, so it "
+            "requires permission to test the script."
+        ),
     )
 
 
@@ -280,8 +301,9 @@ class AttemptShown(ResponseModel):
     total_ms: float | None = Field(examples=[31.0])
     display_url: str | None = Field(examples=["https://ledger.example.com/hooks/relay"])
     request: RequestShown | None = Field(
-        None, description="Null for a deferral, and if the event was erased or the endpoint's secrets are gone."
+        None, description="Null if nothing was sent, or the event, secrets or transformed output are unavailable."
     )
+    transformation: AttemptTransformation | None = Field(None, description="Null if no script ran.")
     response_headers: dict[str, str] = Field(
         default_factory=dict,
         description="Credentials are masked. For a 2xx response, routine headers such as `date` are omitted.",
@@ -301,6 +323,7 @@ class DeliveryDetail(ResponseModel):
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
+    canceled: bool = Field(False, description=_CANCELED_HELP)
     attempt_count: int = Field(examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])

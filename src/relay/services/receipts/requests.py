@@ -16,46 +16,61 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.egress.masking import MASK, mask_tokens
+from relay.domain.egress.masking import MASK, mask_tokens, mask_url
 from relay.domain.endpoints.config import Destination
-from relay.services.deps import ServiceDeps
+from relay.domain.transformations.runs import ScriptRun
+from relay.services.context import Context
 from relay.services.receipts.models import PUBLISH, RequestShown
+from relay.services.receipts.outputs import Recomputed, recompute, run_of
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
 from relay.transports.http.redaction import mask_signatures
 from relay.transports.message import Message
 from relay.transports.registry import DRIVERS, prepare
+from relay.transports.transformed import TransformedDestination
 
 
 async def reconstruct_requests(
-    deps: ServiceDeps, delivery: DeliveryView, event: DeliveryEvent | None, attempts: Sequence[AttemptView]
-) -> list[RequestShown | None]:
-    """Return each attempt's request, or None if it made none or the data to rebuild it is gone."""
+    ctx: Context, delivery: DeliveryView, event: DeliveryEvent | None, attempts: Sequence[AttemptView]
+) -> tuple[list[RequestShown | None], dict[ScriptRun, Recomputed]]:
+    """Return each attempt's request, and the script runs that were repeated to rebuild them.
+
+    A request is None if the attempt made none, its data is gone, or the caller cannot see its script's output.
+    """
+    deps = ctx.deps
     unknown: list[RequestShown | None] = [None] * len(attempts)
     if event is None or event.is_erased or not attempts:
-        return unknown
+        return unknown, {}
     destination = (await deps.destinations.read([delivery.endpoint_id])).get(delivery.endpoint_id)
     if not isinstance(destination, Destination) or DRIVERS[destination.transport].is_pulled:
-        return unknown
+        return unknown, {}
     prepared = prepare(
         _masked(destination), user_agent=f"Relay/{__version__}", timeout_seconds=0, platforms=deps.platforms
     )
+    recomputed = await recompute(ctx, delivery, destination, _claim(delivery, event, attempts[0], destination.revision))
 
     def rebuild(attempt: AttemptView) -> RequestShown | None:
         if not _was_sent(attempt):
             return None
+        target, method, url = prepared, str(destination.method), attempt.display_url or prepared.display_url
+        if run := run_of(delivery, attempt):
+            if run not in recomputed or (output := recomputed[run].output) is None:
+                return None
+            masked = replace(output, headers={name: _mask(name, value) for name, value in output.headers.items()})
+            target, method = TransformedDestination(prepared, recomputed[run].script, masked), output.method
+            url = url if output.url == destination.url else mask_url(output.url)
         claimed = _claim(delivery, event, attempt, destination.revision)
-        request = prepared.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
+        request = target.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
         is_message = isinstance(request, Message)
         headers = tuple(request.attributes.items()) if isinstance(request, Message) else request.headers
         return RequestShown(
-            method=PUBLISH if is_message else destination.method,
-            url=mask_tokens(attempt.display_url or prepared.display_url),
+            method=PUBLISH if is_message else method,
+            url=mask_tokens(url),
             headers=_shown_headers(headers),
-            body_is_payload=DRIVERS[destination.transport].is_webhook,
+            body_is_payload=run is None and DRIVERS[destination.transport].is_webhook,
             endpoint_changed=event.endpoint_updated_at > attempt.at,
         )
 
-    return [rebuild(attempt) for attempt in attempts]
+    return [rebuild(attempt) for attempt in attempts], recomputed
 
 
 def _was_sent(attempt: AttemptView) -> bool:
@@ -64,10 +79,12 @@ def _was_sent(attempt: AttemptView) -> bool:
     return attempt.status_code is not None or attempt.outcome_class == OutcomeClass.SUCCESS
 
 
+def _mask(name: str, value: str) -> str:
+    return value if name.lower() in PUBLIC_HEADERS else MASK
+
+
 def _masked(destination: Destination) -> Destination:
-    headers = {
-        name.lower(): (name, value if name.lower() in PUBLIC_HEADERS else MASK) for name, value in destination.headers
-    }
+    headers = {name.lower(): (name, _mask(name, value)) for name, value in destination.headers}
     if destination.oauth2 is not None:
         headers["authorization"] = ("Authorization", f"Bearer {MASK}")
     return replace(destination, headers=tuple(headers.values()))

@@ -29,6 +29,7 @@ from relay.services.fields import (
 from relay.services.parsing import not_found, parse_delivery_id
 from relay.services.receipts.diagnosis import diagnose
 from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptDetail, ReceiptPage, ReceiptShown
+from relay.services.receipts.outputs import show_transformations
 from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
@@ -160,9 +161,9 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
         raise not_found("delivery")
     attempts = await ctx.deps.receipts.attempts(delivery)
     event = await ctx.deps.receipts.event_of(ctx.tenant, delivery)
-    return show_delivery(
-        ctx.tenant, delivery, event, attempts, await reconstruct_requests(ctx.deps, delivery, event, attempts)
-    )
+    requests, recomputed = await reconstruct_requests(ctx, delivery, event, attempts)
+    transformations = show_transformations(delivery, attempts, recomputed)
+    return show_delivery(ctx.tenant, delivery, event, attempts, requests, transformations)
 
 
 @command(Scope.INGEST)

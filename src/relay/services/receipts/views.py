@@ -16,6 +16,7 @@ from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
 from relay.services.receipts.models import (
     AttemptShown,
+    AttemptTransformation,
     AwaitedEventShown,
     DeliveryDetail,
     DeliveryListed,
@@ -76,6 +77,7 @@ def show_delivery(
     event: DeliveryEvent | None,
     attempts: Sequence[AttemptView],
     requests: Sequence[RequestShown | None],
+    transformations: Sequence[AttemptTransformation | None],
 ) -> DeliveryDetail:
     fields = _delivery_fields(view)
     for url in {attempt.display_url for attempt in attempts}:
@@ -87,7 +89,7 @@ def show_delivery(
         event_id=event and event.event_id,
         type=event and event.type,
         attempt_count=view.attempts,
-        attempts=list(map(_attempt, attempts, requests)),
+        attempts=list(map(_attempt, attempts, requests, transformations)),
     )
 
 
@@ -142,6 +144,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "consumer": view.consumer,
         "endpoint_state": "removed" if view.endpoint_removed else view.endpoint_state.value,
         "status": view.status.value,
+        "canceled": view.is_canceled,
         "generation": view.generation,
         "acked_at": timestamps.write_optional(view.acked_at),
         "next_attempt_at": timestamps.write_optional(next_attempt_at(view)),
@@ -219,7 +222,9 @@ def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
         yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, view.committed_at)
 
 
-def _attempt(view: AttemptView, request: RequestShown | None) -> AttemptShown:
+def _attempt(
+    view: AttemptView, request: RequestShown | None, transformation: AttemptTransformation | None
+) -> AttemptShown:
     # An attempt that an earlier version stored may still contain a token.
     url = view.display_url
     return AttemptShown(
@@ -239,5 +244,6 @@ def _attempt(view: AttemptView, request: RequestShown | None) -> AttemptShown:
         total_ms=view.total_ms,
         display_url=url and mask_tokens(url),
         request=request,
+        transformation=transformation,
         response_headers=response_headers.from_text(view.response_headers),
     )

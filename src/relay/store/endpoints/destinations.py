@@ -119,6 +119,7 @@ class Destinations:
             svix_id=config.svix_id,
             external_id=row["external_id"],
             transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,
+            had_script=row["transformation_revision"] > 0,
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
         )
 

@@ -25,7 +25,7 @@ language sql immutable as $$
         ('this transport', 66, e ->> 'transport' in ('pull', 'slack')),
         ('the ' || (e ->> 'other_transport') || ' transport', 109, e ->> 'other_transport' is not null),
         ('tls', 66, e ->> 'tls' is not null),
-        ('transformations', 111, e ->> 'transformation_enabled' is not null),
+        ('transformations', 112, e ->> 'transformation_enabled' is not null),
         ('when_disabled', 66, e ->> 'when_disabled' <> 'hold')
     ) as f (feature, schema, is_used)
     where f.is_used

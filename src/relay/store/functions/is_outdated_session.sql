@@ -3,5 +3,5 @@
 -- The number is the highest schema in that function, which a test verifies.
 create or replace function is_outdated_session() returns boolean language plpgsql stable as $$
 begin
-    return session_schema() < 111;
+    return session_schema() < 112;
 end $$;

@@ -43,6 +43,7 @@ declare
     failing uuid[];
     stale uuid[];
     counted_classes text[] := o_class;
+    unanswered integer;
     to_disable uuid[];
     disable_reasons text[];
     events jsonb := '[]';
@@ -55,6 +56,15 @@ begin
         o_answered[ordinal] := null;
         o_hold[ordinal] := null;
         counted_classes[ordinal] := null;
+    end loop;
+
+    -- Neither has a delivery whose script failed or canceled it, because nothing was sent.
+    foreach unanswered in array coalesce(array_positions(o_answered, null), '{}') loop
+        if (select (d.script_runs -> -1 ->> 'generation')::integer = o_generation[unanswered]
+                   and d.script_runs -> -1 ->> 'result' <> 'transformed'
+            from deliveries d where d.id = o_delivery[unanswered]) then
+            counted_classes[unanswered] := null;
+        end if;
     end loop;
 
     -- leased: deliveries that still have their claim's token, locked in id order.

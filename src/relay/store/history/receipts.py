@@ -19,9 +19,11 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
+from relay.store.queue.script_runs import parse_runs
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +70,13 @@ class DeliveryView:
     event_id: str | None = None
     event_type: str | None = None
     awaited: AwaitedEvent | None = None
+    script_runs: tuple[ScriptRun, ...] = ()
+
+    @property
+    def is_canceled(self) -> bool:
+        """Whether the endpoint's script completed the delivery without sending it."""
+        run = find_run(self.script_runs, generation=self.generation, attempt=self.attempts)
+        return self.status is DeliveryStatus.DELIVERED and run is not None and run.result is RunResult.CANCELED
 
 
 @dataclass(frozen=True, slots=True)
@@ -275,6 +284,7 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
         event_id=row.get("event_id"),
         event_type=row.get("event_type"),
         awaited=awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
+        script_runs=parse_runs(row["script_runs"]),
     )
 
 

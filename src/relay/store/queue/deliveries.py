@@ -21,6 +21,7 @@ from relay.store.queue.claims import ClaimStore
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.outcomes import RecordResult, record_outcomes
 from relay.store.queue.scans import ScanStore
+from relay.store.queue.script_runs import ScriptRuns
 from relay.store.replication.quorum import ReplicationStatus, read_replication_status
 
 _LEASE_EXPIRED = (
@@ -41,6 +42,7 @@ class Queue:
         self._records = records
         self._limits = limits
         self.claims = ClaimStore(claims, limits)
+        self.script_runs = ScriptRuns(records)
         self.scans = ScanStore(claims, limits)
 
     async def record(self, attempts: Sequence[AttemptRecord]) -> RecordResult:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from base64 import b64decode
+from collections.abc import Iterable
 from urllib.parse import quote, unquote, unquote_plus
 
 from relay.domain.egress.masking import url_credentials
@@ -38,6 +39,11 @@ def build_redactor(destination: Destination) -> Redactor:
         values += _basic_credentials(value)
     values = [each for each in values if len(each) >= _MIN_CREDENTIAL_LENGTH]
     values += _path_tokens(destination.url.partition("?")[0])
+    return redactor_for(values)
+
+
+def redactor_for(values: Iterable[str]) -> Redactor:
+    """Return a redactor for these values, in every form in which a receiver may echo them."""
     return Redactor(spelling for value in values for spelling in _spellings(value))
 
 

@@ -169,6 +169,8 @@ def _milestones(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
         if mark is Milestone.REDRIVEN:
             generation += 1
         text = f"re-drive #{generation}" if mark is Milestone.REDRIVEN else mark.value
+        if mark is Milestone.ACKED and delivery.get("canceled") and generation >= delivery["generation"]:
+            text = "canceled, not sent"
         yield generation, Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
 
 

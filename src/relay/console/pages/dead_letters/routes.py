@@ -34,6 +34,7 @@ REASONS: Mapping[str, str] = {
     DeadReason.PERMANENT_FAILURE: "the endpoint rejected the event or cannot carry it",
     DeadReason.REFUSED: "the egress policy blocks the endpoint's address",
     DeadReason.NO_ROUTE: "no endpoint was subscribed to the event type",
+    DeadReason.TRANSFORMATION_FAILED: "the endpoint's transformation failed",
     DeadReason.TOO_LARGE: "the payload is too large to send",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed before delivery",
     DeadReason.ENDPOINT_DISABLED: "the endpoint was disabled and skips its deliveries",

@@ -228,6 +228,7 @@ async def _test_result(visit: PageVisit, receipt_id: str, endpoint_id: str) -> d
         "here": test_result_url(visit, receipt_id),
         "receipt_id": receipt_id,
         "status": delivery.status,
+        "canceled": delivery.canceled,
         "attempts": delivery.attempts,
         "waiting_for": wait_reason(as_json(delivery)),
         "last_error": delivery.last_error,

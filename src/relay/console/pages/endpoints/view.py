@@ -36,6 +36,7 @@ _BLOCKED_STATES: Mapping[str, StatusBadge] = {
     "endpoint_concurrency": StatusBadge("active, at concurrency limit", "wait"),
 }
 _STATUSES: Mapping[str, StatusBadge] = {
+    "canceled": StatusBadge("canceled, not sent", "good"),
     "delivered": StatusBadge("delivered", "good"),
     "pending": StatusBadge("pending", "wait"),
     "in_flight": StatusBadge("in flight", "wait"),
@@ -205,7 +206,9 @@ def delivery_row(delivery: EndpointDelivery) -> DeliveryRow:
         event_id=delivery.event_id,
         receipt_id=delivery.receipt_id,
         href=receipt_url(delivery.receipt_id),
-        state=StatusBadge("discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
+        state=StatusBadge("discarded", "bad")
+        if delivery.discarded_at
+        else _STATUSES["canceled" if delivery.canceled else delivery.status],
         attempts=delivery.attempts,
         summary=f"waiting: {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
         at=at,

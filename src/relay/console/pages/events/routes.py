@@ -70,6 +70,8 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
 
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:
+    if 0 < receipt.delivery_count == sum(each.canceled for each in receipt.deliveries):
+        return StatusBadge("canceled, not sent", "good")
     dead = sum(each.status == "dead" and each.discarded_at is None for each in receipt.deliveries)
     waiting_for = {wait_reason(as_json(each)) for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
     return _status(receipt.outcome, receipt.reason, dead, waiting_for)

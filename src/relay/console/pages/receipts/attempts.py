@@ -9,7 +9,7 @@ from datetime import datetime
 from relay.console.pages.events.routes import StatusBadge
 from relay.console.pages.receipts.loader import ReceiptSnapshot, Selection
 from relay.domain.delivery.curl import curl_command
-from relay.services.receipts.models import AttemptShown, DeliveryShown, RequestShown
+from relay.services.receipts.models import AttemptShown, AttemptTransformation, DeliveryShown, RequestShown
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
 from relay.ui.timeline.diagram import PHASES
@@ -54,6 +54,7 @@ class AttemptRow:
     snippet: str | None
     display_url: str | None
     request: RequestShown | None
+    transformation: AttemptTransformation | None
     request_headers: str
     response_headers: str
 
@@ -93,6 +94,8 @@ def failed_response(drawn: Sequence[DeliveryShown], snapshot: ReceiptSnapshot) -
 
 
 def delivery_state(delivery: DeliveryShown) -> StatusBadge:
+    if delivery.canceled:
+        return StatusBadge("canceled, not sent", "good")
     if delivery.status == "delivered":
         return StatusBadge("acked", "good")
     if delivery.status == "dead":
@@ -127,8 +130,8 @@ def attempt_lists(
 
 
 def _curl(attempts: Sequence[AttemptShown], snapshot: ReceiptSnapshot) -> str | None:
-    """Return a command that repeats the latest request, unless it was not a webhook."""
-    request = next((each.request for each in reversed(attempts) if each.request), None)
+    """Return a command that repeats the latest request, unless its body was not the event's payload."""
+    request = next((each.request for each in reversed(attempts) if each.request or each.transformation), None)
     if request is None or not request.body_is_payload:
         return None
     body = f"{snapshot.receipt.receipt_id}.txt" if snapshot.body is None else snapshot.body
@@ -168,6 +171,7 @@ def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> At
         snippet=None if attempt.snippet is None else escape_controls(attempt.snippet),
         display_url=attempt.display_url,
         request=attempt.request,
+        transformation=attempt.transformation,
         request_headers=_header_lines(attempt.request.headers if attempt.request else {}),
         response_headers=_header_lines(attempt.response_headers),
     )

@@ -41,6 +41,7 @@ _SKIPPED = StatusBadge("skipped an endpoint", "warn")
 _TONES = {
     DiagnosisCode.DELIVERED: "succeeded",
     DiagnosisCode.NO_SUBSCRIBERS: "",
+    DiagnosisCode.CANCELED: "",
     DiagnosisCode.QUEUED: "",
     DiagnosisCode.SENDING: "",
     DiagnosisCode.AWAITING_CONSUMER: "",
@@ -212,6 +213,8 @@ def can_resend(receipt: ReceiptShown, delivery: DeliveryShown) -> bool:
 def status_text(delivery: DeliveryShown, acked: str | None) -> str:
     """Return a short status. `acked` is the formatted time from the request to the acknowledgment."""
     match delivery.status, wait_reason(as_json(delivery)):
+        case "delivered", _ if delivery.canceled:
+            return "canceled, not sent"
         case "delivered", _:
             return "acked" if acked is None else f"acked {acked}"
         case "dead", _:
@@ -245,7 +248,7 @@ def _consumer(receipt: ReceiptShown, delivery: DeliveryShown, acked: str | None,
         state=delivery_state(delivery),
         attempts=delivery.attempts,
         redrives=delivery.generation,
-        acked=acked if is_done and acked is not None else "",
+        acked=acked if is_done and not delivery.canceled and acked is not None else "",
         acked_at=delivery.acked_at,
         next_attempt_at=delivery.next_attempt_at,
         waits=dead or _describe_wait(waits),

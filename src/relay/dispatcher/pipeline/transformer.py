@@ -1,0 +1,178 @@
+"""Run endpoints' scripts on claimed deliveries, before the executor signs and sends them.
+
+A delivery keeps its slots while it waits here, and leaves before its lease gets too short for the request. Its script
+run is stored before anything is sent, which pins the script even if this process dies. After an error, the delivery is
+requeued or dead-lettered. It is never sent untransformed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import OrderedDict
+from collections.abc import Callable, Coroutine, Sequence
+from dataclasses import replace
+from functools import partial
+from uuid import UUID
+
+from relay.dispatcher.pipeline.executor import Executor
+from relay.dispatcher.pipeline.in_flight import InFlightDelivery
+from relay.domain.delivery.internal_failure import describe_exception
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import HandBackReason
+from relay.domain.delivery.request import SendResult
+from relay.domain.endpoints.config import Destination
+from relay.domain.runtime import Runtime
+from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
+from relay.domain.transformations.script import Script, ScriptFailure, ScriptOutcome, Transformed
+from relay.sandbox.scripts import ScriptPool
+from relay.sandbox.workers import WorkerUnavailable
+from relay.store.db.errors import StoreUnavailable
+from relay.store.encryption.vault import DecryptionFailed
+from relay.store.endpoints.destinations import Destinations
+from relay.store.queue.script_runs import ScriptRuns
+from relay.transports.http.redaction import redactor_for
+from relay.transports.transformed import TransformedDestination, script_input
+
+REQUEUE_DELAY_SECONDS = 1.0
+MAX_CACHED_SCRIPTS = 1000
+
+MAX_ERROR_LENGTH = 450
+"""The length at which a script's error message is cut, so that its line number still fits in `last_error`."""
+
+
+class Transformer:
+    """Transforms one process's deliveries in the background. It calls `on_settled` when it may have freed a slot."""
+
+    def __init__(
+        self,
+        *,
+        executor: Executor,
+        runs: ScriptRuns,
+        destinations: Destinations,
+        max_payload_bytes: int,
+        runtime: Runtime,
+        on_settled: Callable[[], None],
+    ) -> None:
+        self._executor = executor
+        self._runs = runs
+        self._destinations = destinations
+        self._max_payload_bytes = max_payload_bytes
+        self._runtime = runtime
+        self._on_settled = on_settled
+        self._pool = ScriptPool()
+        self._scripts: OrderedDict[tuple[UUID, int], tuple[Destination, Script]] = OrderedDict()
+        self._loading = asyncio.Lock()
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._waiting: set[InFlightDelivery] = set()
+
+    def submit(self, deliveries: Sequence[InFlightDelivery]) -> None:
+        """Take over admitted deliveries whose endpoint has or had a script."""
+        self._waiting.update(deliveries)
+        self._start(self._read_pins(deliveries))
+
+    async def close(self) -> None:
+        """Release the deliveries that are still waiting, and stop the workers."""
+        for task in self._tasks:
+            task.cancel()
+        if self._tasks:
+            await asyncio.wait(self._tasks)
+        for delivery in self._waiting:
+            self._executor.release(delivery, HandBackReason.DRAINING)
+        await self._pool.close()
+
+    def _start(self, work: Coroutine[None, None, None]) -> None:
+        task = asyncio.create_task(work)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+
+    async def _read_pins(self, deliveries: Sequence[InFlightDelivery]) -> None:
+        try:
+            async with asyncio.timeout(max(map(self._spare_seconds, deliveries))):
+                runs = await self._runs.read([each.claimed.id for each in deliveries])
+        except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
+            for delivery in deliveries:
+                self._requeue(delivery, error)
+            self._waiting.difference_update(deliveries)
+            self._on_settled()
+            return
+        for delivery in deliveries:
+            claimed = delivery.claimed
+            pinned = find_run(runs.get(claimed.id, ()), generation=claimed.generation, attempt=claimed.attempt)
+            self._start(self._process(delivery, pinned))
+
+    async def _process(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
+        try:
+            if not self._executor.reject_unsendable(delivery, self._runtime.monotonic()):
+                async with asyncio.timeout(self._spare_seconds(delivery)):
+                    await self._transform(delivery, pinned)
+        except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
+            self._requeue(delivery, error)
+        self._waiting.discard(delivery)
+        if delivery.is_finished:
+            self._on_settled()
+
+    async def _transform(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
+        claimed, destination = delivery.claimed, delivery.endpoint.scripted
+        assert destination is not None, "only endpoints with a script are submitted"
+        revision = destination.transformation_revision if pinned is None else pinned.revision
+        if revision is None:
+            self._executor.send([delivery])
+            return
+        script = await self._script(destination, revision)
+        if script is None:
+            detail = f"revision {revision} of the script is no longer stored"
+            self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, detail)
+            return
+        given = script_input(destination, claimed)
+        result = await self._pool.run(destination.tenant, script, given, max_body_bytes=self._max_payload_bytes)
+        outcome = result.outcome
+        run = describe_run(outcome, generation=claimed.generation, attempt=claimed.attempt, revision=revision)
+        if isinstance(outcome, Transformed) and not self._executor.in_flight.replace_payload(delivery, outcome.body):
+            self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)
+        elif run.repeats(pinned) or await self._runs.add(delivery.lease, run):
+            self._apply(delivery, script, outcome)
+        else:
+            self._executor.release(delivery, HandBackReason.LEASE)
+
+    async def _script(self, destination: Destination, revision: int) -> Script | None:
+        """Return a revision. It is reloaded along with its endpoint, because a failover can reuse its number."""
+        key = destination.endpoint_id, revision
+        async with self._loading:
+            loaded_for, script = self._scripts.pop(key, (None, None))
+            if loaded_for is not destination:
+                script = await self._destinations.script(*key)
+            if script is not None:
+                self._scripts[key] = destination, script
+            if len(self._scripts) > MAX_CACHED_SCRIPTS:
+                self._scripts.popitem(last=False)
+        return script
+
+    def _apply(self, delivery: InFlightDelivery, script: Script, outcome: ScriptOutcome) -> None:
+        prepared = delivery.endpoint.prepared
+        if isinstance(outcome, Transformed):
+            delivery.endpoint = replace(delivery.endpoint, prepared=TransformedDestination(prepared, script, outcome))
+            self._executor.send([delivery])
+        elif isinstance(outcome, ScriptFailure):
+            # The message may quote a variable or a token in the URL, which its readers may not be allowed to see.
+            error = prepared.read(redactor_for(script.variables.values()).redact(SendResult(detail=outcome.message)))
+            failure = replace(outcome, message=error.detail[:MAX_ERROR_LENGTH])
+            self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, failure.description)
+        else:
+            self._executor.cancel(delivery)
+
+    def _spare_seconds(self, delivery: InFlightDelivery) -> float:
+        """Return how long the delivery can wait and still complete a request within its lease."""
+        return delivery.lease_ends_at - delivery.endpoint.prepared.timeout_seconds - self._runtime.monotonic()
+
+    def _requeue(self, delivery: InFlightDelivery, error: Exception) -> None:
+        if isinstance(error, TimeoutError):
+            self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
+            return
+        self._executor.in_flight.finish(delivery)
+        fail = partial(self._executor.failures.add, delivery.claimed, delivery.endpoint)
+        if isinstance(error, WorkerUnavailable | StoreUnavailable):
+            fail(f"the transformation could not run: {error}", keep_waiting=True)
+        elif isinstance(error, DecryptionFailed):
+            fail(str(error))
+        else:
+            fail(describe_exception(error, "running the transformation"), error)

@@ -1,0 +1,47 @@
+"""The record of a delivery's script runs, which pins its script and describes its attempts.
+
+A dispatcher stores a run before it sends the output. The run also describes the later attempts of its generation,
+unless one of them has another result, as it may after the endpoint's URL changes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from hashlib import sha256
+
+from relay.domain.transformations.script import Canceled, ScriptOutcome, Transformed
+
+
+class RunResult(StrEnum):
+    """The result of a transformation. Nothing is sent unless it is `transformed`."""
+
+    TRANSFORMED = "transformed"
+    CANCELED = "canceled"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True, slots=True)
+class ScriptRun:
+    """A script's result for an attempt. `sha256` is the hash of the output's body, until the event is erased."""
+
+    generation: int
+    attempt: int
+    revision: int
+    result: RunResult
+    sha256: str | None = None
+
+    def repeats(self, earlier: ScriptRun | None) -> bool:
+        return earlier is not None and (earlier.result, earlier.sha256) == (self.result, self.sha256)
+
+
+def describe_run(outcome: ScriptOutcome, *, generation: int, attempt: int, revision: int) -> ScriptRun:
+    if isinstance(outcome, Transformed):
+        return ScriptRun(generation, attempt, revision, RunResult.TRANSFORMED, sha256(outcome.body).hexdigest())
+    return ScriptRun(generation, attempt, revision, RunResult.CANCELED if outcome == Canceled() else RunResult.FAILED)
+
+
+def find_run(runs: Sequence[ScriptRun], *, generation: int, attempt: int) -> ScriptRun | None:
+    """Return the run that applies to an attempt. `runs` is oldest first."""
+    return next((run for run in reversed(runs) if run.generation == generation and run.attempt <= attempt), None)

@@ -1,0 +1,101 @@
+"""Recompute the outputs of a delivery's transformations, and check them against the stored hashes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import Destination
+from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
+from relay.domain.transformations.script import Script, Transformed
+from relay.sandbox.workers import WorkerUnavailable
+from relay.services.context import Context
+from relay.services.receipts.models import AttemptTransformation
+from relay.store.encryption.vault import DecryptionFailed
+from relay.store.history.receipts import AttemptView, DeliveryView
+from relay.transports.transformed import script_input
+
+MAX_RECOMPUTED = 3
+"""How many of a delivery's latest outputs one request recomputes."""
+
+
+class Recomputed(NamedTuple):
+    """A repeated script run. `output` is set if it is verified and the caller may read it."""
+
+    script: Script
+    is_verified: bool
+    output: Transformed | None
+
+
+def run_of(delivery: DeliveryView, attempt: AttemptView) -> ScriptRun | None:
+    if attempt.outcome_class == OutcomeClass.DEFERRED:
+        return None
+    return find_run(delivery.script_runs, generation=attempt.generation, attempt=attempt.attempt)
+
+
+async def recompute(
+    ctx: Context, delivery: DeliveryView, destination: Destination, claimed: ClaimedDelivery
+) -> dict[ScriptRun, Recomputed]:
+    """Repeat the latest runs that had an output. Omit those whose script or worker is unavailable."""
+    runs = [run for run in delivery.script_runs if run.sha256][-MAX_RECOMPUTED:]
+    payload = await ctx.deps.receipts.payload(ctx.tenant, delivery.receipt_id) if runs else None
+    if payload is None or payload.is_erased:
+        return {}
+    given = script_input(destination, claimed._replace(payload=payload.body))
+    limit = ctx.deps.limits.max_payload_bytes
+    recomputed: dict[ScriptRun, Recomputed] = {}
+    for run in reversed(runs):
+        try:
+            script = await ctx.deps.destinations.script(delivery.endpoint_id, run.revision)
+            if script is None:
+                continue
+            result = await ctx.deps.scripts.run(ctx.tenant, script, given, max_body_bytes=limit)
+        except (WorkerUnavailable, DecryptionFailed):
+            break  # The attempts are still worth showing, with `verified` set to null.
+        outcome = result.outcome
+        is_verified = run == describe_run(
+            outcome, generation=run.generation, attempt=run.attempt, revision=run.revision
+        )
+        is_shown = is_verified and await _may_read(ctx, delivery, run)
+        output = outcome if is_shown and isinstance(outcome, Transformed) else None
+        recomputed[run] = Recomputed(script, is_verified, output)
+    return recomputed
+
+
+async def _may_read(ctx: Context, delivery: DeliveryView, run: ScriptRun) -> bool:
+    """Return whether the caller can read the run's variables. A customer can only for its own current script."""
+    if Scope.ADMIN not in ctx.caller.scopes:
+        return False
+    if ctx.customer_access is None:
+        return True
+    endpoint = await ctx.endpoints.get(ctx.tenant, delivery.endpoint_id)
+    if endpoint is None or (current := endpoint.config.transformation) is None:
+        return False
+    return current.revision == run.revision and not portal.hides_script(ctx.customer_access, endpoint.config)
+
+
+def show_transformations(
+    delivery: DeliveryView, attempts: Sequence[AttemptView], recomputed: Mapping[ScriptRun, Recomputed]
+) -> list[AttemptTransformation | None]:
+    """Describe each attempt's run. An output appears only once, because it can be large."""
+    runs = [run_of(delivery, attempt) for attempt in attempts]
+    latest = {run: index for index, run in enumerate(runs)}
+    return [
+        _show(run, recomputed.get(run), with_output=latest[run] == index) if run else None
+        for index, run in enumerate(runs)
+    ]
+
+
+def _show(run: ScriptRun, recomputed: Recomputed | None, *, with_output: bool) -> AttemptTransformation:
+    output = recomputed.output if recomputed and with_output else None
+    return AttemptTransformation(
+        revision=run.revision,
+        result=run.result,
+        output_sha256=run.sha256,
+        verified=recomputed.is_verified if recomputed else None,
+        output=output.body.decode(errors="replace") if output else None,
+    )

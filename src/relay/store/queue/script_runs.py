@@ -1,0 +1,63 @@
+"""Read and store the script runs of deliveries."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+from uuid import UUID
+
+import msgspec
+
+from relay.domain.transformations.runs import ScriptRun
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+_DECODER = msgspec.json.Decoder(tuple[ScriptRun, ...])
+
+
+def parse_runs(stored: str | None) -> tuple[ScriptRun, ...]:
+    return () if stored is None else _DECODER.decode(stored)
+
+
+@dataclass(eq=False, slots=True)
+class _Write:
+    lease: tuple[UUID, UUID]
+    run: ScriptRun
+    is_stored: bool = False
+
+
+class ScriptRuns:
+    """A dispatcher's access to script runs. It uses one connection at a time, so that outcomes never wait for it."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+        self._lock = asyncio.Lock()
+        self._unwritten: set[_Write] = set()
+
+    async def read(self, deliveries: Sequence[UUID]) -> dict[UUID, tuple[ScriptRun, ...]]:
+        async with self._lock, self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("read_script_runs"), deliveries)
+        return {delivery: parse_runs(runs) for delivery, runs in rows}
+
+    async def add(self, lease: tuple[UUID, UUID], run: ScriptRun) -> bool:
+        """Store a run durably, or return False if the lease was lost. Concurrent calls share a commit."""
+        write = _Write(lease, run)
+        self._unwritten.add(write)
+        try:
+            async with self._lock:
+                if write in self._unwritten:
+                    await self._write(list(self._unwritten))
+        finally:
+            self._unwritten.discard(write)
+        return write.is_stored
+
+    async def _write(self, batch: list[_Write]) -> None:
+        deliveries, tokens = zip(*[each.lease for each in batch], strict=True)
+        runs = [msgspec.json.encode(each.run).decode() for each in batch]
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("add_script_runs"), deliveries, tokens, runs)
+        held = set(map(tuple, rows))
+        for each in batch:
+            each.is_stored = each.lease in held
+        self._unwritten.difference_update(batch)

@@ -1,0 +1,72 @@
+"""Apply a script's output to a delivery, so that its transport builds and signs the request as usual."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+
+from relay.domain.delivery.headers import PUBLIC_HEADERS, SIGNATURE_HEADERS
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import RequestOptions, SendResult
+from relay.domain.endpoints.config import Destination, HttpMethod
+from relay.domain.transformations.script import Script, ScriptInput, Transformed
+from relay.transports.http.redaction import redactor_for
+from relay.transports.http.request import HttpDestination
+from relay.transports.interface import Outgoing, PreparedDestination
+from relay.transports.registry import DRIVERS
+
+
+def script_input(destination: Destination, claimed: ClaimedDelivery) -> ScriptInput:
+    """Return a script's input, which is the same for every attempt while the endpoint's URL and method are."""
+    return ScriptInput(
+        payload=claimed.payload,
+        event_type=claimed.type,
+        url=destination.url,
+        now=claimed.received_at,
+        seed=str(claimed.id),
+        method=destination.method,
+        signature_headers=SIGNATURE_HEADERS[destination.signature],
+        is_http=DRIVERS[destination.transport].is_webhook,
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class TransformedDestination:
+    """An endpoint that sends one script output in place of the event's payload."""
+
+    original: PreparedDestination
+    script: Script
+    output: Transformed = field(repr=False)
+
+    @property
+    def display_url(self) -> str:
+        """The endpoint's own URL. The script's URL may quote the payload, so it is never stored or logged."""
+        return self.original.display_url
+
+    @property
+    def timeout_seconds(self) -> float:
+        return self.original.timeout_seconds
+
+    def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> Outgoing:
+        digest = sha256(self.output.body).digest()
+        content_type = claimed.content_type if digest == claimed.payload_sha256 else "application/json"
+        claimed = claimed._replace(payload=self.output.body, payload_sha256=digest, content_type=content_type)
+        target = _override(self.original, self.output) if isinstance(self.original, HttpDestination) else self.original
+        return target.request(claimed, timestamp=timestamp, entropy=entropy)
+
+    def read(self, result: SendResult) -> SendResult:
+        headers = [value for name, value in self.output.headers.items() if name.lower() not in PUBLIC_HEADERS]
+        return redactor_for([*self.script.variables.values(), *headers]).redact(self.original.read(result))
+
+
+def _override(prepared: HttpDestination, output: Transformed) -> HttpDestination:
+    headers = {name.lower(): (name, value) for name, value in (*prepared.static_headers, *output.headers.items())}
+    content_type = headers.pop("content-type", None)
+    options = replace(prepared.options or RequestOptions(), method=HttpMethod(output.method))
+    return replace(
+        prepared,
+        url=output.url,
+        static_headers=tuple(headers.values()),
+        content_type=prepared.content_type if content_type is None else content_type[1],
+        options=None if options == RequestOptions() else options,
+    )

@@ -1,0 +1,221 @@
+"""Real dispatchers send only a script's output, and the same bytes on every retry."""
+
+import json
+import signal
+from base64 import b64encode
+from hashlib import sha256
+from uuid import uuid4
+
+import pytest
+
+from tests.support.installation import add_endpoint, api, eventually, kill, post
+from tests.support.vendors import STANDARD_PYPI, STRIPE_PYPI
+
+DEADLINE = 60.0
+PRIVATE = "private-4f9a1c"
+BODY = b'{"id": 9007199254740993, "private": "%s"}' % PRIVATE.encode()
+VOLATILE = "w.payload = {id: w.payload.id, at: Date.now(), draw: Math.random()}"
+HOURLY = {"max_attempts": 5, "base_seconds": 3600, "max_seconds": 3600, "window_seconds": 86400}
+
+
+def script(statements, **variables):
+    return {"code": f"function handler(w) {{\n{statements};\nreturn w }}", "variables": variables, "enabled": True}
+
+
+class Endpoint:
+    """An endpoint with its own event type."""
+
+    def __init__(self, gateway, url, transformation, **fields):
+        self.gateway, self.type = gateway, f"shape.t{uuid4().hex}"
+        self.shown = add_endpoint(gateway, url, event_types=[self.type], transformation=transformation, **fields)
+        self.path = f"endpoints/{self.shown['id']}"
+
+    def call(self, method, path, body=None):
+        with api(self.gateway) as client:
+            response = client.request(method, f"/v1/{path}", json=body)
+        assert response.is_success, response.text
+        return response.content and response.json()
+
+    def edit(self, transformation):
+        self.call("PATCH", self.path, {"transformation": transformation})
+
+    def post(self, body=BODY, **headers):
+        return post(self.gateway, body, relay_event_type=self.type, **headers).json()["deliveries"][0]["id"]
+
+    async def until(self, delivery, status, attempts=1):
+        async def check():
+            found = self.call("GET", f"deliveries/{delivery}")
+            found["attempts"] = [each for each in found["attempts"] if each["outcome_class"] != "deferred"]
+            return (found["status"], len(found["attempts"])) == (status, attempts) and found
+
+        return await eventually(check, DEADLINE, f"the delivery is {status} after {attempts} attempts")
+
+
+async def test_retries_are_identical_across_edits_dispatchers_and_a_crash(installation, vendors, receiver):
+    gateway, first = installation.gateway(), installation.dispatcher()
+    cases = []
+    for library in (STANDARD_PYPI, STRIPE_PYPI):
+        hook = vendors.hook(library, "transformed")
+        endpoint = Endpoint(gateway, hook.url, script(VOLATILE), signature=library.profile, retry=HOURLY)
+        hook.trust(endpoint.shown["secret"], busy=2)
+        delivery = endpoint.post()
+        await endpoint.until(delivery, "pending")
+        cases.append((endpoint, hook, delivery))
+    interrupted = Endpoint(gateway, receiver.url("/hang"), script(VOLATILE))
+    interrupted.post()
+    await receiver.wait_for_async(1, DEADLINE)
+    kill(first.worker(), signal.SIGKILL)
+    first.kill()
+    interrupted.call("PATCH", interrupted.path, {"url": receiver.url(), "transformation": script("w.payload = []")})
+    await installation.fetch("update deliveries set lease_until = now() where status = 'in_flight'")
+    installation.dispatcher()
+
+    for endpoint, hook, delivery in cases:
+        for attempt, status, edited in ((2, "pending", script("w.payload = []")), (3, "delivered", None)):
+            endpoint.edit(edited)
+            await installation.fetch("update deliveries set due_at = now() where id = $1", delivery)
+            shown = await endpoint.until(delivery, status, attempt)
+        runs = [each["transformation"] for each in shown["attempts"]]
+        digest = sha256(runs[-1]["output"].encode()).hexdigest()
+        assert json.loads(runs[-1]["output"])["id"] == 9007199254740993
+        assert [(each.status, each.sha256) for each in hook.seen()] == [(503, digest), (503, digest), (204, digest)]
+        assert {(each["revision"], each["output_sha256"], each["verified"]) for each in runs} == {(1, digest, True)}
+    before, after = await receiver.wait_for_async(2, DEADLINE)
+    assert before.body == after.body != BODY
+
+
+async def test_script_shapes_the_request(running, receiver):
+    code = "w.method = 'PUT'; w.url += '?id=' + w.payload.id; w.headers = {'x-key': w.env.KEY}; w.payload = [1]"
+    endpoint = Endpoint(running.gateway, receiver.url(), script(code, KEY="from-script"), headers={"X-Key": "replaced"})
+    (attempt,) = (await endpoint.until(endpoint.post(), "delivered"))["attempts"]
+    (arrival,) = receiver.received()
+    assert (arrival.method, arrival.query, arrival.body) == ("PUT", "id=9007199254740993", b"[1]")
+    assert b"from-script" in arrival.header_lines
+    assert b"replaced" not in arrival.header_lines
+    request = attempt["request"]
+    assert request["headers"]["Content-Digest"] == f"sha-256=:{b64encode(sha256(b'[1]').digest()).decode()}:"
+    assert request["headers"]["Content-Digest"].encode() in arrival.header_lines
+    assert (request["method"], request["headers"]["x-key"], request["body_is_payload"]) == ("PUT", "***", False)
+
+
+async def test_output_that_cannot_be_reproduced_is_not_shown(running, receiver):
+    endpoint = Endpoint(running.gateway, receiver.url(), script("w.payload = [w.url]"))
+    delivery = endpoint.call("POST", f"{endpoint.path}/test")["deliveries"][0]["id"]
+    await endpoint.until(delivery, "delivered")
+    assert json.loads(receiver.bodies()[0]) == [receiver.url()]
+    endpoint.call("PATCH", endpoint.path, {"url": receiver.url("/ok?moved")})
+    (attempt,) = (await endpoint.until(delivery, "delivered"))["attempts"]
+    run = attempt["transformation"]
+    assert (run["verified"], run["output"], attempt["request"]) == (False, None, None)
+
+
+@pytest.mark.parametrize(
+    "statements",
+    [
+        "for (;;) {}",
+        "new ArrayBuffer(1e9)",
+        "(function f() { f() })()",
+        "/(a+)+$/.test('a'.repeat(60) + 'b')",
+        "w.payload = ['x'.repeat(2e7)]",
+    ],
+)
+async def test_runaway_script_makes_a_dead_letter(running, receiver, statements):
+    endpoint = Endpoint(running.gateway, receiver.url(), script(statements))
+    assert (await endpoint.until(endpoint.post(), "dead"))["reason"] == "transformation_failed"
+    assert not receiver.received()
+
+
+async def test_failures_spare_the_endpoint_and_a_redrive_uses_the_current_script(running, receiver):
+    endpoint = Endpoint(running.gateway, receiver.url(), script("throw new Error('no ' + w.env.KEY)", KEY=PRIVATE))
+    for delivery in [endpoint.post() for _ in range(12)]:
+        dead = await endpoint.until(delivery, "dead")
+    assert dead["last_error"].endswith("no *** (line 2)")
+    assert endpoint.call("GET", f"receipts/{dead['receipt_id']}")["diagnosis"]["code"] == "transformation_failed"
+    healthy = "select is_healthy(s) and failing_since is null from endpoint_state s where endpoint_id = $1"
+    assert await running.installation.value(healthy, endpoint.shown["id"].partition("_")[2])
+    for attempt, current in ((2, script("w.payload = [2]")), (3, None)):
+        endpoint.edit(current)
+        endpoint.call("POST", f"deliveries/{delivery}/redrive")
+        await endpoint.until(delivery, "delivered", attempt)
+    assert receiver.bodies() == [b"[2]", BODY]
+
+
+async def test_cancel_completes_the_delivery_and_releases_its_key(running, receiver):
+    cancel = script("w.cancel = 'private' in w.payload")
+    endpoint = Endpoint(running.gateway, receiver.url(), cancel, ordering="endpoint", ack="explicit")
+    canceled, following = endpoint.post(), endpoint.post(b"{}")
+    assert not (await endpoint.until(following, "in_flight"))["canceled"]
+    shown = await endpoint.until(canceled, "delivered")
+    receipt = endpoint.call("GET", f"receipts/{shown['receipt_id']}")
+    assert (receipt["state"], receipt["diagnosis"]["code"], shown["canceled"]) == ("closed", "canceled", True)
+    assert (shown["attempts"][0]["request"], receiver.bodies()) == (None, [b"{}"])
+
+
+async def stored_text(installation):
+    tables = "select format('select t::text from %I t', tablename) from pg_tables where schemaname = 'public'"
+    rows = await installation.fetch(" union all ".join(row[0] for row in await installation.fetch(tables)))
+    return "\n".join(row[0] for row in rows)
+
+
+@pytest.mark.parametrize("removal", ["erasure", pytest.param("expiry", marks=pytest.mark.slow)])
+async def test_removed_payload_leaves_no_trace(installation, receiver, removal):
+    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+    endpoint = Endpoint(gateway, receiver.url(), script("throw new Error(w.payload.private)"))
+    delivery = endpoint.post()
+    assert PRIVATE in (await endpoint.until(delivery, "dead"))["last_error"]
+    endpoint.edit(script("const p = w.payload.private; console.log(p); w.url += '?' + p; w.payload = [p]"))
+    endpoint.call("POST", f"deliveries/{delivery}/redrive")
+    receipt = f"receipts/{(await endpoint.until(delivery, 'delivered', 2))['receipt_id']}"
+    traces = [PRIVATE, PRIVATE.encode().hex(), receiver.received()[0].sha256]
+    before = await stored_text(installation)
+    assert all(each in before for each in traces)
+
+    if removal == "erasure":
+        endpoint.call("DELETE", f"{receipt}/payload")
+    else:
+        await installation.fetch("update tenants set payload_retention_seconds = 1")
+    await eventually(lambda: installation.value("select max(erased_at) from journal"), DEADLINE, "the payload is gone")
+
+    shown = json.dumps(endpoint.call("GET", f"deliveries/{delivery}"))
+    after = await stored_text(installation) + gateway.log.read_text() + dispatcher.log.read_text() + shown
+    assert [each for each in traces if each in after] == []
+
+
+async def test_undecryptable_variables_send_nothing(installation, receiver):
+    endpoint = Endpoint(installation.gateway(), receiver.url(), script("w.payload = []", KEY=PRIVATE))
+    swap = "update secrets set ciphertext = $1 where id = (select secret_id from transformations)"
+    intact = await installation.value("select ciphertext from secrets join transformations on id = secret_id")
+    await installation.fetch(swap, intact[:-4])
+    delivery = endpoint.post()
+    installation.dispatcher()
+    await eventually(lambda: installation.value("select internal_failures from deliveries"), DEADLINE, "a try fails")
+    await installation.fetch(swap, intact)
+    await endpoint.until(delivery, "delivered")
+    assert receiver.bodies() == [b"[]"]
+
+
+async def test_customer_cannot_read_the_output_of_its_organizations_script(installation, receiver):
+    gateway, _ = installation.gateway(), installation.dispatcher()
+    with api(gateway) as client:
+
+        def call(method, path, body=None):
+            return client.request(method, f"/v1/{path}", json=body).raise_for_status().json()
+
+        def use_new_key(*scopes):
+            client.headers["Authorization"] = (
+                f"Bearer {call('POST', 'keys', {'name': 'k', 'scopes': scopes})['secret']}"
+            )
+
+        use_new_key("operator", "admin")
+        call("PATCH", "tenants/acct_default", {"kind": "organization"})
+        call("PUT", "tenants/ada", {})
+        client.headers["Relay-Tenant"] = "ada"
+        call("POST", "endpoints", {"url": receiver.url(), "transformation": script("w.payload = w.env", KEY=PRIVATE)})
+        path = f"deliveries/{call('POST', 'events', {'type': 'invoice.paid'})['deliveries'][0]['id']}"
+        await installation.wait_until_delivered(1, DEADLINE)
+        assert PRIVATE in str(call("GET", path))
+        use_new_key("admin")
+        del client.headers["Relay-Tenant"]
+        shown = call("GET", path)
+    assert shown["attempts"][-1]["transformation"]["verified"]
+    assert PRIVATE not in str(shown)
