@@ -137,3 +137,15 @@ async def test_current_and_previous_ed25519_keys_are_gated(harness, database_dsn
     async with session(database_dsn, application_name="relay dispatcher claims"):
         with pytest.raises(OlderProcessRunning, match="Ed25519"):
             await harness.sql(f"update endpoints set {change}")  # noqa: S608 - constants
+
+
+async def test_pinned_script_is_gated_after_its_removal_until_a_redrive(harness, database_dsn):
+    await harness.enqueue(1, *await harness.add_endpoints(1))
+    await harness.sql("""update deliveries set script_runs = '[{"generation": 0}]'""")
+    claim = """update deliveries set status = 'in_flight', attempts = 1, lease_token = gen_random_uuid(),
+               lease_until = now(), claimed_at = now()"""
+    async with session(database_dsn, **{SCHEMA_SETTING: "111"}) as older:
+        with pytest.raises(asyncpg.ObjectNotInPrerequisiteStateError, match="transformations"):
+            await older.execute(claim)
+        await harness.sql("update deliveries set generation = 1")
+        assert await older.execute(claim) == "UPDATE 1"
