@@ -112,6 +112,25 @@ async def test_event_is_delivered_to_telegram_and_discord(harness: ChatHarness) 
     assert [each["text"] for each in harness.messages("/discord/4711")] == [f"alert.raised\n```json\n{formatted}\n```"]
 
 
+@pytest.mark.parametrize(
+    ("url", "token", "chat"),
+    [
+        ("telegram://-1077", f"110201543:{BOT_SECRET}", "/telegram/-1077"),
+        ("discord://4777", WEBHOOK_TOKEN, "/discord/4777"),
+        ("slack://T1/B77", WEBHOOK_TOKEN, "/slack/B77"),
+    ],
+)
+async def test_chat_gets_only_the_scripts_output(harness, url, token, chat):
+    name = f"shaped_{url.partition(':')[0]}"
+    endpoint = harness.create(url, token, name, name)
+    script = {"code": "function handler(w) { delete w.payload.email; return w }"}
+    harness.call("PATCH", f"/v1/endpoints/{endpoint['id']}", {"transformation": script})
+    await harness.receipt(harness.send(name, {"email": "private", "plan": "gold"})["receipt_id"], "delivered")
+    (message,) = harness.messages(chat)
+    assert "gold" in message["text"]
+    assert "private" not in str(message)
+
+
 async def test_event_is_delivered_to_slack(harness):
     endpoint = harness.add("slack://T1/B2", WEBHOOK_TOKEN, "--name", "deploys", "--type", "deploy.*")
     assert (endpoint["transport"], endpoint["rate_per_second"]) == ("slack", 1)

@@ -8,7 +8,7 @@ from uuid import uuid4
 
 import pytest
 
-from tests.support.installation import add_endpoint, api, eventually, kill, post
+from tests.support.installation import add_endpoint, api, children, eventually, kill, post
 from tests.support.vendors import STANDARD_PYPI, STRIPE_PYPI
 
 DEADLINE = 60.0
@@ -149,6 +149,22 @@ async def test_cancel_completes_the_delivery_and_releases_its_key(running, recei
     receipt = endpoint.call("GET", f"receipts/{shown['receipt_id']}")
     assert (receipt["state"], receipt["diagnosis"]["code"], shown["canceled"]) == ("closed", "canceled", True)
     assert (shown["attempts"][0]["request"], receiver.bodies()) == (None, [b"{}"])
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGSTOP, marks=pytest.mark.slow)])
+async def test_lost_or_stalled_worker_costs_no_attempt(installation, receiver, number):
+    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+    endpoint = Endpoint(gateway, receiver.url(), script("w.payload = []"), retry=HOURLY | {"max_attempts": 1})
+    await endpoint.until(endpoint.post(), "delivered")
+    workers = children(dispatcher.worker())
+    assert workers
+    for worker in workers:
+        kill(worker, number)
+    for _ in range(5):
+        endpoint.post()
+    await installation.wait_until_delivered(6, DEADLINE)
+    assert receiver.bodies() == [b"[]"] * 6
+    assert dispatcher.stop() == 0
 
 
 async def stored_text(installation):
