@@ -37,7 +37,10 @@ def label(outcome: str | None = None, reason: str | None = None, *, dead: int = 
     """Return the status label of a receipt in that state."""
     pending = DeliveryShown.model_construct(status="pending", waiting_for=waiting_for)
     deliveries = [DeliveryShown.model_construct(status="dead", discarded_at=None)] * dead or [pending]
-    return receipt_status(ReceiptShown.model_construct(outcome=outcome, reason=reason, deliveries=deliveries)).label
+    receipt = ReceiptShown.model_construct(
+        outcome=outcome, reason=reason, deliveries=deliveries, delivery_count=len(deliveries)
+    )
+    return receipt_status(receipt).label
 
 
 def labels(page: Page) -> list[str]:

@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
 from relay.ui.transformations import TEMPLATES
 from tests.api.database import async_fixture
 from tests.console.pages.test_endpoint_forms import edit, form_fields
@@ -108,3 +110,15 @@ async def test_templates_do_what_their_names_say(editor):
     title, facts = output(await run("Microsoft Teams card"))["attachments"][0]["content"]["body"]
     assert title["text"] == "invoice.paid"
     assert facts["facts"] == [{"title": "id", "value": "9007199254740993"}, {"title": "amount", "value": "100"}]
+
+
+async def test_event_list_shows_a_cancellation_until_a_redrive_is_sent(harness, browser):
+    await harness.relay.create()
+    await harness.relay.post_event()
+    runs = json.dumps([{"generation": 0, "attempt": 1, "revision": 1, "result": "canceled"}])
+    await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    for generation, acked in ((0, "0 of 1"), (1, "1 of 1")):
+        await harness.relay.sql("update deliveries set script_runs = $1, generation = $2", runs, generation)
+        page = await browser.get("/console/events")
+        assert page.texts('data-name="acked"') == [acked]
+        assert ("canceled, not sent" in page.markup) == (generation == 0)

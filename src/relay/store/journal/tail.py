@@ -39,6 +39,8 @@ class EventStatus:
     trouble: str | None
     reason: str | None
     outcome: str | None
+    # Whether scripts canceled all of its deliveries.
+    is_canceled: bool
 
 
 @dataclass(frozen=True, slots=True)

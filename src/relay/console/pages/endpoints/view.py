@@ -196,7 +196,7 @@ def failure_row(group: FailuresShown) -> FailureRow:
 
 
 def delivery_row(delivery: EndpointDelivery) -> DeliveryRow:
-    at, time_label = delivery.acked_at, "acked"
+    at, time_label = delivery.acked_at, "canceled" if delivery.canceled else "acked"
     if at is None and delivery.status in {"pending", "in_flight"}:
         at, time_label = delivery.next_attempt_at, "due"
     waiting_for = wait_reason(as_json(delivery))

@@ -57,6 +57,7 @@ OUTCOMES: Mapping[str, StatusBadge] = {
 """The status badge for each outcome of a closed receipt."""
 
 
+CANCELED = StatusBadge("canceled, not sent", "good")
 _IN_PROGRESS = StatusBadge("open: in progress", "wait")
 
 _WAITING_STATES: Mapping[str, StatusBadge] = {
@@ -71,10 +72,14 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:
     if 0 < receipt.delivery_count == sum(each.canceled for each in receipt.deliveries):
-        return StatusBadge("canceled, not sent", "good")
+        return CANCELED
     dead = sum(each.status == "dead" and each.discarded_at is None for each in receipt.deliveries)
     waiting_for = {wait_reason(as_json(each)) for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
     return _status(receipt.outcome, receipt.reason, dead, waiting_for)
+
+
+def acked_text(status: EventStatus) -> str:
+    return f"{0 if status.is_canceled else status.acked} of {status.expected}"
 
 
 def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Collection[str | None]) -> StatusBadge:
@@ -113,8 +118,10 @@ def _row(receipt: ReceiptShown, statuses: EventStatus, limits: Collection[str]) 
         waiting_for.add("ack")
     return EventRow(
         receipt=receipt,
-        state=_status(statuses.outcome, statuses.reason, statuses.dead, waiting_for),
-        acked=f"{statuses.acked} of {statuses.expected}",
+        state=CANCELED
+        if statuses.is_canceled
+        else _status(statuses.outcome, statuses.reason, statuses.dead, waiting_for),
+        acked=acked_text(statuses),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from relay.console.pages.events.routes import OUTCOMES, StatusBadge
+from relay.console.pages.events.routes import CANCELED, OUTCOMES, StatusBadge, acked_text
 from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
 from relay.services.receipts.models import ReceiptShown
@@ -33,7 +33,7 @@ class TailRow:
 
     @property
     def acked(self) -> str:
-        return f"{self.status.acked} of {self.status.expected}"
+        return acked_text(self.status)
 
     @property
     def why(self) -> str | None:
@@ -63,7 +63,7 @@ def to_arrival(receipt: ReceiptShown) -> JournalEntry:
 
 def event_status(status: EventStatus, limits: frozenset[str]) -> StatusBadge:
     if status.outcome is not None:
-        return OUTCOMES[status.outcome]
+        return CANCELED if status.is_canceled else OUTCOMES[status.outcome]
     if status.reason is not None:
         return StatusBadge("no matching endpoint", "bad")
     if status.dead:
