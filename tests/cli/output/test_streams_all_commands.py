@@ -270,6 +270,7 @@ READ_ONLY = {
         "endpoints secret",
         "endpoints blocked-keys",
         "endpoints test-filter",
+        "endpoints test-transformation",
         "export",
         "export-attempts",
         "tenants show",

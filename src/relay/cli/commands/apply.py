@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import click
@@ -13,6 +14,7 @@ import msgspec
 
 from relay.cli.api.client import TIMEOUT, ApiError, connect
 from relay.cli.config_file import openapi, yaml_text
+from relay.cli.config_file.scripts import insert_scripts
 from relay.cli.config_file.variables import Variables
 from relay.cli.errors import CommandFailed
 from relay.cli.input.files import display_name, read_bytes
@@ -45,6 +47,7 @@ def command(streams: Streams, file: str, dry_run: bool, prune: bool) -> None:
     try:
         document = yaml_text.load(read_bytes(file, streams, limit=yaml_text.MAX_BYTES + 1))
         document = openapi.read_webhooks(document) if openapi.is_openapi(document) else variables.expand(document)
+        insert_scripts(document, Path(file).parent)
     except InvalidFile as error:
         raise CommandFailed(error.describe(display_name(file))) from error
     for warning in variables.warnings:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 import click
+import msgspec
 
 from relay.cli.api.client import connect
 from relay.cli.api.customers import TENANT_COLUMNS, note_omitted_customers, with_customers
@@ -23,17 +24,20 @@ from relay.cli.input.endpoint_options import (
     read_body,
     secret_option,
 )
-from relay.cli.input.files import read_secret
+from relay.cli.input.files import read_file, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
+from relay.cli.input.transformations import read_transformation, transformation_options
 from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import PATH, endpoint_path, show_blocked_keys, show_endpoint, show_warnings, state_text
+from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.files.json_text import decode_json
 from relay.transports.registry import CREDENTIALS
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
@@ -309,6 +313,45 @@ def test_filter(streams: Streams, endpoint: str, filter_text: str | None, filter
     if tested["samples"] and not streams.json:
         rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
         show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))
+
+
+@command.command(
+    "test-transformation", epilog=example("relay endpoints test-transformation ledger --type invoice.paid")
+)
+@endpoint_argument
+@transformation_options
+@click.option("--receipt", metavar="ID", help="The receipt of a stored event.")
+@click.option("--type", "event_type", metavar="TYPE", help="The type of a sample event.")
+@click.option("--payload-file", type=click.Path(allow_dash=True), metavar="FILE|-", help="The sample. Default: {}.")
+@json_option
+@click.pass_obj
+def test_transformation(
+    streams: Streams, /, endpoint: str, receipt: str | None, event_type: str | None, **files: str | None
+) -> None:
+    """Try a script without saving it or sending anything. Exit with 1 if it fails."""
+    sample = files["payload_file"]
+    if bool(receipt) == bool(event_type) or (receipt and sample):
+        raise click.UsageError("Use either --receipt, or --type with an optional --payload-file.")
+    if list(files.values()).count("-") > 1:
+        raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
+    payload = msgspec.Raw(b"{}" if sample is None else read_file(sample, decode_json, streams))
+    event: dict[str, object] = {"receipt_id": receipt} if receipt else {"type": event_type, "payload": payload}
+    body = msgspec.json.encode({**event, "transformation": read_transformation(files, streams)})
+    with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
+        tested = relay.call("POST", f"{endpoint_path(relay, endpoint)}/transformation/test", body=body)
+    for line in tested["logs"]:
+        streams.note(printable(line))
+    if streams.json:
+        streams.document(tested)
+    elif tested["canceled"]:
+        streams.line("The script canceled the event, so nothing would be sent.")
+    elif not tested["error"]:
+        headers = (f"{name}: {value}" for name, value in tested["headers"].items())
+        for line in (f"{tested['method']} {tested['url']}", *headers, "", *tested["body"].splitlines()):
+            streams.line(printable(line))
+    if error := tested["error"]:
+        place = f" at line {error['line']}" if error["line"] else ""
+        raise CommandFailed(f"The script failed{place}: {printable(error['message'])}")
 
 
 @command.command("secret", epilog=example("relay endpoints secret shop --tenant cus_42"))

@@ -52,7 +52,8 @@ def _map_masks(config: object, convert: Callable[[Path], str]) -> object:
     """Replace the masks in endpoints' credentials. A URL can have several, so the later ones get numbered paths."""
 
     def in_text(text: str, path: Path) -> str:
-        if path[0] != "endpoints" or path[2] not in _CREDENTIAL_FIELDS:
+        is_variable = path[2:4] == ("transformation", "variables")
+        if path[0] != "endpoints" or not (is_variable or path[2] in _CREDENTIAL_FIELDS):
             return text
         paths = (path if number == 1 else (*path, str(number)) for number in count(1))
         return _MASK.sub(lambda _: convert(next(paths)), text)

@@ -15,6 +15,7 @@ import click
 from relay.cli.input.files import read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import parse_pairs
+from relay.cli.input.transformations import read_transformation, transformation_options
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
@@ -42,6 +43,8 @@ FIELD_FLAGS = {
     "name": "--name",
     "event_types": "--event-type",
     "filter": "--filter",
+    "transformation/variables": "--variables-file",
+    "transformation": "--transformation-file",
     "channels": "--channel",
     "headers": "--header",
     "retry": "--retry",
@@ -69,6 +72,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     "success-statuses": ("success_statuses", []),
     "metadata": ("metadata", {}),
     "filter": ("filter", None),
+    "transformation": ("transformation", None),
     "channels": ("channels", []),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
@@ -101,6 +105,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             help=describe("An event type to subscribe to. Can be repeated.", "Default: all types."),
         ),
         filter_options,
+        transformation_options,
         click.option(
             "--channel",
             "channels",
@@ -215,6 +220,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "name": given["name"],
         "event_types": list(given["types"]) or None,
         "filter": read_filter(given["filter_text"], given["filter_file"], streams),
+        "transformation": read_transformation(given, streams) or None,
         "channels": list(given["channels"]) or None,
         **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,

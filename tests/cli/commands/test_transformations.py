@@ -1,0 +1,26 @@
+"""Test script files against a running Relay."""
+
+import json
+
+CODE = "function handler(w) {\r\n  w.payload = {text: `é ${w.env.TOKEN}`};\r\n  return w;\r\n}\r\n"
+
+
+def test_script_is_saved_tried_exported_and_applied(relay, shell, tmp_path):
+    script, config = tmp_path / "card.js", tmp_path / "relay.yaml"
+    script.write_bytes(CODE.encode("utf-16"))
+    flags = ("--name", "card", "--type", "card.only", "--transformation-file", str(script), "--variables-file", "-")
+    shell.run_json("endpoints", "add", f"{relay.started['receiver']}/ok", *flags, stdin=b'{"TOKEN": "hunter2"}')
+
+    exported = shell.run("export").stdout
+    assert b"hunter2" not in exported
+    assert b"${ENDPOINT_CARD_TRANSFORMATION_VARIABLES_TOKEN:-***}" in exported
+    assert shell.run_json("apply", "-", stdin=exported)["changes"] == []
+
+    script.write_bytes(CODE.replace("text", "title").encode())
+    config.write_text("endpoints: {card: {transformation: {file: card.js, variables: {TOKEN: hunter3}}}}")
+    assert "hunter" not in str(shell.run_json("apply", str(config)))
+    config.write_text("endpoints: {card: {transformation: {variables: {TOKEN: hunter4}}}}")
+    shell.run_json("apply", str(config))
+    tested = shell.run_json("endpoints", "test-transformation", "card", "--type", "card.only")
+    assert json.loads(tested["body"]) == {"title": "é hunter4"}
+    shell.run_json("endpoints", "remove", "card", "--yes")
