@@ -36,6 +36,7 @@ nav:
       - guides/endpoints.md
       - guides/destinations.md
       - guides/filters.md
+      - guides/transformations.md
       - guides/ordering.md
       - guides/receiver-authentication.md
   - Receiving:

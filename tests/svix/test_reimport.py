@@ -15,7 +15,7 @@ from tests.svix.harness import DEADLINE
 from tests.svix.import_source import CREATED_AT, Source
 
 REJECTED_URL = "ftp://127.0.0.1/hook"
-TRANSFORMATION = {"enabled": True, "code": "function handler(webhook) { return webhook; }"}
+TRANSFORMATION = {"enabled": True, "code": "function misnamed(webhook) { return webhook; }"}
 # The first test vector of RFC 8032.
 _PUBLIC = bytes.fromhex("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")
 _SEED = bytes.fromhex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")
@@ -145,6 +145,16 @@ def test_failed_or_incomplete_list_disables_nothing(source, organization, is_of_
     with pytest.raises(CommandFailed):
         source.import_into(organization)
     assert active_urls(organization) == active_urls(organization, bob) == [URL]
+
+
+def test_script_is_copied_and_updated(source, organization):
+    script = {"enabled": True, "code": "function handler(w) { return w; }", "variables": {"A": "1"}}
+    path = source.add_endpoint(source.add_application(), transformation=script)
+    for each in (script, script | {"variables": {"A": "2"}}):
+        source.change(path, transformation=each)
+        sync(source, organization)
+        assert each.items() <= organization.api.get(f"{path}/transformation").json().items()
+        assert active_urls(organization)
 
 
 def test_recovery_does_not_send_the_queue_of_a_leftover(source, organization, receiver):

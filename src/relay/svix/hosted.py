@@ -9,7 +9,6 @@ from relay.svix.errors import error
 _APP = "/app/[^/]+"
 
 _FEATURES = {
-    "transformations": f"{_APP}/endpoint/[^/]+/transformation",
     "attempt statistics": f"{_APP}/(endpoint/[^/]+/attempt-)?stats",
     "integrations": f"{_APP}/integration",
     "polling endpoints": f"{_APP}/(poller|events)",

@@ -116,6 +116,20 @@ class HeadersOut(_Out):
     sensitive: list[str]
 
 
+class TransformationOut(_Out):
+    code: str | None
+    enabled: bool
+    variables: dict[str, str] | None
+    updated_at: datetime
+
+
+class SimulationOut(_Out):
+    url: str
+    method: str | None
+    payload: str
+    cancel: bool
+
+
 class StatsOut(_Out):
     success: int
     pending: int

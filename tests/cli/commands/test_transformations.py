@@ -2,6 +2,8 @@
 
 import json
 
+from tests.support.doc_blocks import block
+
 CODE = "function handler(w) {\r\n  w.payload = {text: `é ${w.env.TOKEN}`};\r\n  return w;\r\n}\r\n"
 
 
@@ -23,4 +25,9 @@ def test_script_is_saved_tried_exported_and_applied(relay, shell, tmp_path):
     shell.run_json("apply", str(config))
     tested = shell.run_json("endpoints", "test-transformation", "card", "--type", "card.only")
     assert json.loads(tested["body"]) == {"title": "é hunter4"}
+
+    page = "docs/guides/transformations.md"
+    script.write_text(block(page, "function handler").text)
+    for line in block(page, "relay ").text.replace("ledger", "card").splitlines():
+        shell.run_json(*(str(script) if word == "script.js" else word for word in line.split()[1:]))
     shell.run_json("endpoints", "remove", "card", "--yes")

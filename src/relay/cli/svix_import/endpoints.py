@@ -1,10 +1,10 @@
 """Copy one endpoint.
 
-A gap is something that cannot be copied: a hidden header, a private key or a transformation. Each new gap pauses the
-endpoint, and an import enables it only when none is left. A user who enables it earlier accepts its current gaps.
+A gap is something that cannot be copied: a hidden header, a private key or an invalid script. Each new gap pauses
+the endpoint, and an import enables it only when none is left. A user who enables it earlier accepts its current gaps.
 A hidden header that was set for another origin is a gap until a user enables the endpoint.
 
-One request creates an endpoint with its secret, headers and state, so an interruption leaves no partial one.
+One request creates an endpoint with its secret, headers, script and state, so an interruption leaves no partial one.
 """
 
 from __future__ import annotations
@@ -18,14 +18,22 @@ from relay.cli.svix_import.report import Item
 from relay.domain.endpoints.ed25519 import PUBLIC_PREFIX, SEED_BYTES, PrivateKey
 
 _NO_PRIVATE_KEY = "Svix hides its private signing key. Rotate its secret to that whsk_ key, then enable the endpoint."
-_TRANSFORMED = (
-    "Relay cannot run its transformation. Enable the endpoint once its receiver accepts the original message."
-)
+_TRANSFORMED = "Its transformation was not copied. Set a script, then enable the endpoint."
 _UNREADABLE = "Svix denied access to its transformation. Check that it has none, then enable the endpoint."
 _TRANSFORMATION_PREFIX = "code-"
 _OTHER_KEY = "Relay signs with a different key than Svix. Check that the receiver has Relay's."
 _MOVED = "Its URL has a new origin. Set its hidden headers for that origin, then enable the endpoint."
 _MOVED_GAP = "origin"
+
+
+def _script_fields(shown: Json) -> Json:
+    if not shown.get("code"):
+        return {"code": None}
+    return {"code": shown["code"], "enabled": bool(shown.get("enabled")), "variables": shown.get("variables") or {}}
+
+
+def _script_gap(script: Json) -> dict[str, str]:
+    return {_TRANSFORMATION_PREFIX + fields.digest(script["code"]): _TRANSFORMED} if script.get("enabled") else {}
 
 
 class EndpointImport:
@@ -44,6 +52,7 @@ class EndpointImport:
         self._state = self._record.get("state")
         self._known_gaps = set(self._record.get("gaps") or ())
         self._gaps: dict[str, str] = {}
+        self._script: Json = {}  # The transformation to write, if any.
 
     def run(self) -> None:
         item, version = self.item, self._original.get("updatedAt")
@@ -54,6 +63,10 @@ class EndpointImport:
                 self._create()
         except Rejected as rejection:
             is_stopped = bool(self._copy) and self._stop_if_outdated()
+            if self._copy and (gap := _script_gap(self._script)):
+                self._gaps |= gap
+                if gap.keys() - self._known_gaps:
+                    self._stop()
             item.skip(rejection)
             if is_stopped:
                 item.reasons.append("Relay's copy is stopped, because Svix no longer sends these messages to its URL.")
@@ -73,6 +86,8 @@ class EndpointImport:
         self._find_gaps(key, headers["sensitive"])
         paused = bool(self._gaps) and not self._wanted["disabled"]
         whole = self._whole(key, headers)
+        if self._script.get("code"):
+            whole["importedScript"] = self._script
         # A rotation keeps the kind of key, so the placeholder for an Ed25519 key is one too.
         secret = whole["secret"] or PrivateKey(secrets.token_bytes(SEED_BYTES)).secret().expose()
         self._copies.create(self.item.id, {**whole, "secret": secret, "paused": paused})
@@ -94,7 +109,7 @@ class EndpointImport:
             self._stop()
 
         whole = self._whole(key, headers)
-        credentials: dict[str, tuple[str, str, Json]] = {}
+        credentials = {"transformation": ("PATCH", f"{path}/transformation", self._script)} if self._script else {}
         if whole["secret"] and not compared["matches"]:
             credentials["secret"] = ("POST", f"{path}/secret/rotate", {"key": key})
         if header_changes := fields.header_changes(headers, copied, compared["differentHeaders"]):
@@ -165,15 +180,35 @@ class EndpointImport:
         self._gaps = {fields.digest(missing): explanation for missing, explanation in gaps.items()} | transformed
 
     def _transformation_gaps(self) -> dict[str, str]:
-        """Return the gap of an enabled transformation. If Svix denies access, assume that there is one."""
+        """Find the script to copy, or return its gap. If Svix denies access, assume that there is one."""
         try:
             transformation = self._source.find(f"{self._path}/transformation")
         except Forbidden:
             known = [gap for gap in self._known_gaps if gap.startswith(_TRANSFORMATION_PREFIX)]
             return dict.fromkeys(known or [f"{_TRANSFORMATION_PREFIX}unknown"], _UNREADABLE)
-        if transformation.get("enabled") and transformation.get("code"):
-            return {_TRANSFORMATION_PREFIX + fields.digest(transformation["code"]): _TRANSFORMED}
+        if not transformation:  # The open-source server has no such route.
+            return {}
+        script = _script_fields(transformation)
+        if self._copy and script == _script_fields(self._copies.target.call("GET", f"{self._path}/transformation")):
+            return {}
+        if script["code"] and (reason := self._why_not_copyable(script)):
+            self.warnings.append(f"Relay cannot run its transformation. {reason}")
+            if script["enabled"]:
+                return _script_gap(script)
+            if not self._copy or not self._copies.target.call("GET", f"{self._path}/transformation")["enabled"]:
+                return {}
+            script = {"enabled": False}
+        self._script = script
         return {}
+
+    def _why_not_copyable(self, script: Json) -> str | None:
+        if "transformationsParams" in script["code"]:
+            return "Scripts do not receive transformationsParams."
+        try:
+            self._copies.check({"url": self._wanted["url"], "importedScript": script})
+        except Rejected as rejection:
+            return str(rejection)
+        return None
 
     def _has_changed_in_svix(self) -> bool:
         version = self._record.get("version") or self._record.get("writtenAt")

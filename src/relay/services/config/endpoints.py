@@ -21,7 +21,7 @@ from relay.services.config.plan import Plan, diff, differing, with_floats
 from relay.services.context import Client, Context
 from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
-from relay.services.endpoints import access, portal, service, validation
+from relay.services.endpoints import access, portal, service, transformation_rules, validation
 from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import with_defaults, within_limits
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
@@ -64,6 +64,8 @@ def export_endpoint(config: EndpointConfig) -> Fields:
         name: MASK if value and name.lower() not in PUBLIC_HEADERS else value for name, value in config.headers.items()
     }
     shown = config_fields(replace(config, headers=headers), full_url=False)
+    if config.transformation:
+        shown["transformation"] = shown["transformation"].model_dump(exclude={"revision"})
     driver = DRIVERS[config.transport]
     if driver.has_token:
         shown |= _MASKED_SECRET  # Relay cannot generate a chat's token.
@@ -88,7 +90,7 @@ async def plan_endpoints(
             if name in existing:
                 config = await _plan_change(ctx, plan, existing[name], fields)
             else:
-                config = _plan_creation(ctx, plan, tenant, fields)
+                config = await _plan_creation(ctx, plan, tenant, fields)
             await verify_credentials(ctx, existing[name].config if name in existing else None, config)
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
@@ -122,10 +124,11 @@ def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> 
     return fields
 
 
-def _plan_creation(ctx: Context, plan: Plan, tenant: TenantConfig, fields: Fields) -> EndpointConfig:
+async def _plan_creation(ctx: Context, plan: Plan, tenant: TenantConfig, fields: Fields) -> EndpointConfig:
     if fields.get("secret") == MASK:
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
     new = with_defaults(within_limits(ctx.deps, tenant.endpoint_defaults or {}), parse_body(EndpointNew, fields))
+    await transformation_rules.check_given(ctx, None, new.transformation)
     config = validation.read_new(ctx.deps, new)
     access.check_operator_fields(ctx, config)
     shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519

@@ -22,7 +22,7 @@ from relay.domain.svix import ids
 from relay.domain.svix.endpoints import is_operational, schema_example
 from relay.domain.svix.urls import join_url
 from relay.services.context import Context, command, query
-from relay.services.endpoints import validation
+from relay.services.endpoints import transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import EndpointNew
 from relay.services.endpoints.service import load_endpoint, store_endpoint
@@ -97,6 +97,7 @@ async def validate_endpoint(ctx: Context, new: EndpointNew) -> str:
     """Check a new endpoint without storing it, and return its normalized URL."""
     new = with_defaults(await inherited_defaults(ctx), new)
     validation.read_secret(new)
+    await transformation_rules.check_given(ctx, None, new.transformation)
     config = validation.read_new(ctx.deps, new)
     return join_url(config)
 

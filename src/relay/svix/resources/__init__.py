@@ -13,6 +13,7 @@ from relay.svix.resources import (
     imports,
     messages,
     tasks,
+    transformations,
 )
 
 _MODULES = (
@@ -27,6 +28,7 @@ _MODULES = (
     imports,
     messages,
     tasks,
+    transformations,
 )
 
 ROUTES = with_openapi_route([route for module in _MODULES for route in module.router.routes])

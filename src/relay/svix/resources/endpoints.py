@@ -21,6 +21,7 @@ from relay.domain.svix import ids, urls
 from relay.services.context import Client
 from relay.services.endpoints import service
 from relay.services.endpoints.models import MAX_PATTERNS, EndpointChange, EndpointNew
+from relay.services.endpoints.transformation_models import TransformationGiven
 from relay.services.fields import without_duplicates
 from relay.services.parsing import not_found, parse_body
 from relay.services.request_model import could_fit_in
@@ -82,13 +83,14 @@ class EndpointUpdate(EndpointPatch):
 class EndpointIn(EndpointUpdate):
     """A new endpoint.
 
-    Relay adds two fields for imports. `importedId` keeps the id that the endpoint had in Svix, and lets it subscribe to
-    archived types. With `paused`, its deliveries are held until it is enabled.
+    Relay adds fields for imports. `importedId` keeps the id that the endpoint had in Svix, and lets it subscribe to
+    archived types. With `paused`, its deliveries are held until it is enabled. `importedScript` is its transformation.
     """
 
     secret: str | None = None
     headers: CustomHeaders | None = None
     imported_id: Annotated[str, an_id(ids.ENDPOINT)] | None = None
+    imported_script: TransformationGiven | None = None
     paused: bool = False
 
 
@@ -194,6 +196,8 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
 async def read_new(client: Client, given: EndpointIn, type_prefix: str = "") -> EndpointNew:
     """Convert a new endpoint to Relay's options, with Svix's retry schedule, timeout and disabling."""
     options = {**rules.BEHAVIOR, "transport": DEFAULT_TRANSPORT, "secret": given.secret}
+    if given.imported_script is not None:
+        options["transformation"] = given.imported_script.model_dump(exclude_none=True)
     url, basic = urls.split_url(given.url)
     options |= {"url": url, **urls.header_options(rules.patch_headers({}, given.headers or {}), basic)}
     if client.caller.portal is None:

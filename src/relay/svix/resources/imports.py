@@ -30,6 +30,7 @@ from relay.svix.resources.endpoints import (
     read_new,
 )
 from relay.svix.resources.event_types import EventTypeIn, patch_event_type
+from relay.svix.resources.transformations import patch_transformation
 from relay.svix.routing import NO_CONTENT, Handler, Request, Router, respond
 from relay.web.responses import HttpResponse
 
@@ -88,6 +89,7 @@ def _recorded(write: Handler) -> Handler:
 router.operation("PATCH /import/event-type/{name}")(_recorded(patch_event_type))
 router.operation("PATCH /import/app/{app}")(_recorded(patch_application))
 router.operation(f"PATCH /import{ENDPOINT}/headers")(_recorded(change_headers))
+router.operation(f"PATCH /import{ENDPOINT}/transformation")(_recorded(patch_transformation))
 router.operation(f"POST /import{ENDPOINT}/secret/rotate")(_recorded(rotate_secret))
 
 
