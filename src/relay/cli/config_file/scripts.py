@@ -23,6 +23,8 @@ def insert_scripts(document: Document, directory: Path) -> None:
                     raise InvalidFile("Set either `file` to a script's path, or `code`.", line)
                 del endpoint["transformation"]["file"]
                 endpoint["transformation"]["code"] = _read(directory / file, line)
+            case _:
+                pass
 
 
 def _read(path: Path, line: int | None) -> str:
