@@ -139,7 +139,7 @@ def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> Conf
             if name not in nullable and "anyOf" in field:
                 (only,) = [each for each in field.pop("anyOf") if each != {"type": "null"}]
                 field.update(only)
-                del field["default"]
+                field.pop("default", None)
 
     return ConfigDict(extra="forbid", json_schema_extra=finish)
 
