@@ -13,6 +13,7 @@ from tests.svix.harness import DEADLINE, Organization, error_of
 PRIVATE = [route for route in ROUTES if not route.path.startswith(("/health", "/openapi.json", "/auth/logout"))]
 READS = [route for route in PRIVATE if route.method == "GET"]
 EVENT_TYPE = "private.type"
+SCRIPT = "function handler(privateName) { return privateName; }"
 
 
 def is_for_portal(route):
@@ -43,7 +44,7 @@ class Owner:
 
     def leaks(self, response):
         private = [value for name, value in self.ids.items() if name != "name"]
-        return [each for each in (*private, self.operational_endpoint, self.secret) if each in response.text]
+        return [each for each in (*private, self.operational_endpoint, self.secret, SCRIPT) if each in response.text]
 
 
 @pytest.fixture(scope="module")
@@ -75,13 +76,18 @@ async def owner(organization, app, hook_url):
         return get(f"/app/{app}/attempt/msg/{message}")["data"]
 
     attempt = (await eventually(attempts, DEADLINE, "the message was sent"))[0]["id"]
+    # The customer writes the script, because a portal token cannot change the organization's.
+    settings = {"portal": {"transformations": True}}
+    organization.native.patch(f"/tenants/{organization.id}", json=settings).raise_for_status()
+    portal = organization.server.client(organization.portal_token(app))
+    portal.patch(f"/app/{app}/endpoint/{endpoint}/transformation", json={"code": SCRIPT}).raise_for_status()
     return Owner(
         organization,
         {"app": app, "endpoint": endpoint, "msg": message, "attempt": attempt, "task": task, "name": EVENT_TYPE},
         post("/operational-webhook/endpoint", url=hook_url)["id"],
         get(f"/app/{app}/endpoint/{endpoint}/secret")["key"],
         {"name": "new", "description": "", "url": hook_url, "headers": {}, "since": since}
-        | {"eventType": EVENT_TYPE, "payload": {}, "key": "whsec_" + "A" * 32},
+        | {"eventType": EVENT_TYPE, "payload": {}, "key": "whsec_" + "A" * 32, "code": SCRIPT, "enabled": True},
     )
 
 

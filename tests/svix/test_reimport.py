@@ -157,6 +157,24 @@ def test_script_is_copied_and_updated(source, organization):
         assert active_urls(organization)
 
 
+def test_script_that_reads_message_parameters_pauses_its_endpoint(source, organization):
+    script = {"enabled": True, "code": "function handler(w) { w.payload = w.transformationsParams; return w; }"}
+    application = source.add_application()
+    old = source.add_endpoint(application)
+    sync(source, organization)
+    source.change(old, transformation=script)
+    new = source.add_endpoint(application, transformation=script)
+    source.add_endpoint(application, url=f"{URL}/unused", transformation=script | {"enabled": False})
+    report = sync(source, organization)
+    assert paths(report["problems"]) == {old, new}
+    assert "transformationsParams" in json.dumps(report)
+    assert active_urls(organization) == [f"{URL}/unused"]
+
+    source.change(new, transformation=script | {"code": "function handler(w) { return w; }"})
+    assert paths(sync(source, organization)["problems"]) == {old}
+    assert active_urls(organization) == [URL, f"{URL}/unused"]
+
+
 def test_recovery_does_not_send_the_queue_of_a_leftover(source, organization, receiver):
     path = source.add_endpoint(source.add_application(), url=receiver.url(), transformation=TRANSFORMATION)
     sync(source, organization)

@@ -31,3 +31,22 @@ def test_script_is_saved_tried_exported_and_applied(relay, shell, tmp_path):
     for line in block(page, "relay ").text.replace("ledger", "card").splitlines():
         shell.run_json(*(str(script) if word == "script.js" else word for word in line.split()[1:]))
     shell.run_json("endpoints", "remove", "card", "--yes")
+
+
+def test_dry_run_rejects_the_same_scripts_as_apply(relay, shell):
+    url = f"{relay.started['receiver']}/ok"
+    shell.run_json("endpoints", "add", url, "--name", "existing", "--type", "card.only")
+    endpoints = {
+        "existing": {"transformation": {"code": "function handler( {"}},
+        "no-handler": {"url": url, "transformation": {"code": "function misnamed(w) { return w; }"}},
+        "no-code": {"url": url, "transformation": {"enabled": True}},
+        "masked": {"url": url, "transformation": {"code": CODE, "variables": {"TOKEN": "***"}}},
+        "pulled": {"transport": "pull", "transformation": {"code": CODE}},
+    }
+    config = json.dumps({"endpoints": endpoints}).replace("${", "$${").encode()
+    planned, applied = (shell.run("apply", "-", *flags, stdin=config) for flags in (["--dry-run"], []))
+    shell.run_json("endpoints", "remove", "existing", "--yes")
+
+    assert planned.returncode == applied.returncode == 1
+    for name in endpoints:
+        assert all(f"{name}.transformation".encode() in each.stderr for each in (planned, applied)), planned.stderr
