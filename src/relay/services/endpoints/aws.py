@@ -63,7 +63,7 @@ async def verify_identity(ctx: Context, config: EndpointConfig) -> None:
         hint = "" if ctx.is_restricted else ", or ask the operator to set RELAY_AWS_PRINCIPAL"
         raise _invalid(field, f"This is not turned on here. Use an access key{hint}.")
     if find_spec("botocore") is None:
-        raise _invalid(field, "This needs an extra. Ask the operator to run: pip install 'relay-webhooks[aws]'")
+        raise _invalid(field, "Relay's `aws` extra is not installed. Ask the operator to install it.")
     if credentials.role_arn:
         resource, external_id = parse_resource(config.transport, config.url), await ctx.tenants.external_id(ctx.tenant)
         route = Route(resource, credentials, ctx.deps.platforms, ctx.tenant, external_id)
