@@ -113,7 +113,7 @@ async def test_templates_do_what_their_names_say(editor):
 
 
 async def test_event_list_shows_a_cancellation_until_a_redrive_is_sent(harness, browser):
-    await harness.relay.create()
+    await harness.relay.create(transformation={"code": CODE})
     await harness.relay.post_event()
     runs = json.dumps([{"generation": 0, "attempt": 1, "revision": 1, "result": "canceled"}])
     await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)

@@ -65,13 +65,14 @@ where t.id = $1 and j.tenant = $1 and j.number = w.number;
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey or receipts_page, deliveries_pkey, endpoints_pkey
 -- Summarize each receipt's progress. Read only one endpoint name for each. For a closed receipt, stop at the first
--- delivery that no script canceled.
+-- delivery that no script canceled, and read none if the tenant never had a script.
 select r.id, r.expected, r.acked, r.discarded, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, d.next_at,
        (select (select e.name from endpoints e where e.id = t.endpoint_id)
                    || ': ' || coalesce(t.last_error, t.dead_reason::text)
         from deliveries t where t.id = d.failed_id) as trouble,
-       r.outcome is not null and r.acked > 0 and (
+       r.outcome is not null and r.acked > 0
+       and (select coalesce(max(e.transformation_revision), 0) from endpoints e where e.tenant = $1) > 0 and (
            select c.id from deliveries c
            where c.receipt_id = r.id
              and c.id between overlay(r.id::text placing '00000000' from 29)::uuid
