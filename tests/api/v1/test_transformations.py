@@ -137,3 +137,42 @@ async def test_recent_results_cover_the_last_matching_events(harness):
     assert (results.examined, results.failed, results.is_complete) == (100, 100, True)
     results = await try_on_recent_events(client, endpoint_id, given, seconds=0)
     assert (results.examined, results.is_complete) == (0, False)
+
+
+async def stored_revisions(harness):
+    return [row[0] for row in await harness.sql("select revision from transformations order by 1")]
+
+
+@as_customer
+async def test_old_variables_do_not_follow_a_customers_move(harness, organization, become_customer):
+    await allow_scripts(harness, organization)
+    endpoint = await harness.create(url=ELSEWHERE, transformation=SCRIPT)
+    await change(harness, endpoint, transformation={"variables": {}})
+    await change(harness, endpoint, url=URL, transformation=None)
+    await become_customer(harness, organization)
+    for url, kept in ((f"{URL}/other", [1, 2]), (ELSEWHERE, [2])):
+        assert (await change(harness, endpoint, url=url)).status == 200
+        assert await stored_revisions(harness) == kept
+
+
+async def test_customers_old_script_never_sees_a_new_url_token(harness):
+    endpoint = await harness.create(transformation=SCRIPT)
+    await harness.sql("update transformations set by_customer = true")
+    await change(harness, endpoint, transformation={"code": f"{CODE};"})
+    for url, kept in ((ELSEWHERE, [1, 2]), (f"{URL}?token=url-secret", [2])):
+        assert (await change(harness, endpoint, url=url, transformation=None)).status == 200
+        assert await stored_revisions(harness) == kept
+
+
+async def test_revision_limit_counts_each_author_and_still_allows_removal(harness, organization):
+    await allow_scripts(harness, organization)
+    endpoint = await harness.create()
+    fill = """insert into transformations select e.id, -n, '', '{}', null, n > 1000, now()
+              from endpoints e, generate_series(1, 1099) n"""
+    await harness.sql(fill)
+    assert (await change(harness, endpoint, transformation=SCRIPT)).json()["limit"] == 1000
+    await sign_in(harness, organization)
+    assert (await change(harness, endpoint, transformation=SCRIPT)).status == 200
+    assert (await change(harness, endpoint, transformation={"variables": {}})).json()["limit"] == 100
+    for given in ({"enabled": False}, None):
+        assert (await change(harness, endpoint, transformation=given)).status == 200

@@ -98,3 +98,16 @@ def test_script_belongs_to_its_last_author():
         assert portal.exposes_url(config) == (config is own)
         moved = replace(config, url="https://b.test/")
         assert portal.exposes_variables(portal.SESSION, config, moved) == (config is managed)
+
+
+def test_new_path_moves_a_chat_but_not_an_http_endpoint():
+    for transport in (PLAIN.transport, "slack"):
+        old = replace(PLAIN, transport=transport, url="https://a.test/one")
+        assert portal.has_moved(old, replace(old, url="https://a.test/two")) == (transport == "slack")
+
+
+def test_url_is_private_unless_a_session_set_its_token():
+    new = replace(PLAIN, url="https://a.test/?token=new")
+    assert portal.adds_private_url(PLAIN, new)
+    assert not portal.adds_private_url(new, new)
+    assert not portal.adds_private_url(PLAIN, portal.changed_by_customer(portal.SESSION, PLAIN, new, ()))

@@ -163,12 +163,19 @@ def hides_script(access: CustomerAccess | None, config: EndpointConfig) -> bool:
 def exposes_variables(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
     """Return whether a customer is moving a hidden script, whose output can contain its variables, elsewhere."""
     script = _script(old)
-    # For a chat or a queue, the path and the credentials also select the recipient.
-    is_http = old.transport == DEFAULT_TRANSPORT
-    has_moved = (
-        _origin(new.url) != _origin(old.url) if is_http else (new.url, new.credentials) != (old.url, old.credentials)
-    )
-    return has_moved and hides_script(access, old) and bool(script and script.variables)
+    return has_moved(old, new) and hides_script(access, old) and bool(script and script.variables)
+
+
+def has_moved(old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether the recipient changed. For a chat or a queue, the path and the credentials also select it."""
+    if old.transport == DEFAULT_TRANSPORT:
+        return _origin(new.url) != _origin(old.url)
+    return (new.url, new.credentials) != (old.url, old.credentials)
+
+
+def adds_private_url(old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether the endpoint has a new URL with a credential that a portal session cannot see."""
+    return new.url not in (old.url, shown_to(SESSION, new).url)
 
 
 def exposes_url(config: EndpointConfig) -> bool:

@@ -225,7 +225,14 @@ async def _change(
         rotation = rotation_for_profile(ctx, destination, signature, secret)
         # A concurrent rotation could add a secret that does not fit the profile.
         revisions = frozenset({destination.revision}) if revisions is None else revisions
-    changed = await ctx.endpoints.update(ctx.tenant, endpoint_id, update, revisions=revisions, rotation=rotation)
+    changed = await ctx.endpoints.update(
+        ctx.tenant,
+        endpoint_id,
+        update,
+        revisions=revisions,
+        rotation=rotation,
+        by_customer=ctx.customer_access is not None,
+    )
     # Wake the dispatchers, because a higher rate or concurrency limit may unblock waiting deliveries.
     ctx.deps.wake()
     return changed

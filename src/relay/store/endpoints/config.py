@@ -50,7 +50,7 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.listing import fetch_page
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, read_transport, store_credentials
-from relay.store.endpoints.transformations import read_transformations, save_transformation
+from relay.store.endpoints.transformations import delete_exposed_revisions, read_transformations, save_transformation
 from relay.store.journal import routing_rules
 from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
@@ -191,6 +191,7 @@ class EndpointStore:
         *,
         revisions: Collection[int] | None = None,
         rotation: Rotation | None = None,
+        by_customer: bool = False,
     ) -> Endpoint | None:
         """Apply `change` to the current configuration under a row lock. Return None if the endpoint does not exist.
 
@@ -214,6 +215,7 @@ class EndpointStore:
             if _must_store_credentials(current, old, config):
                 credentials_id = await store_credentials(connection, self._vault, credentials)
             saved = await save_transformation(connection, self._vault, row, old.transformation, config.transformation)
+            await delete_exposed_revisions(connection, endpoint_id, old, config, by_customer=by_customer)
             if config.url != old.url:
                 await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
             row = await _write_unique(

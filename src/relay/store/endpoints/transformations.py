@@ -11,7 +11,8 @@ import asyncpg
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import Transformation
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import EndpointConfig, Transformation
 from relay.domain.transformations.script import Script
 from relay.store.db import statements
 from relay.store.db.database import Connection
@@ -61,6 +62,19 @@ async def save_transformation(
         await _insert(connection, vault, locked["id"], revision, new.script)
     await connection.execute(statements.text("set_transformation"), locked["id"], revision, new and new.enabled)
     return new and replace(new, revision=revision)
+
+
+async def delete_exposed_revisions(
+    connection: Connection, endpoint_id: UUID, old: EndpointConfig, new: EndpointConfig, *, by_customer: bool
+) -> None:
+    """Delete the replaced revisions through which a retry could pass variables or a URL's token to a customer.
+
+    A delivery that is pinned to one becomes a dead letter, and its re-drive uses the current script.
+    """
+    with_variables, of_customer = by_customer and portal.has_moved(old, new), portal.adds_private_url(old, new)
+    if with_variables or of_customer:
+        delete = statements.text("delete_replaced_transformations")
+        await connection.execute(delete, endpoint_id, with_variables, of_customer)
 
 
 async def _insert(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int, script: Script) -> None:

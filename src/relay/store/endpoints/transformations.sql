@@ -29,6 +29,12 @@ with replaced as (
 )
 update endpoints e set transformation_revision = $2, transformation_enabled = $3 where e.id = $1;
 
+-- name: delete_replaced_transformations
+-- parameters: endpoint id, those with variables, those of the customer
+-- index: transformations_pkey
+delete from transformations t
+where t.endpoint_id = $1 and t.replaced_at is not null and ($2 and t.variable_names <> '{}' or $3 and t.by_customer);
+
 -- name: delete_unused_transformations
 -- parameters: batch integer, grace seconds
 -- index: receipts_page
