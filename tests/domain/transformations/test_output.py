@@ -2,8 +2,8 @@ import json
 
 import pytest
 
-from relay.domain.transformations.output import check_output
-from relay.domain.transformations.script import Canceled, FailureKind, ScriptFailure, Transformed
+from relay.domain.transformations.output import check_output, hide_from_customer
+from relay.domain.transformations.script import Canceled, FailureKind, Script, ScriptFailure, Transformed
 from tests.support.scripts import URL, script_input
 
 
@@ -67,3 +67,11 @@ def test_failure_is_described_with_its_line_and_hides_its_message_from_logs():
     failure = ScriptFailure(FailureKind.EXCEPTION, "private", 3)
     assert failure.description == "private (line 3)"
     assert "private" not in repr(failure)
+
+
+def test_message_is_hidden_only_if_it_may_quote_the_organizations_variables():
+    failure, variables = ScriptFailure(FailureKind.EXCEPTION, "unexpected token: 'sk_1'", 2), {"key": "sk_1-2"}
+    hidden = hide_from_customer(Script("", variables), failure)
+    assert ("sk_1" in hidden.message, hidden.line) == (False, 2)
+    for script in (Script(""), Script("", variables, by_customer=True)):
+        assert hide_from_customer(script, failure) == failure

@@ -230,6 +230,11 @@ async def test_customer_cannot_read_the_output_of_its_organizations_script(insta
         path = f"deliveries/{call('POST', 'events', {'type': 'invoice.paid'})['deliveries'][0]['id']}"
         await installation.wait_until_delivered(1, DEADLINE)
         assert PRIVATE in str(call("GET", path))
+        failing = script("throw w.env.KEY.slice(1)", KEY=PRIVATE)
+        call("POST", "endpoints", {"url": receiver.url(), "transformation": failing})
+        call("POST", "events", {"type": "invoice.sent"})
+        error = "select last_error from deliveries where dead_reason = 'transformation_failed'"
+        assert PRIVATE[1:] not in await eventually(lambda: installation.value(error), DEADLINE, "the script fails")
         use_new_key("admin")
         del client.headers["Relay-Tenant"]
         shown = call("GET", path)

@@ -22,6 +22,7 @@ from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import Destination
 from relay.domain.runtime import Runtime
+from relay.domain.transformations.output import hide_from_customer
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import Script, ScriptFailure, ScriptOutcome, Transformed
 from relay.sandbox.scripts import ScriptPool
@@ -125,7 +126,7 @@ class Transformer:
             return
         given = script_input(destination, claimed)
         result = await self._pool.run(destination.tenant, script, given, max_body_bytes=self._max_payload_bytes)
-        outcome = result.outcome
+        outcome = hide_from_customer(script, result.outcome) if destination.organization else result.outcome
         run = describe_run(outcome, generation=claimed.generation, attempt=claimed.attempt, revision=revision)
         if isinstance(outcome, Transformed) and not self._executor.in_flight.replace_payload(delivery, outcome.body):
             self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import msgspec
 
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
@@ -12,6 +14,7 @@ from relay.domain.transformations.script import (
     MAX_MESSAGE_LENGTH,
     Canceled,
     FailureKind,
+    Script,
     ScriptFailure,
     ScriptInput,
     ScriptOutcome,
@@ -57,6 +60,14 @@ def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, m
         )
     except (_InvalidOutput, InvalidHeaders, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         return ScriptFailure(FailureKind.INVALID_OUTPUT, clean_message(f"The handler's result is invalid: {error}."))
+
+
+def hide_from_customer(script: Script, outcome: ScriptOutcome) -> ScriptOutcome:
+    """Drop an error message that may quote the organization's variables. Masking would miss a part or an encoding."""
+    if isinstance(outcome, ScriptFailure) and script.variables and not script.by_customer:
+        message = f"The provider's script failed ({outcome.kind}). The provider can test it on this event for details."
+        return replace(outcome, message=message)
+    return outcome
 
 
 def clean_message(text: str) -> str:
