@@ -8,7 +8,8 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from relay.domain.endpoints.config import EndpointConfig, EndpointState
+from relay.domain.endpoints.config import EndpointConfig, EndpointState, Transformation
+from relay.domain.transformations.script import Script
 from relay.store.db.database import Connection, Database
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.journal.append import Journal, StaleSnapshot
@@ -20,7 +21,8 @@ from tests.support.database import TEMPLATE, Server, tables_containing
 from tests.support.partitions import backdate
 from tests.support.tenant_moves import COPIED, RETIRED, TENANT, copy_tenant, export_script, leave_tenant, run_script
 
-CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/", headers={"X-Of": "a\tb\\\\.\n"})
+SCRIPT = Transformation(Script("first\n\\.\nlast", {"key": "value"}))
+CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/", transformation=SCRIPT, headers={"X-Of": "a\tb\\\\.\n"})
 
 
 @pytest.fixture

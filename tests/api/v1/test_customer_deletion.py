@@ -13,7 +13,7 @@ async def test_customer_vanishes_and_its_data_follows(harness, organization):
     ada = organization.customers["ada"]
     for uid in ("bob", "ada"):
         organization.act_in(uid)
-        await harness.create()
+        await harness.create(transformation={"code": "function handler(w) {}", "variables": {"key": uid}})
     await harness.post_event(Idempotency_Key="first", Relay_Subject="someone")
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     await harness.post_event()
@@ -45,7 +45,7 @@ async def test_customer_vanishes_and_its_data_follows(harness, organization):
     assert await tables_containing(harness, ada) == {"tenants", "audit"}
     assert await tables_containing(harness, "Ada") == {"audit"}
     counts = [await harness.count(each) for each in ("journal", "endpoint_state", "secrets", "delivery_attempts")]
-    assert counts == [1, 1, 1, 0]
+    assert counts == [1, 1, 2, 0]
 
     await harness.sql("delete from journal")
     assert "receipt_without_event" in {each.kind for each in (await run_verification(harness)).faults}

@@ -18,14 +18,17 @@ from relay.domain.endpoints.config import (
     RetryOn,
     SignatureProfile,
     TlsOptions,
+    Transformation,
     WhenDisabled,
 )
+from relay.domain.transformations.script import Script
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
 NEW = EndpointConfig(
     retry_on=RetryOn.ANY,
     success_statuses=(302,),
     channels=("eu",),
+    transformation=Transformation(Script("code", {"key": "token"})),
     uid="books",
     svix_id="ep_1",
     max_age_seconds=1.0,
@@ -74,7 +77,7 @@ def test_unchanged_fields_are_omitted() -> None:
 
 def test_sensitive_values_are_hidden() -> None:
     hidden = [each.field for each in config_changes(OLD, NEW) if each.hidden]
-    assert hidden == ["url", "headers", "metadata", "tls", "oauth2"]
+    assert hidden == ["url", "headers", "metadata", "tls", "oauth2", "transformation"]
     assert "token" not in repr(config_changes(OLD, NEW))
     assert "token" not in repr(config_details(NEW))
 

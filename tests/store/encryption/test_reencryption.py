@@ -12,6 +12,8 @@ import pytest_asyncio
 
 from relay.admin.reencryption import ReencryptionResult, Reencryptor
 from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Transformation
+from relay.domain.transformations.script import Script
 from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.keys import EncryptionKeyMismatch, MissingKeys, check_keys, register_keys, registered_keys
@@ -239,3 +241,11 @@ async def test_unreadable_receiver_credentials_are_listed_and_hold_deliveries(ol
 
     assert isinstance((await old_harness.destinations.read([endpoint]))[endpoint], DecryptionFailed)
     assert (await reencrypt(database)).unreadable == (SecretUser("endpoint", endpoint, TENANT, "ledger", False, True),)
+
+
+async def test_variables_of_a_removed_script_are_reencrypted(old_harness, database):
+    script = Script("code", {"key": "value"})
+    endpoint = await old_harness.add_endpoint(replace(UNLIMITED, name="shaped", transformation=Transformation(script)))
+    await old_harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, transformation=None))
+    await reencrypt(database)
+    assert await Harness.for_database(database, vault=NEW_VAULT).destinations.script(endpoint, 1) == script

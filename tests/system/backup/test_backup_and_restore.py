@@ -121,7 +121,9 @@ def backup(installation, tmp_path):
 
 async def test_restored_backup_delivers_its_backlog_with_the_same_secret(installation, make, empty_dsn, receiver):
     gateway, file = installation.gateway(), installation.directory / "relay.dump"
+    script = {"code": "function handler(w) { w.payload = w.env; return w }", "variables": {"key": "value"}}
     receiver.trust(add_endpoint(gateway, receiver.url("/verify"))["secret"])
+    add_endpoint(gateway, receiver.url(), transformation=script)
     issued = position(gateway)
     run(installation, "backup", file)
 
@@ -129,7 +131,7 @@ async def test_restored_backup_delivers_its_backlog_with_the_same_secret(install
     assert run(target, "restore", file)["resumed_at"] > issued
     assert target.dispatcher().started
     await target.wait_until_delivered(1, START_SECONDS)
-    assert {(each.body, each.status) for each in receiver.received()} == {(EVENT, 200)}
+    assert {(each.body, each.status) for each in receiver.received()} == {(EVENT, 200), (b'{"key":"value"}', 200)}
 
 
 @pytest.mark.slow
