@@ -153,7 +153,7 @@ async def test_move_changes_the_declared_tables(source, target, database_dsn, ta
     await source.sql("update endpoints set status = 'disabled', when_disabled = 'skip' where name = 'ledger'")
     await source.sql("insert into email_holds values ($1, now())", TENANT)
     await source.sql("update tenants set payload_retention_seconds = 60")
-    populated = await tables_containing(source, TENANT) | {"secrets", "endpoint_state"}
+    populated = await tables_containing(source, TENANT) | {"secrets", "endpoint_state", "transformations"}
     copied = populated & await declared(source, "move", "merge", "replace")
     async with changed_tables(target) as changed:
         await move(database_dsn, target_dsn)
