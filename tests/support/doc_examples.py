@@ -169,7 +169,8 @@ def start_environment(installation: Installation, database: str) -> ExampleEnvir
         "discord_url": f"http://{testkit}/api",
         "slack_url": f"http://{testkit}",
     }
-    running = installation.up("--dev", testkit_bind=testkit, **chats).started
+    aws = {"aws_principal": "arn:aws:iam::123456789012:role/relay", "aws_url": f"http://{testkit}"}
+    running = installation.up("--dev", testkit_bind=testkit, **chats, **aws).started
     home = installation.directory
     for name, content in FILES.items():
         (home / name).write_text(content)
@@ -288,6 +289,10 @@ class ExampleResources:
 
     def create_schema_to_withdraw(self) -> None:
         self._call("PUT", "/schemas/invoice.sent/v1", content=SCHEMA)
+
+    def create_transformation(self) -> None:
+        script = {"code": "function handler(webhook) { return webhook; }"}
+        self._call("PATCH", f"/endpoints/{self._environment.ids['ep']}", {"transformation": script})
 
     def create_event_type(self) -> None:
         self._call("PUT", "/event-types/invoice.paid", {"description": "An invoice was paid."})

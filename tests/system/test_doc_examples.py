@@ -117,16 +117,16 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.customer(exists="tenants" not in created_kinds)
     if re.search(r"/(?:receive|ack|nack|extend|release) ", example):
         resources.create_pull_endpoint()
-    if "rpl_" in example:
-        resources.create_replay()
-    if "rcv_" in example:
-        resources.create_recovery()
-    if "era_" in example:
-        resources.create_erasure()
-    if "relay event-types" in example:
-        resources.create_event_type()
-    if "relay schemas withdraw" in example:
-        resources.create_schema_to_withdraw()
+    for text, create in {
+        "rpl_": resources.create_replay,
+        "rcv_": resources.create_recovery,
+        "era_": resources.create_erasure,
+        "test-transformation": resources.create_transformation,
+        "relay event-types": resources.create_event_type,
+        "relay schemas withdraw": resources.create_schema_to_withdraw,
+    }.items():
+        if text in example:
+            create()
 
 
 @pytest.mark.slow
