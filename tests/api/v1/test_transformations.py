@@ -67,6 +67,25 @@ async def test_unusable_script_is_rejected(harness, fields, pointer):
     assert pointers(await harness.send("POST", ENDPOINTS, {"url": URL, **fields})) == [pointer]
 
 
+async def test_organization_takes_over_a_customers_script_only_by_sending_code(harness, organization):
+    await allow_scripts(harness, organization)
+    await use_own_key(harness, organization)
+    endpoint = await harness.create(transformation={"code": CODE})
+    organization.act_in("ada")
+    variables = {"variables": SCRIPT["variables"]}
+    assert pointers(await change(harness, endpoint, transformation=variables)) == ["/transformation/code"]
+    assert (await change(harness, endpoint, transformation=SCRIPT)).status == 200
+
+
+async def test_customer_cannot_replace_the_chat_token_under_private_variables(harness, organization):
+    organization.act_in("ada")
+    endpoint = await harness.create(url="telegram://-1001234567890", secret="123456:" + "A" * 35, transformation=SCRIPT)
+    path = f"{ENDPOINTS}/{endpoint['id']}/rotate-secret"
+    assert (await harness.send("POST", path, {"secret": "123456:" + "B" * 35})).status == 200
+    await use_own_key(harness, organization)
+    assert pointers(await harness.send("POST", path, {"secret": "654321:" + "C" * 35})) == ["/secret"]
+
+
 async def test_preview_saves_and_sends_nothing(harness):
     endpoint = await harness.create(transformation=SCRIPT)
     result = (await preview(harness, endpoint, **SAMPLE)).json()

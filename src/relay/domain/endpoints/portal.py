@@ -162,8 +162,12 @@ def hides_script(access: CustomerAccess | None, config: EndpointConfig) -> bool:
 
 def exposes_variables(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
     """Return whether a customer is moving a hidden script, whose output can contain its variables, elsewhere."""
-    script = _script(old)
-    return has_moved(old, new) and hides_script(access, old) and bool(script and script.variables)
+    return has_moved(old, new) and hides_variables(access, old)
+
+
+def hides_variables(access: CustomerAccess | None, config: EndpointConfig) -> bool:
+    script = _script(config)
+    return hides_script(access, config) and bool(script and script.variables)
 
 
 def has_moved(old: EndpointConfig, new: EndpointConfig) -> bool:

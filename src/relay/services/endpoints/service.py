@@ -25,7 +25,7 @@ from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import access, portal, validation
+from relay.services.endpoints import access, portal, transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -305,6 +305,7 @@ async def _rotate(
     signs = DRIVERS[endpoint.config.transport].signs
     if not signs:
         access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
+        transformation_rules.check_token_change(ctx, endpoint.config)
     profile = endpoint.config.signature
     if given.secret is not None:
         profile = profile_after_rotation(profile, given.secret.get_secret_value())

@@ -50,9 +50,11 @@ async def check_given(ctx: Context, current: EndpointConfig | None, given: Trans
         return
     await require_script_access(ctx, current)
     stored = current.transformation if current else None
+    by_customer = ctx.customer_access is not None
+    if stored and stored.script.by_customer and not by_customer and given.variables is not None and given.code is None:
+        raise _invalid("The customer wrote this script, and it can read the variables. Send `code` too.", "code")
     if given.code is None or (stored and stored.script.code == given.code):
         return
-    by_customer = ctx.customer_access is not None
     if by_customer:
         await ctx.use_quota(PortalQuota.SCRIPT_TESTS)
     with worker_errors():
@@ -95,6 +97,13 @@ def check_exposure(ctx: Context, old: EndpointConfig, new: EndpointConfig) -> No
     if portal.exposes_url(new):
         detail = "A customer's script could read the provider's credential in this URL. Use another URL, or no script."
         raise invalid_field("transformation" if new.url == old.url else "url", detail)
+
+
+def check_token_change(ctx: Context, config: EndpointConfig) -> None:
+    """Reject a customer's new chat token, which selects the recipient, if the output may contain private values."""
+    if portal.hides_variables(ctx.customer_access, config):
+        detail = "Your provider's transformation has private values for this chat. Ask it to change the token."
+        raise invalid_field("secret", detail)
 
 
 @contextmanager
