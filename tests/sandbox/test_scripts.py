@@ -106,6 +106,8 @@ async def test_computed_name_finds_the_same_clock(pool):
     ("statements", "payload", "body"),
     [
         ("webhook.payload[0] = true", b"[1]", b"[true]"),
+        ("delete webhook.payload.user.ssn", b'{"user":{"ssn":1},"user":{}}', b'{"user":{}}'),
+        ("webhook.payload[0].a = null", b'[{"a":"private","\\u0061":null}]', b'[{"a":null}]'),
         ('BigInt.prototype.toJSON = () => "id"', b"[9007199254740993, 1e400]", b'["id",null]'),
     ],
 )
@@ -154,6 +156,8 @@ async def test_exception_has_its_message_and_line(pool, statements, message, lin
     ("statements", "kind"),
     [
         ("for (;;) try { for (;;); } catch {}", FailureKind.TIME_LIMIT),
+        ("new Promise(() => { for (;;); })", FailureKind.TIME_LIMIT),
+        ("let a; new Promise(() => { for (;;); a = {}; }); a.b", FailureKind.TIME_LIMIT),
         ('/(a+)+$/.test("a".repeat(50) + "b")', FailureKind.TIME_LIMIT),
         ('"a".repeat(1e6).indexOf("a".repeat(1e5) + "b")', FailureKind.TIME_LIMIT),
         ("new ArrayBuffer(2e8)", FailureKind.MEMORY_LIMIT),

@@ -6,7 +6,9 @@ line 2, which tells their stack frames apart. Prelude files need semicolons, and
 
 from __future__ import annotations
 
+import json
 import re
+import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -73,6 +75,7 @@ def run_script(request: Request) -> Response:
         call_handler = _set_up(context, call)
     except (_quickjs.JSException, UnicodeDecodeError) as error:
         return Response(failure=_ENGINE_LIMITS.get(str(error).partition("\n")[0], _NOT_JSON))
+    deadline = time.process_time() + request.seconds
     try:
         with suppress(TypeError, ValueError):  # Python cannot represent the last statement's value, which is unused.
             context.eval(f"\n{request.code.decode()}")
@@ -80,10 +83,13 @@ def run_script(request: Request) -> Response:
             context.eval(_CHECK)
             return Response()
         response = _read_output(call_handler(), call.max_body_bytes)
-        if response.body and _is_unchanged(call, response.body):
+        # A promise swallows the engine's interrupt, and the handler then returns with its work half done.
+        if time.process_time() >= deadline:
+            response = Response(failure=OUT_OF_TIME)
+        elif response.body and _is_unchanged(call, response.body):
             response.body = None
     except (_quickjs.JSException, TypeError, ValueError) as error:
-        response = Response(failure=_describe(str(error)))
+        response = Response(failure=OUT_OF_TIME if time.process_time() >= deadline else _describe(str(error)))
     response.logs = _read_logs(context)
     return response
 
@@ -116,10 +122,21 @@ def _is_unchanged(call: Call, body: bytes) -> bool:
     with suppress(msgspec.DecodeError, RecursionError):  # This is only a shortcut. The engine accepts more.
         if msgspec.json.decode(body) != msgspec.json.decode(call.payload):
             return False
+    if _may_repeat_keys(call.payload):  # The original would include values that the script never saw.
+        return False
     # The script may have changed how its own context serializes values.
     context = _quickjs.Context()
     context.eval("var handler = (webhook) => webhook")
     return body == _read_output(_set_up(context, call)(), call.max_body_bytes).body
+
+
+def _may_repeat_keys(payload: bytes) -> bool:
+    objects: list[list[tuple[str, object]]] = []
+    try:
+        json.loads(payload.decode(), object_pairs_hook=objects.append, parse_int=str)
+    except (ValueError, RecursionError):
+        return True
+    return any(len(dict(pairs)) < len(pairs) for pairs in objects)
 
 
 def _read_output(output: object, max_body_bytes: int) -> Response:
