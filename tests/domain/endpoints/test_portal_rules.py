@@ -102,8 +102,8 @@ def test_script_belongs_to_its_last_author():
 
 def test_new_path_moves_a_chat_but_not_an_http_endpoint():
     for transport in (PLAIN.transport, "slack"):
-        old = replace(PLAIN, transport=transport, url="https://a.test/one")
-        assert portal.has_moved(old, replace(old, url="https://a.test/two")) == (transport == "slack")
+        old = replace(PLAIN, transport=transport, url=f"{transport}://a.test/one")
+        assert portal.has_moved(old, replace(old, url=f"{transport}://a.test/two")) == (transport == "slack")
 
 
 def test_url_is_private_unless_a_session_set_its_token():

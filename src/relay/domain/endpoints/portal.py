@@ -21,7 +21,6 @@ from urllib.parse import urlsplit
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
-    DEFAULT_TRANSPORT,
     AckMode,
     EndpointConfig,
     OnDeadLetter,
@@ -172,7 +171,7 @@ def hides_variables(access: CustomerAccess | None, config: EndpointConfig) -> bo
 
 def has_moved(old: EndpointConfig, new: EndpointConfig) -> bool:
     """Return whether the recipient changed. For a chat or a queue, the path and the credentials also select it."""
-    if old.transport == DEFAULT_TRANSPORT:
+    if old.url.startswith(("http://", "https://")):  # Only such a URL has an origin.
         return _origin(new.url) != _origin(old.url)
     return (new.url, new.credentials) != (old.url, old.credentials)
 
