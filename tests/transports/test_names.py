@@ -6,7 +6,10 @@ from pathlib import Path
 import pytest
 
 import relay
-from relay.transports.registry import DRIVERS
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.egress.rejection import EgressRejection
+from relay.transports.interface import Platforms
+from relay.transports.registry import DRIVERS, transport_for_url
 
 NAME = rf"""(?:["'](?:{"|".join(DRIVERS)})["']|DEFAULT_TRANSPORT)"""
 OPERATOR = r"(?:[=!]==?|<>| = |\b(?:not )?in\b|\bis(?: not)?(?: distinct from)?)"
@@ -32,3 +35,11 @@ def test_only_the_sql_capability_and_the_upgrade_gate_compare_names():
         and COMPARISON.search(path.read_text())
     }
     assert found == {"is_pulled.sql", "endpoint_features.sql"}
+
+
+@pytest.mark.parametrize(
+    ("url", "transport"), [("rabbitmq://mq.example.com/", "rabbitmq"), ("arn:aws:s3:::arch/*?region=eu-west-1", "s3")]
+)
+def test_near_miss_is_rejected_by_its_own_transport(url, transport):
+    assert transport_for_url(url) == transport
+    assert isinstance(DRIVERS[transport].validate_url(url, EgressPolicy(), Platforms()), EgressRejection)

@@ -137,7 +137,8 @@ class TransportDriver(ABC):
 
     def recognizes(self, url: str, credentials: Collection[str]) -> bool:
         """Return whether a request with this URL and these credential objects, but no `transport`, means this one."""
-        return self.has_scheme(url)
+        # A name that is not a scheme, as in rabbitmq://, gets this driver's error about the URL's form.
+        return self.has_scheme(url) or (bool(self.schemes) and url.lower().startswith(f"{self.name}://"))
 
     def defaults_for(self, url: str) -> Mapping[str, object]:
         """Return the defaults of a new endpoint with this valid URL."""

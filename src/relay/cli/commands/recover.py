@@ -101,9 +101,10 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         return
     endpoints = recovery["endpoints"]
     queued = "would be queued" if recovery["dry_run"] else "queued"
+    causes = "{redriven:,} had failed, {replayed:,} had been skipped".format_map(recovery)
     shown = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
-        "deliveries": "{count:,} {queued}: {redriven:,} failed, {replayed:,} skipped".format(queued=queued, **recovery),
+        "deliveries": f"{recovery['count']:,} {queued}: {causes}",
         "endpoints": "{recovered:,} of {found:,} processed, {enabled:,} re-enabled, {probed:,} probed".format_map(
             endpoints
         ),

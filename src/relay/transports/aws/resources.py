@@ -144,6 +144,8 @@ def _parse_prefix(text: str) -> str:
     prefix = unquote(text, errors="surrogateescape").removesuffix("/")
     if not prefix.isprintable() or len(prefix.encode()) > MAX_PREFIX_BYTES:
         raise InvalidResource(f"the prefix must be printable text of at most {MAX_PREFIX_BYTES} bytes")
+    if "*" in prefix:
+        raise InvalidResource("the prefix cannot be a pattern; remove the '*'")
     # HTTP clients and proxies remove such segments, which would change the key.
     if prefix and {"", ".", ".."} & set(prefix.split("/")):
         raise InvalidResource("the prefix must not have an empty, '.' or '..' segment")

@@ -18,7 +18,7 @@ LIMIT_DESCRIPTIONS = {
     "rate_limit": "the rate limit (rate_per_second and burst) is reached",
     "retry_after": "the endpoint asked Relay to slow down",
     "order": "another event with the same ordering key must finish first",
-    "endpoint_concurrency": "the concurrency limit (max_in_flight) is reached",
+    "endpoint_concurrency": "the concurrency limit (max_in_flight, or less after failures) is reached",
     "dispatcher_capacity": "other requests are using this tenant's share of the dispatcher",
 }
 
