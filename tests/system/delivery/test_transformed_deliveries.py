@@ -233,7 +233,7 @@ async def test_customer_cannot_read_the_output_of_its_organizations_script(insta
         failing = script("throw w.env.KEY.slice(1)", KEY=PRIVATE)
         call("POST", "endpoints", {"url": receiver.url(), "transformation": failing})
         call("POST", "events", {"type": "invoice.sent"})
-        error = "select last_error from deliveries where dead_reason = 'transformation_failed'"
+        error = "select max(last_error) from deliveries where dead_reason = 'transformation_failed'"
         assert PRIVATE[1:] not in await eventually(lambda: installation.value(error), DEADLINE, "the script fails")
         use_new_key("admin")
         del client.headers["Relay-Tenant"]
