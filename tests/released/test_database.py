@@ -27,6 +27,7 @@ from tests.released.database.restore import SETTINGS, Recording
 from tests.released.database.signatures import signature_headers
 from tests.released.versions import RELEASES, parse_version
 from tests.support.installation import Installation, eventually
+from tests.support.mail import SENDER, Inbox
 
 WAIT_SECONDS = 120
 
@@ -87,11 +88,20 @@ def recording(recorded_files, receiver):
 
 
 @pytest.fixture(scope="module")
-def relay(recording, receiver, database_server, tmp_path_factory):
+def inbox():
+    with Inbox().serving() as inbox:
+        yield inbox
+
+
+@pytest.fixture(scope="module")
+def relay(recording, receiver, inbox, database_server, tmp_path_factory):
     """An installation on the restored and migrated database."""
     settings = {
         **SETTINGS,
+        **recording.settings,
         "RELAY_SECRET_KEYS": recording.secret_keys,
+        "RELAY_SMTP_URL": inbox.url(),
+        "RELAY_EMAIL_FROM": SENDER,
         "RELAY_TELEGRAM_URL": receiver.url,
         "RELAY_DISCORD_URL": f"{receiver.url}/api",
         "RELAY_SLACK_URL": receiver.url,
@@ -214,14 +224,41 @@ def test_parked_deliveries_arrive_in_order(delivered, recording):
 
 @since("0.2.0")
 @pytest.mark.usefixtures("finished_jobs")
-def test_running_jobs_finish_and_the_replay_sends_what_its_filter_matches(recording, receiver):
-    ((path, expected),) = recording.checks["replayed"].items()
+def test_running_jobs_finish_and_replays_and_recoveries_send_their_events(recording, receiver):
+    paths = recording.checks["replayed"]
+    expected = sorted((path, body) for path, bodies in paths.items() for body in bodies)
 
-    def bodies():
-        return sorted(request.body.decode() for request in receiver.requests if request.path == path)
+    def arrived():
+        return sorted((request.path, request.body.decode()) for request in receiver.requests if request.path in paths)
 
-    wait_until("the replayed events arrive", lambda: len(bodies()) >= len(expected))
-    assert bodies() == sorted(expected)
+    wait_until("the replayed events arrive", lambda: len(arrived()) >= len(expected))
+    assert arrived() == expected
+
+
+@since("0.3.0")
+@pytest.mark.usefixtures("delivered")
+def test_a_queue_gets_its_backlog_with_the_old_credentials(recording, receiver):
+    assert receiver.queued == recording.checks["queued"]
+
+
+@since("0.3.0")
+@pytest.mark.usefixtures("delivered")
+def test_an_address_that_was_emailed_a_failure_is_emailed_the_recovery(recording, inbox):
+    wait_until("an email arrives", lambda: inbox.messages)
+
+    assert [message["To"] for message in inbox.messages] == [recording.checks["emailed"]]
+
+
+@since("0.3.0")
+@pytest.mark.usefixtures("changed_responses")
+def test_an_exported_file_still_describes_its_tenant(relay, client, recording, tmp_path):
+    (tmp_path / "export.yaml").write_text(recording.read("export.yaml"), encoding="utf-8")
+    relay.environment |= {
+        "RELAY_URL": str(client.base_url),
+        "RELAY_API_KEY": recording.checks["application"]["api_key"],
+    }
+
+    assert json.loads(run(relay, "apply", str(tmp_path / "export.yaml"), "--prune"))["changes"] == []
 
 
 @since("0.2.0")
@@ -281,7 +318,9 @@ def test_a_backup_file_restores_with_the_same_data(recorded_files, database_serv
         pytest.skip("this machine's clock is behind the backup, so `relay restore` must reject it")
     with (
         empty_database(database_server, "restored") as dsn,
-        closing(Installation(tmp_path, dsn, SETTINGS | {"RELAY_SECRET_KEYS": backup.secret_keys})) as relay,
+        closing(
+            Installation(tmp_path, dsn, SETTINGS | backup.settings | {"RELAY_SECRET_KEYS": backup.secret_keys})
+        ) as relay,
     ):
         run(relay, "restore", str(backup.path))
 

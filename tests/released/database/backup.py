@@ -13,6 +13,7 @@ class Backup:
         self.path = directory / "backup.dump"
         self.made_at = datetime.fromisoformat(manifest["recorded_at"])
         self.secret_keys = manifest["secret_keys"]
+        self.settings = manifest.get("settings", {})
         # A restore is added to `restores`, and moves the positions of `partitions`.
         self.verify_totals = _without(manifest["verify_output"], {"restores", "partitions"})
         responses = (directory / "responses.json").read_text()

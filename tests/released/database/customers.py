@@ -1,6 +1,7 @@
 """Add an organization with customers, event types, portal sessions, Svix messages, erasures and a deletion."""
 
 from tests.released.database.calls import bearer, request, send
+from tests.released.database.receiver import AWS_KEY_ID, AWS_SECRET_KEY
 from tests.released.database.scenario import encode
 
 ORGANIZATION = {"Relay-Tenant": "acct_saas"}
@@ -15,6 +16,8 @@ class Customers:
         portal = {"name": "SaaS", "color": "#4f46e5", "frame_ancestors": ["https://app.example.com"]}
         tenant = {"id": ORGANIZATION["Relay-Tenant"], "name": "SaaS", "kind": "organization", "portal": portal}
         scenario.call("POST", "/v1/tenants", tenant | {"endpoint_defaults": {"timeout_seconds": 60}})
+        settings = {"restrict_customer_keys": True, "svix_payload_retention": True}
+        scenario.call("PATCH", f"/v1/tenants/{tenant['id']}", settings)
         key = {"name": "backend", "scopes": ["admin"], "expires_at": "2999-01-01T00:00:00Z"}
         self.admin = bearer(scenario.call("POST", "/v1/keys", key, ORGANIZATION)["secret"])
         self.shop = self._customer(
@@ -30,6 +33,7 @@ class Customers:
         self.scenario.check("credentials", "customer's endpoint limit", by_uid, 409, code="limit_reached")
         self.scenario.post("nobody.subscribed", headers=self.shop)
         self._portal_sessions()
+        self._keys()
         self._finished_erasure()
         self._svix_history()
 
@@ -60,6 +64,20 @@ class Customers:
         form, code = {"Content-Type": "application/x-www-form-urlencoded"}, full["url"].partition("#")[2]
         sign_in = request("POST", f"/portal/{ORGANIZATION['Relay-Tenant']}/sign-in", form, f"code={code}".encode())
         scenario.check("actions", "open a portal link", sign_in, 200)
+
+    def _keys(self):
+        scenario = self.scenario
+        opener = bearer(self._call("POST", "/v1/keys", {"name": "portals", "scopes": ["portal"]})["secret"])
+        session = request("POST", "/v1/tenants/shop/portal-sessions", opener, b"{}")
+        scenario.check("credentials", "portal key", session, 201)
+        self._call("POST", "/api/v1/app", {"name": "Named like a tenant", "uid": "acct_1Nv0abc"})
+        customer = self._customer("restricted")
+        key = bearer(scenario.call("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]}, customer)["secret"])
+        aws = {"access_key_id": AWS_KEY_ID, "secret_access_key": AWS_SECRET_KEY, "endpoint_url": scenario.receiver.url}
+        queue = request("POST", "/v1/endpoints", key, encode({"url": "sqs://eu-west-1/123456789012/own", "aws": aws}))
+        scenario.check("credentials", "restricted key creates a queue endpoint", queue, 422)
+        erasure = self._call("POST", "/v1/erasures?tenant=*", {"subject": "nobody"})
+        scenario.reads.append((f"/v1/erasures/{erasure['id']}", self.admin))
 
     def _finished_erasure(self):
         event = self.scenario.post("user.updated", headers=self.shop | {"Relay-Subject": "ada"})
@@ -107,6 +125,11 @@ class Customers:
         (native,) = scenario.call("GET", "/v1/endpoints", headers=self.application)["data"]
         scenario.remember(native | {"secret": secret}, endpoint)
         scenario.wait(self._svix_message("delivered"), status="delivered")
+        imported = {"source": "cloud", "version": "2026-01-01T00:00:00Z", "gaps": ["header"]}
+        for item in ("event-type/invoice.sent", "app/svix-shop", "app/svix-shop/endpoint/eu"):
+            self._call("PUT", f"/api/v1/import/{item}?own=true", imported)
+        for items in ("event-type", "app", "app/svix-shop/endpoint"):
+            scenario.reads.append((f"/api/v1/import/{items}", self.admin))
         paths = ("", "/endpoint", "/endpoint/eu/headers", "/msg", "/msg/delivered", "/attempt/msg/delivered")
         scenario.reads += [(APPLICATION + path, self.admin) for path in paths]
         scenario.reads.append(("/api/v1/event-type/invoice.sent", self.admin))
@@ -123,15 +146,9 @@ class Customers:
 
     def _svix_message(self, event_id):
         message = {"eventType": "invoice.sent", "eventId": event_id, "channels": ["eu"], "payload": {"name": "Zoë"}}
+        message["payloadRetentionPeriod"] = 90
         created = self._call_with_key(f"{APPLICATION}/msg", message, f"svix-{event_id}")
-        newest = self.scenario.call("GET", "/v1/receipts", headers=self.application)["data"][0]
-        return {
-            "id": created["id"],
-            "path": f"/v1/receipts/{newest['receipt_id']}",
-            "tenant": self.application,
-            "content_type": "application/json",
-            "payload": encode(message["payload"]),
-        }
+        return self.scenario.newest_event(self.application, encode(message["payload"])) | {"id": created["id"]}
 
     def _customer(self, uid, **fields):
         return {"Relay-Tenant": self._call("POST", "/v1/tenants", {"name": uid, "uid": uid, **fields})["id"]}

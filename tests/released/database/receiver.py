@@ -1,6 +1,7 @@
-"""A webhook receiver on loopback that keeps every request. It is also the chat services and an OAuth2 token server."""
+"""A webhook receiver on loopback that keeps every request. It is also the chats, SQS and an OAuth2 token server."""
 
 import base64
+import hashlib
 import json
 import socket
 import ssl
@@ -12,6 +13,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs
 
 from tests.released.database.certificates import CLIENT_FILE, RECEIVER_FILE
+from tests.released.database.signatures import aws_signature
 
 NO_RESPONSE = None
 
@@ -20,6 +22,9 @@ CLIENT_ID = "relay"
 CLIENT_SECRET = "released-client-secret"
 SCOPE = "hooks.write"
 ACCESS_TOKEN = "released-access-token"
+
+AWS_KEY_ID = "RELEASEDACCESSKEYID"
+AWS_SECRET_KEY = "released-aws-secret-key"
 
 _TLS_HANDSHAKE = b"\x16"
 
@@ -48,6 +53,7 @@ class Receiver(ThreadingHTTPServer):
         self.statuses = {}
         self.fail_once = set()
         self.requests = []
+        self.queued = []
         self.closing = threading.Event()
 
     def finish_request(self, request, client_address):
@@ -64,6 +70,9 @@ class _Handler(BaseHTTPRequestHandler):
         path, _, query = self.path.partition("?")
         if path == TOKEN_PATH:
             self._issue_token(parse_qs(body.decode()))
+            return
+        if self.headers["X-Amz-Target"] == "AmazonSQS.SendMessage":
+            self._queue(body)
             return
         self.server.requests.append(Request(self.command, path, query, self.headers, body))
         status = self.server.statuses.get(path, 200)
@@ -85,6 +94,14 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond(200, json.dumps({"access_token": ACCESS_TOKEN, "token_type": "Bearer"}).encode())
         else:
             self._respond(401, b'{"error": "invalid_client"}')
+
+    def _queue(self, body):
+        if not self.headers["Authorization"].endswith(aws_signature(AWS_SECRET_KEY, self.headers, body)):
+            self._respond(403, b'{"__type": "InvalidSignatureException"}')
+            return
+        self.server.queued.append(message := json.loads(body)["MessageBody"])
+        digest = hashlib.md5(message.encode(), usedforsecurity=False).hexdigest()
+        self._respond(200, json.dumps({"MessageId": "1", "MD5OfMessageBody": digest}).encode())
 
     def _respond(self, status, body):
         self.send_response(status)

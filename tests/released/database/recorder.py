@@ -15,12 +15,20 @@ import asyncpg
 
 from tests.released.database import application, certificates, data_directory
 from tests.released.database.calls import connect, request, send
+from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.customers import Customers
+from tests.released.database.destinations import Destinations
 from tests.released.database.endpoint_options import EndpointOptions
+from tests.released.database.jobs import Jobs
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
 from tests.released.database.scenario import Scenario
+from tests.released.database.scripts import Scripts
+from tests.released.database.vendors import Vendors
+from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
 from tests.support.installation import Installation
+from tests.support.mail import SENDER, Inbox
+from tests.support.oidc_provider import oidc_provider
 
 # These two lists describe the version that is being recorded. Each recording keeps its own copy.
 DEADLINE_COLUMNS = [
@@ -35,6 +43,11 @@ DEADLINE_COLUMNS = [
     ("replays", "due_at"),
     ("customer_deletions", "due_at"),
     ("order_marks", "held_until"),
+    ("console_sessions", "expires_at"),
+    ("payload_expiries", "due_at"),
+    ("email_recipients", "due_at"),
+    ("email_recipients", "refilled_at"),
+    *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
 ]
 DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at"]
 
@@ -52,8 +65,14 @@ def record(directory: Path) -> None:
         layout = data_directory.describe(data)
         _write_json(target / "data_directory.json", layout)
 
+        inbox = stack.enter_context(Inbox().serving())
+        issuer = stack.enter_context(oidc_provider(Path(stack.enter_context(tempfile.TemporaryDirectory())), CALLBACK))
+        kept_settings = sign_on_settings(issuer) | ISOLATED_ENVIRONMENT | {"RELAY_AWS_PRINCIPAL": PRINCIPAL}
         settings = {
             **SETTINGS,
+            **kept_settings,
+            "RELAY_SMTP_URL": inbox.url(),
+            "RELAY_EMAIL_FROM": SENDER,
             "RELAY_SECRET_KEYS": data_directory.secret_keys(layout["files"]),
             "RELAY_TELEGRAM_URL": testkit,
             "RELAY_DISCORD_URL": f"{testkit}/api",
@@ -62,18 +81,26 @@ def record(directory: Path) -> None:
         dsn = asyncio.run(_create_database(data, layout["files"], "recorded"))
         application_dsn = asyncio.run(_create_database(data, layout["files"], "application"))
         receiver = stack.enter_context(running_receiver())
-        _record_database(_installation(stack, dsn, settings), receiver, application_dsn, target)
+        _record_database(_installation(stack, dsn, settings), kept_settings, receiver, inbox, application_dsn, target)
 
 
-def _record_database(relay, receiver, application_dsn, target):
+def _record_database(relay, kept_settings, receiver, inbox, application_dsn, target):
     _run(relay, "migrate")
     _run(relay, "mark-restored")
     operator_key = json.loads(_run(relay, "keys", "create", "ops", "--local", "--scope", "operator"))["secret"]
     gateway, dispatcher = relay.gateway(), relay.dispatcher()
-    with connect(gateway.url) as client:
+    with connect(gateway.url) as client, connect(gateway.url) as browser:
         scenario = Scenario(client, receiver, operator_key)
         # The scenario itself comes last, because its history ends with a request in flight.
-        parts = [Customers(scenario), EndpointOptions(scenario, certificates.write(target)), scenario]
+        parts = [
+            Customers(scenario),
+            EndpointOptions(scenario, certificates.write(target)),
+            Scripts(scenario),
+            Vendors(scenario),
+            Destinations(scenario),
+            Jobs(scenario, inbox, Console(scenario, browser)),
+            scenario,
+        ]
         for part in parts:
             part.write_history()
         dispatcher.kill()
@@ -83,11 +110,14 @@ def _record_database(relay, receiver, application_dsn, target):
         calls = ",\n".join(json.dumps(call) for call in _read_everything(scenario))
         (target / "responses.json").write_text(f"[\n{calls}\n]\n")
         _write_json(target / "checks.json", scenario.checks)
+    relay.environment |= {"RELAY_URL": gateway.url, "RELAY_API_KEY": operator_key}
+    (target / "export.yaml").write_text(_run(relay, "export"), encoding="utf-8")
     gateway.stop()
     manifest = {
         "recorded_at": datetime.now(UTC).isoformat(),
         "receiver_url": receiver.url,
         "secret_keys": relay.environment["RELAY_SECRET_KEYS"],
+        "settings": kept_settings,
         "deadline_columns": DEADLINE_COLUMNS,
         "deadline_fields": DEADLINE_FIELDS,
         "verify_output": json.loads(_run(relay, "verify")),
@@ -126,10 +156,10 @@ def _read_everything(scenario):
         get(path, headers)
     for tenant in scenario.tenants:
         for name in ("endpoints", "keys", "sources", "event-types", "dead-letters", "dead-letters/groups"):
-            get(f"/v1/{name}", tenant)
+            get(f"/v1/{name}?limit=100", tenant)
         for schema in get("/v1/schemas", tenant)["data"]:
             get(f"/v1/schemas/{schema['name']}", tenant, exact=True)
-        for receipt in get("/v1/receipts", tenant)["data"]:
+        for receipt in get("/v1/receipts?limit=100", tenant)["data"]:
             expected = {"status": 410} if receipt["erased_at"] else {"exact": True}
             get(f"/v1/receipts/{receipt['receipt_id']}/payload", tenant, **expected)
             for delivery in receipt["deliveries"]:
@@ -138,7 +168,10 @@ def _read_everything(scenario):
 
 
 def _without_current_time(started, fields):
-    """Drop the next attempt of an ordered delivery that only waits for the sequencer, which is always the present."""
+    """Drop the times that follow the present: a key's last use, and the next attempt after the sequencer's release."""
+    # The test reads with other keys, so only this one keeps its time.
+    if fields.get("name") != "support":
+        fields.pop("last_used_at", None)
     if (due := fields.get("next_attempt_at")) and started <= datetime.fromisoformat(due) <= datetime.now(UTC):
         del fields["next_attempt_at"]
     return fields

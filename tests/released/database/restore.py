@@ -22,6 +22,7 @@ SETTINGS = {
 }
 """Timeouts that a busy machine does not reach, for both the recorder and the test."""
 
+_PRIVATE_KEY_TAG = b"private:"
 _CIPHERTEXT = re.compile(r"(?<=^INSERT INTO public\.secrets VALUES \('.{36}', '\\x)[0-9a-f]+", re.MULTILINE)
 
 # A time that is years from the recording is no deadline but a marker, such as that of a parked delivery.
@@ -40,30 +41,33 @@ class Recording:
         # Whole seconds, because the API rounds timestamps.
         self._shift = timedelta(seconds=int((age - APPARENT_AGE).total_seconds()))
         self.secret_keys = self._manifest["secret_keys"]
+        self.settings = self._manifest.get("settings", {})
         self.verify_output = self._manifest["verify_output"]
-        self.responses = json.loads(self._read("responses.json"), object_hook=self._shift_deadlines)
-        self.checks = json.loads(self._read("checks.json"))
+        self.responses = json.loads(self.read("responses.json"), object_hook=self._shift_deadlines)
+        self.checks = json.loads(self.read("checks.json"))
 
     async def restore(self, dsn):
         """Load the dump into an empty database and move its deadlines."""
         connection = await asyncpg.connect(dsn)
         try:
-            await connection.execute(_CIPHERTEXT.sub(self._redirect_encrypted, self._read("dump.sql")))
+            await connection.execute(_CIPHERTEXT.sub(self._redirect_encrypted, self.read("dump.sql")))
             await connection.execute("reset all")  # The dump clears search_path, which triggers need.
             for table, column in self._manifest["deadline_columns"]:
                 await connection.execute(_SHIFT.format(table, column), self._shift, self._recorded_at)
         finally:
             await connection.close()
 
-    def _read(self, name):
+    def read(self, name):
         return self._redirect((self._directory / name).read_text(encoding="utf-8"))
 
     def _redirect(self, text):
         recorded, current = (url.removeprefix("http:") for url in (self._manifest["receiver_url"], self._receiver_url))
-        return text.replace(f"{recorded}/", f"{current}/")
+        return re.sub(rf"{re.escape(recorded)}\b", current, text)
 
     def _redirect_encrypted(self, match):
         """Redirect the URLs that are stored encrypted. Every other secret keeps its recorded bytes."""
+        if match[0].startswith(_PRIVATE_KEY_TAG.hex()):
+            return match[0]
         fernet = Fernet(self.secret_keys)
         recorded = fernet.decrypt(bytes.fromhex(match[0])).decode()
         redirected = self._redirect(recorded)

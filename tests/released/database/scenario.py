@@ -20,6 +20,9 @@ DISCORD_TOKEN = "released-test-token-for-discord"
 SLACK_TOKEN = "releasedTestTokenForSlack"
 WAIT_SECONDS = 120
 
+LATE_RETRY = {"retry": {"base_seconds": 1200, "max_seconds": 1200, "window_seconds": 86400}}
+"""A retry that is due after the recording ends, and within the hour by which the restore ages it."""
+
 
 def encode(value):
     return json.dumps(value, ensure_ascii=False).encode()
@@ -113,6 +116,8 @@ class Scenario:
         self.call("PUT", "/v1/schemas/invoice.paid/v1", {"type": "object"}, IN_TENANT)
         self.call("PUT", "/v1/schemas/invoice.paid/v2", {"required": ["amount"]}, IN_TENANT)
         self.call("PUT", "/v1/schemas/probe.sent/v1", {"required": ["probe"]}, IN_TENANT)
+        self.call("PUT", "/v1/schemas/invoice.paid/v3", {"required": ["withdrawn"]}, IN_TENANT)
+        self.call("DELETE", "/v1/schemas/invoice.paid/v3", headers=IN_TENANT)
         for name, event_type in (("payload that violates a schema", "invoice.paid"), ("strict tenant", "no.schema")):
             posted = request("POST", "/v1/events", self.operator | IN_TENANT, encode({"type": event_type}))
             self.check("credentials", name, posted, 422, code="schema_violation")
@@ -154,6 +159,10 @@ class Scenario:
         self.probe("read key posts", bearer(reader["secret"]), rejected=(403, "scope_missing"))
         self.probe("no key", {}, rejected=(401, "credential_missing"))
         self.check("credentials", "read key", request("GET", self.path("relay"), bearer(reader["secret"])), 200)
+        support = bearer(create("support", "support")["secret"])
+        self.call("GET", self.path("relay"), headers=support)
+        self.check("credentials", "support key", request("GET", self.path("relay"), support), 200)
+        self.probe("support key posts", support, rejected=(403, "scope_missing"))
         acme = bearer(create("acme", "admin", tenant=TENANT)["secret"])
         self.check("credentials", "key in its tenant", request("GET", self.path("acme-ledger"), acme), 200)
         self.check("credentials", "key in another tenant", request("GET", self.path("relay"), acme), 404)
@@ -194,19 +203,19 @@ class Scenario:
         self.check("replays", "idempotency key with another body", reused, 409, code="idempotency_key_reused")
 
     def _dead_letters(self):
-        redriven = self._event_for("redriven", 422, status="dead")
+        redriven = self.event_for("redriven", 422, status="dead")
         self.receiver.statuses["/redriven"] = 200
         self._send_with_key(
             request("POST", "/v1/dead-letters/redrive", self.operator, b'{"consumer": "redriven"}'), "r-1"
         )
         self.wait(redriven, status="delivered")
 
-        self._event_for("discarded", 422, status="dead")
+        self.event_for("discarded", 422, status="dead")
         self.call("POST", "/v1/dead-letters/discard", {"consumer": "discarded"})
-        self._event_for("exhausted", 500, {"retry": {"max_attempts": 2, "base_seconds": 0.05}}, status="dead")
+        self.event_for("exhausted", 500, {"retry": {"max_attempts": 2, "base_seconds": 0.05}}, status="dead")
         self.post("nobody.subscribed")
 
-        rejected = self._event_for("rejected", 422, status="dead")
+        rejected = self.event_for("rejected", 422, status="dead")
         self.check("actions", "re-drive", request("POST", f"{rejected['path']}/redrive", self.operator, b"{}"), 202)
         self.expect(rejected, outcome="delivered_after_redrive")
 
@@ -216,22 +225,20 @@ class Scenario:
     def _unfinished_deliveries(self):
         self._paused_event("stays-paused")
         self.expect(self._paused_event("paused"))
-        self._event_for("disabled", 410, status="dead")
+        self.event_for("disabled", 410, status="dead")
         self.expect(self.post("disabled.event"))
         for name in ("paused", "disabled"):
             resume = request("POST", f"{self.path(name)}/resume", self.operator)
             self.check("actions", f"resume the {name} endpoint", resume, 200, state="active")
 
-        # The retry is due after the recording ends, and within the hour by which the restore ages it.
-        retry = {"retry": {"base_seconds": 1200, "max_seconds": 1200, "window_seconds": 86400}}
-        self.expect(self._event_for("retrying", 503, retry, waiting_for="retry"))
+        self.expect(self.event_for("retrying", 503, LATE_RETRY, waiting_for="retry"))
 
-        received = self._event_for("explicit-ack", 200, {"ack": "explicit"}, waiting_for="ack")
+        received = self.event_for("explicit-ack", 200, {"ack": "explicit"}, waiting_for="ack")
         ack = request("POST", f"{received['path']}/acks", self.operator, b'{"consumer": "explicit-ack"}')
         self.check("actions", "acknowledge", ack, 200, outcome="delivered")
 
         # The recorder kills the dispatcher next, so this delivery keeps its lease.
-        self.expect(self._event_for("in-flight", NO_RESPONSE, status="in_flight"))
+        self.expect(self.event_for("in-flight", NO_RESPONSE, status="in_flight"))
 
     def endpoint(self, name, event_type, tenant=None, **fields):
         fields = {"name": name, "url": f"{self.receiver.url}/{name}", "event_types": [event_type], **fields}
@@ -254,7 +261,7 @@ class Scenario:
     def _rotate_source(self, source):
         return self.call("POST", f"/v1/sources/{source['id']}/rotate")["secret"]
 
-    def _event_for(self, name, response, fields=None, **state):
+    def event_for(self, name, response, fields=None, **state):
         """Send an event to a new endpoint that returns `response`, and wait until the delivery has `state`."""
         self.receiver.statuses[f"/{name}"] = response
         self.endpoint(name, f"{name}.event", **(fields or {}))
@@ -270,12 +277,21 @@ class Scenario:
     def receipt(self, event):
         return self.call("GET", event["path"], headers=event["tenant"])
 
+    def newest_event(self, tenant, payload):
+        """Describe an event that another route accepted, for `expect` and `wait`."""
+        newest = self.call("GET", "/v1/receipts", headers=tenant)["data"][0]
+        path = f"/v1/receipts/{newest['receipt_id']}"
+        return {"path": path, "tenant": tenant, "content_type": "application/json", "payload": payload}
+
     def wait(self, event, **state):
-        async def reached():
+        def reached():
             deliveries = self.receipt(event)["deliveries"]
             return deliveries and all(state.items() <= delivery.items() for delivery in deliveries)
 
-        asyncio.run(eventually(reached, WAIT_SECONDS, f"the deliveries of {event['path']} have {state}"))
+        self.wait_until(f"the deliveries of {event['path']} have {state}", reached)
+
+    def wait_until(self, description, check):
+        asyncio.run(eventually(lambda: asyncio.to_thread(check), WAIT_SECONDS, description))
 
     def _send_with_key(self, described, key):
         """Send a request with an idempotency key, and expect the same response after the upgrade."""
@@ -288,7 +304,8 @@ class Scenario:
         return response
 
     def check(self, group, name, described, status, /, **fields):
-        self.checks[group].append({"name": name, "request": described, "response": {"status": status, "json": fields}})
+        response = {"status": status} | ({"json": fields} if fields else {})
+        self.checks[group].append({"name": name, "request": described, "response": response})
 
     def probe(self, name, headers, signed_by=None, rejected=None):
         """Expect that an event with these credentials is accepted and routed, or rejected with a status and code."""

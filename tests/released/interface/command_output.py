@@ -51,6 +51,8 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _catalog,
         _replays_and_erasures,
         _customers,
+        _scripts_and_vendors,
+        _recovery_and_files,
         _backups,
     ):
         steps(recorder)
@@ -189,6 +191,30 @@ def _customers(cli: _Recorder) -> None:
     # Relay's own Svix-compatible API is the source.
     keys = {"SVIX_AUTH_TOKEN": "{source}", "RELAY_API_KEY": "{target}"}
     cli.run("import svix --url {url} --dry-run", keys, url=relay.ready_line["api"], source=source, target=target)
+
+
+def _scripts_and_vendors(cli: _Recorder) -> None:
+    script = cli.relay.write_file("script.js", "function handler(webhook) { console.log('seen'); return webhook }")
+    cli.run("endpoints change orders --transformation-file {script}", script=script)
+    cli.run("endpoints test-transformation orders --type orders")
+    failing = cli.relay.write_file("failing.js", "function handler(webhook) { throw new Error('no') }")
+    cli.run("endpoints test-transformation orders --type orders --transformation-file {failing}", failing=failing)
+    cli.run("endpoints change orders --reset transformation")
+    cli.run(
+        "sources create payments --provider stripe --secret-file {file}", file=cli.relay.write_file("key", "whsec_a")
+    )
+    cli.run("sources show payments")
+    cli.run("aws-identity")
+
+
+def _recovery_and_files(cli: _Recorder) -> None:
+    cli.run("recover --since 1h --endpoint orders --dry-run")
+    cli.run("recover --since 1h --endpoint orders")
+    cli.run("export-attempts --endpoint orders --output {file}", file=str(cli.relay.directory / "attempts.csv"))
+    config = cli.relay.write_file("relay.yaml", "event_types: {applied: {description: Applied}}")
+    cli.run("apply {file} --dry-run", file=config)
+    cli.run("apply {file}", file=config)
+    cli.run("schemas withdraw invoice/v1 --yes")
 
 
 def _database(cli: _Recorder) -> None:

@@ -16,16 +16,19 @@ _PATHS = [
     ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard", "/resend", "/ack", "/erase"),
     ("/endpoints", "/new"),
     ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove", "/disable", "/filter", "/replays"),
+    ("/endpoints/{id}", "/try-now", "/transformation"),
+    ("", "/search", "/export", "/oidc/login", "/oidc/callback"),
     ("/dead-letters/jobs/{id}", "/cancel"),
     ("/recoveries", "/{id}", "/{id}/cancel"),
     ("/replays/{id}", "/cancel"),
     ("/erasures", "/{id}"),
-    ("/customers", "/failing", "/endpoints", "/dead-letters"),
+    ("/customers", "/failing", "/endpoints", "/dead-letters", "/{id}/portal"),
     ("/settings/event-types", "/{type}/remove"),
     ("/settings", "/audit", "/schemas", "/schemas/{type}/{version}"),
     ("/settings/keys", "/{id}/revoke"),
     ("/settings/sources", "/{id}/change", "/{id}/rotate", "/{id}/remove"),
-    ("/settings/tenants", "/look", "/{id}/settings", "/{id}/change", "/{id}/remove"),
+    ("/settings/sources", "/new", "/new/{provider}", "/{id}", "/{id}/secret", "/{id}/options"),
+    ("/settings/tenants", "/look", "/{id}/settings", "/{id}/branding", "/{id}/change", "/{id}/remove"),
 ]
 
 _PERIOD = "since=2026-01-01T00:00:00Z&until=2026-01-02T00:00:00Z"
@@ -36,6 +39,8 @@ _BOOKMARKS = [
     "/events?q=demo.hello",
     f"/dead-letters?consumer=demo&reason=exhausted&type=order.*&{_PERIOD}",
     "/endpoints?state=paused",
+    "/search?q=demo",
+    "/events?tenant=acct_default",
     "/tail?type=order.*",
     f"/settings/audit?actor=anonymous&action=key.create&subject=demo&{_PERIOD}",
 ]

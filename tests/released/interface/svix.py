@@ -87,10 +87,22 @@ def _invalid_bodies(body: dict[str, Any]) -> Iterator[tuple[str, dict[str, Any]]
 
 def collect(relay: Relay) -> Iterator[Fact]:
     api = _Recorder(relay)
-    for steps in (_event_types, _applications, _endpoints, _messages, _tasks, _portal, _errors, _deletions):
+    for steps in (
+        _event_types,
+        _applications,
+        _endpoints,
+        _messages,
+        _tasks,
+        _scripts,
+        _imports,
+        _portal,
+        _errors,
+        _deletions,
+    ):
         steps(api)
     api.call("GET /health")
     api.call("GET /health/ping")
+    api.facts.append(("GET /openapi.json: status", api.send("GET /openapi.json").status_code))
     return iter(api.facts)
 
 
@@ -175,6 +187,8 @@ def _messages(api: _Recorder) -> None:
     api.call("GET /app/{app}/attempt/msg/{msg}", query=successes | {"endpoint_id": api.path["endpoint"]})
     api.call("GET /app/{app}/attempt/endpoint/{endpoint}", query=successes)
     api.call(f"GET {_MESSAGE}/attempt/{{attempt}}")
+    api.call(f"GET {_MESSAGE}/attempt", query=successes)
+    api.call(f"GET {_MESSAGE}/endpoint/{{endpoint}}/attempt", query=successes)
     api.call(f"GET {_MESSAGE}/endpoint", query=_PAGE)
     api.call(f"GET {_ENDPOINT}/msg", query=_HISTORY | {"status": 0})
     api.call(f"GET {_ENDPOINT}/stats", query=_last_hour())
@@ -196,6 +210,33 @@ def _tasks(api: _Recorder) -> None:
     api.facts.append(("GET /background-task: parameter task selects", [task["task"] for task in selected]))
 
 
+def _scripts(api: _Recorder) -> None:
+    script = {"code": "function handler(webhook) { return webhook }", "variables": {"ROOM": "ops"}}
+    api.call(f"PATCH {_ENDPOINT}/transformation", script | {"enabled": True})
+    api.call(f"GET {_ENDPOINT}/transformation")
+    # Any payload is valid, so this request cannot be probed field by field.
+    simulate = f"POST {_ENDPOINT}/transformation/simulate"
+    api.record(simulate, api.send(simulate, script | {"eventType": _TYPE, "payload": {"amount": 1}}))
+
+
+def _imports(api: _Recorder) -> None:
+    times = dict.fromkeys(("createdAt", "version"), "2026-01-01T00:00:00Z")
+    for items, item in (("/event-type", "{name}"), ("/app", "{app}"), ("/app/{app}/endpoint", "{endpoint}")):
+        api.call(
+            f"PUT /import{items}/{item}", times | {"source": "cloud", "gaps": ["a"], "leftover": False}, {"own": True}
+        )
+        api.call(
+            f"PATCH /import{items}/{item}",
+            query={"own": True},
+            body={"name": "Shop"} if items == "/app" else {"description": "Imported"},
+        )
+        api.call(f"GET /import{items}")
+    api.call(f"PATCH /import{_ENDPOINT}/headers", {"headers": {"X-Team": "billing"}})
+    api.call(f"PATCH /import{_ENDPOINT}/transformation", {"enabled": False})
+    api.call(f"POST /import{_ENDPOINT}/secret/rotate", {"key": _SECRET})
+    api.call(f"POST /import{_ENDPOINT}/stop", {"disable": False, "reopen": False})
+
+
 def _portal(api: _Recorder) -> None:
     access = {
         "application": _APPLICATION,
@@ -207,6 +248,8 @@ def _portal(api: _Recorder) -> None:
     token = api.call("POST /auth/app-portal-access/{app}", access)["token"]
     for route in (f"GET {_ENDPOINT}", "GET /app", "POST /auth/logout"):
         api.record(f"{route} with a portal token", api.send(route, key=token))
+    api.call("POST /auth/dashboard-access/{app}")
+    api.call("POST /auth/app/{app}/expire-all", {"expiry": 0})
 
 
 def _errors(api: _Recorder) -> None:

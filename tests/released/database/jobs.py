@@ -1,0 +1,70 @@
+"""Add recoveries, a console's bulk job, payload expiry and a failure email to the scenario."""
+
+from datetime import UTC, datetime
+
+from tests.released.database.calls import request
+from tests.released.database.scenario import LATE_RETRY
+
+EXPIRING = {"Relay-Tenant": "acct_expiring"}
+ADDRESS = "ops@example.org"
+
+
+class Jobs:
+    """The background jobs' part of a `Scenario`. `inbox` is the dispatcher's mail server, and `console` a browser."""
+
+    def __init__(self, scenario, inbox, console):
+        self.scenario = scenario
+        self.inbox = inbox
+        self.console = console
+        scenario.call("POST", "/v1/tenants", {"id": EXPIRING["Relay-Tenant"], "name": "Expiring"})
+        settings = {"payload_retention_seconds": 1, "notification_emails": [ADDRESS], "notify_after_seconds": 1}
+        scenario.call("PATCH", f"/v1/tenants/{EXPIRING['Relay-Tenant']}", settings)
+        scenario.tenants.append(EXPIRING)
+
+    def write_history(self):
+        self._expiry_and_email()
+        scenario = self.scenario
+        event = scenario.event_for("recovered", 422, status="dead")
+        scenario.receiver.statuses["/recovered"] = 200
+        path = self._recover("recovered")
+        scenario.wait(event, status="delivered")
+        scenario.wait_until("the recovery ends", lambda: scenario.call("GET", path)["status"] == "done")
+        scenario.event_for("bulk", 422, status="dead")
+        scenario.event_for("skipping", 410, {"when_disabled": "skip"}, status="dead")
+        scenario.call("POST", "/v1/dead-letters/discard", {"consumer": "skipping"})
+
+    def write_backlog(self):
+        scenario = self.scenario
+        # A paused delivery keeps the skipped event open, so retention cannot prune it before the recovery runs.
+        scenario.endpoint("holds-skipped", "skipping.event")
+        scenario.call("POST", f"{scenario.path('holds-skipped')}/pause")
+        skipped = scenario.post("skipping.event", b'{"skipped": true}')
+        recovery = request("GET", self._recover("skipping"), scenario.operator)
+        scenario.check("jobs", "recovery", recovery, 200, status="done", count=1)
+        scenario.checks["replayed"]["/skipping"] = [skipped["payload"].decode()]
+
+        selection = {"consumer": "bulk", "as_of": datetime.now(UTC).isoformat(), "total": "1", "sure": "on"}
+        self.console.submit("/console/dead-letters/discard", selection)
+        remaining = request("GET", "/v1/dead-letters?consumer=bulk", scenario.operator)
+        scenario.check("jobs", "bulk discard", remaining, 200, data=[])
+
+    def _expiry_and_email(self):
+        scenario = self.scenario
+        scenario.endpoint("expired", "expired.*", EXPIRING)
+        expired = scenario.post("expired.event", headers=EXPIRING)
+        scenario.wait_until("the payload expires", lambda: scenario.receipt(expired)["erased_at"])
+
+        # This payload is past its retention, and stays until the retry succeeds.
+        scenario.receiver.statuses["/reported"] = 503
+        scenario.endpoint("reported", "reported.*", EXPIRING, **LATE_RETRY)
+        held = scenario.post("reported.event", headers=EXPIRING)
+        scenario.wait_until("the failure is emailed", lambda: self.inbox.messages)
+        scenario.expect(held)
+        payload = request("GET", f"{held['path']}/payload", scenario.operator | EXPIRING)
+        scenario.check("jobs", "expired payload", payload, 410, code="payload_erased")
+        scenario.checks["emailed"] = ADDRESS
+
+    def _recover(self, endpoint):
+        started = self.scenario.call("POST", "/v1/recoveries", {"since": "2020-01-01", "endpoint": endpoint})
+        self.scenario.reads.append((path := f"/v1/recoveries/{started['id']}", {}))
+        return path

@@ -1,0 +1,70 @@
+"""Add transformations to the scenario: variables, a pinned revision, a failure, a cancel and Svix's parameters."""
+
+from tests.released.database.calls import bearer, request
+from tests.released.database.scenario import LATE_RETRY
+
+ORGANIZATION = {"Relay-Tenant": "acct_scripts"}
+
+
+def script(statements, **fields):
+    return {"code": f"function handler(w) {{ {statements}; return w }}", **fields}
+
+
+class Scripts:
+    """The scripts' part of a `Scenario`."""
+
+    def __init__(self, scenario):
+        self.scenario = scenario
+        tenant = {"id": ORGANIZATION["Relay-Tenant"], "name": "Scripts", "kind": "organization"}
+        scenario.call("POST", "/v1/tenants", tenant | {"portal": {"transformations": True}})
+        customer = scenario.call("POST", "/v1/tenants", {"name": "Scripted", "uid": "scripted"}, ORGANIZATION)
+        self.customer = {"Relay-Tenant": customer["id"]}
+        scenario.tenants += [ORGANIZATION, self.customer]
+
+    def write_history(self):
+        scenario = self.scenario
+        pinned = scenario.event_for(
+            "pinned", 503, LATE_RETRY | {"transformation": script("w.payload = {revision: 1}")}, waiting_for="retry"
+        )
+        self._change("pinned", script("w.payload = {revision: 2}"))
+        scenario.expect(pinned | {"payload": b'{"revision":1}'})
+
+        scenario.event_for("canceled", 200, {"transformation": script("w.cancel = true")}, canceled=True)
+
+        failed = scenario.event_for("throwing", 200, {"transformation": script("throw new Error('no')")}, status="dead")
+        self._change("throwing", script("w.payload = {fixed: true}"))
+        redrive = request("POST", f"{failed['path']}/redrive", scenario.operator, b"{}")
+        scenario.check("actions", "re-drive after a script failed", redrive, 202)
+        scenario.expect(failed | {"payload": b'{"fixed":true}'}, outcome="delivered_after_redrive")
+
+    def write_backlog(self):
+        scenario = self.scenario
+        with_token = script("w.headers['X-Token'] = w.env.TOKEN", variables={"TOKEN": "released-script-token"})
+        scenario.endpoint("variables", "variables.*", transformation=with_token)
+        scenario.expect(scenario.post("variables.event", b'{"n":1}'), {"X-Token": "released-script-token"})
+        scenario.endpoint("script-off", "script-off.*", transformation=script("w.cancel = true", enabled=False))
+        scenario.expect(scenario.post("script-off.event"))
+        self._customers_script()
+        self._svix_parameters()
+
+    def _customers_script(self):
+        scenario = self.scenario
+        scenario.endpoint("own-script", "own.*", self.customer, headers={"X-Api-Key": "the-organization's"})
+        session = scenario.call("POST", "/v1/tenants/scripted/portal-sessions", {"actor": "ada"}, ORGANIZATION)
+        self._change("own-script", script("w.payload = {by: 'customer'}"), bearer(session["token"]))
+        scenario.expect(scenario.post("own.event", headers=self.customer) | {"payload": b'{"by":"customer"}'})
+
+    def _svix_parameters(self):
+        scenario = self.scenario
+        scenario.endpoint(
+            "parameters", "parameters.*", self.customer, transformation=script("w.payload = w.transformationsParams")
+        )
+        message = {"eventType": "parameters.event", "payload": {}, "transformationsParams": {"room": "ops"}}
+        admin = bearer(
+            scenario.call("POST", "/v1/keys", {"name": "admin", "scopes": ["admin"]}, ORGANIZATION)["secret"]
+        )
+        scenario.call("POST", "/api/v1/app/scripted/msg", message, admin)
+        scenario.expect(scenario.newest_event(self.customer, b'{"room":"ops"}'))
+
+    def _change(self, name, transformation, headers=None):
+        self.scenario.call("PATCH", self.scenario.path(name), {"transformation": transformation}, headers)
