@@ -46,6 +46,18 @@ with copies as (
 )
 insert into endpoint_state (endpoint_id, answered_at) select id, now() from copies
 """
+_SOURCES = """
+with copies as materialized (
+    select t.id as tenant, gen_random_uuid() as id from tenants t where t.kind = 'customer'
+), secret as (
+    insert into secrets (id, ciphertext, key_id)
+    select c.id, k.ciphertext, k.key_id from copies c, sources s join secrets k on k.id = s.secret_id where s.name = $1
+)
+insert into sources
+select copy.* from copies c, sources s, jsonb_populate_record(
+    s, jsonb_build_object('id', c.id, 'tenant', c.tenant, 'name', c.tenant, 'secret_id', c.id, 'url_token', c.id)) copy
+where s.name = $1
+"""
 # A gap in the log of routing changes makes running gateways reload their rules.
 _RELOAD_RULES = "update versions set rules = rules + 1"
 
@@ -78,3 +90,13 @@ async def copy_endpoint(relay: Deployment, tenants: list[str], total: int) -> No
     """Copy each tenant's only endpoint until it has `total`. The copies count as having just responded."""
     await relay.sql.execute(_COPIES, tenants, total)
     await relay.sql.execute(f"{_RELOAD_RULES}; analyze endpoints, endpoint_state")
+
+
+async def add_sources(relay: Deployment) -> None:
+    """Give each customer a vendor source, and wait until the gateway has loaded them."""
+    await relay.call("POST", "/v1/sources", {"name": "stripe", "provider": "stripe", "secret": f"whsec_{'0' * 32}"})
+    await relay.sql.execute(_SOURCES, "stripe")
+    await relay.sql.execute("analyze sources, secrets")
+    await relay.stop("gateway")
+    await relay.start(dispatchers=0)
+    await relay.wait_until_ready()

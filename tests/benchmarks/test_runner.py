@@ -145,7 +145,11 @@ def test_run_writes_times_and_counts(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", ["aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"]
+    "name",
+    [
+        *("aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"),
+        *("neighbors:reorder", "neighbors:keys"),
+    ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
     name, case = name.split(":")
