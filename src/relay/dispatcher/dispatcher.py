@@ -30,6 +30,7 @@ from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.transformer import Transformer
 from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.egress.policy import EgressPolicy
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     Listener,
@@ -108,7 +109,7 @@ class Dispatcher:
             make_sender, dialer, on_results=self._on_results, clock=runtime.monotonic, emit=emit
         )
         self._executor.sender = self._sender
-        self._transformer = self._build_transformer()
+        self._transformer = self._build_transformer(dialer.policy)
         self._claimer = self._build_claimer(endpoint_cache)
         self._mode = BrokerMode(
             wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
@@ -151,11 +152,12 @@ class Dispatcher:
             if not task.cancelled():
                 task.result()
 
-    def _build_transformer(self) -> Transformer:
+    def _build_transformer(self, egress: EgressPolicy) -> Transformer:
         return Transformer(
             executor=self._executor,
             runs=self._stores.queue.script_runs,
             destinations=self._stores.destinations,
+            egress=egress,
             max_payload_bytes=self._config.max_payload_bytes,
             runtime=self._runtime,
             on_settled=partial(self._on_results, ()),

@@ -51,7 +51,7 @@ class Dialer:
     def __init__(
         self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_error: OnError
     ) -> None:
-        self._policy = policy
+        self.policy = policy
         self._limits = limits
         self._clock = clock
         self._on_error = on_error
@@ -81,7 +81,7 @@ class Dialer:
             raise SendFailed(result._replace(detail=detail)) from error
 
     async def _allowed_addresses(self, target: Target) -> Sequence[str]:
-        policy = replace(self._policy, public_only=target.public_only)
+        policy = replace(self.policy, public_only=target.public_only)
         server = check_server(
             policy,
             authority(target.host, target.port),

@@ -1171,7 +1171,8 @@ CREATE TABLE public.transformations (
     variable_names text[] NOT NULL,
     secret_id uuid,
     by_customer boolean NOT NULL,
-    replaced_at timestamp with time zone
+    replaced_at timestamp with time zone,
+    by_key boolean DEFAULT false NOT NULL
 );
 
 CREATE TABLE public.unannounced_schema (

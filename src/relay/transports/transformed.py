@@ -71,4 +71,5 @@ def _override(prepared: HttpDestination, output: Transformed) -> HttpDestination
         static_headers=tuple(headers.values()),
         content_type=prepared.content_type if content_type is None else content_type[1],
         options=None if options == RequestOptions() else options,
+        public_only=prepared.public_only or output.public_only,
     )

@@ -1,8 +1,11 @@
 import json
+from dataclasses import replace
+from ipaddress import ip_network
 
 import pytest
 
-from relay.domain.transformations.output import check_output, hide_from_customer
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.transformations.output import check_output, chooses_url, hide_from_customer, restrict_to_public
 from relay.domain.transformations.script import Canceled, FailureKind, Script, ScriptFailure, Transformed
 from tests.support.scripts import URL, script_input
 
@@ -81,3 +84,17 @@ def test_message_is_hidden_only_if_it_may_quote_the_organizations_variables():
 def test_message_that_may_quote_part_of_a_url_token_is_hidden(url):
     failure = ScriptFailure(FailureKind.EXCEPTION, "unexpected token: 'sk_1'")
     assert "sk_1" not in hide_from_customer(Script(""), script_input(url=url), failure).message
+
+
+def test_only_a_different_url_counts_as_a_choice():
+    for properties in ({"url": f"{URL}/a"}, {"url": f"{URL}?a"}):
+        assert chooses_url(check(properties), script_input())
+    for properties in ({"url": URL}, {"method": "PUT", "headers": {"A": "b"}}, {"url": f"{URL}/a", "cancel": True}):
+        assert not chooses_url(check(properties), script_input())
+
+
+def test_restricted_choice_loses_the_allowance_for_private_networks():
+    policy = EgressPolicy(allow_cidrs=(ip_network("127.0.0.2/32"),))
+    private, named = (Transformed("POST", f"https://{host}/a", {}, b"1") for host in ("127.0.0.2", "a.test"))
+    assert restrict_to_public(private, policy).kind is FailureKind.INVALID_OUTPUT
+    assert restrict_to_public(named, policy) == replace(named, public_only=True)

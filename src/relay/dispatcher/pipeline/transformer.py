@@ -19,10 +19,13 @@ from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.delivery.request import SendResult
+from relay.domain.egress.policy import EgressPolicy
+from relay.domain.endpoints.config import Destination
 from relay.domain.runtime import Runtime
-from relay.domain.transformations.output import hide_from_customer
+from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Script, ScriptFailure, ScriptOutcome, Transformed
+from relay.sandbox.fair_lock import FairLock
 from relay.sandbox.scripts import ScriptPool
 from relay.sandbox.workers import WorkerUnavailable
 from relay.store.db.errors import StoreUnavailable
@@ -47,17 +50,21 @@ class Transformer:
         executor: Executor,
         runs: ScriptRuns,
         destinations: Destinations,
+        egress: EgressPolicy,
         max_payload_bytes: int,
         runtime: Runtime,
         on_settled: Callable[[], None],
     ) -> None:
         self._executor = executor
         self._runs = runs
+        self._destinations = destinations
+        self._egress = egress
         self._max_payload_bytes = max_payload_bytes
         self._runtime = runtime
         self._on_settled = on_settled
         self._pool = ScriptPool()
         self._scripts = ScriptCache(destinations.script)
+        self._reading_author = FairLock()
         self._tasks: set[asyncio.Task[None]] = set()
         self._waiting: set[InFlightDelivery] = set()
 
@@ -125,6 +132,8 @@ class Transformer:
         given = script_input(destination, claimed)
         result = await self._pool.run(destination.tenant, script, given, max_body_bytes=self._max_payload_bytes)
         outcome = hide_from_customer(script, given, result.outcome) if destination.organization else result.outcome
+        if script.by_customer and chooses_url(outcome, given) and await self._is_restricted(destination, revision):
+            outcome = restrict_to_public(outcome, self._egress)
         run = describe_run(outcome, generation=claimed.generation, attempt=claimed.attempt, revision=revision)
         if isinstance(outcome, Transformed) and not self._executor.in_flight.replace_payload(delivery, outcome.body):
             self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)
@@ -132,6 +141,13 @@ class Transformer:
             self._apply(delivery, script, outcome)
         else:
             self._executor.release(delivery, HandBackReason.LEASE)
+
+    async def _is_restricted(self, destination: Destination, revision: int) -> bool:
+        """Look up a customer's restrictions. They are not cached, because they can change without the endpoint."""
+        if destination.public_only:
+            return True
+        async with self._reading_author.hold(destination.tenant):
+            return await self._destinations.has_restricted_author(destination.endpoint_id, revision)
 
     def _apply(self, delivery: InFlightDelivery, script: Script, outcome: ScriptOutcome) -> None:
         prepared = delivery.endpoint.prepared

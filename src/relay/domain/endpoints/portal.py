@@ -5,6 +5,7 @@ sessions, and also keys if the organization has set `restrict_customer_keys`:
 
 - They cannot raise an option above the organization's default.
 - Once they have chosen a URL, the endpoint reaches only public addresses, for the rest of its life.
+- A request whose URL their script has changed also reaches only public addresses.
 - They never see the organization's credentials.
 
 `EndpointConfig.portal_fields` lists the credentials that a session set and, with `KEY_PREFIX`, those that a customer's

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from typing import TypeGuard
 
 import msgspec
 
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
 from relay.domain.egress.masking import mask_endpoint_url
+from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import HttpMethod
@@ -61,6 +63,20 @@ def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, m
         )
     except (_InvalidOutput, InvalidHeaders, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         return ScriptFailure(FailureKind.INVALID_OUTPUT, clean_message(f"The handler's result is invalid: {error}."))
+
+
+def chooses_url(outcome: ScriptOutcome, given: ScriptInput) -> TypeGuard[Transformed]:
+    """Return whether a script changed the URL. That counts as its author's choice of URL."""
+    return isinstance(outcome, Transformed) and outcome.url != given.url
+
+
+def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed | ScriptFailure:
+    """Apply the rule for a restricted customer's choice of URL. The sender checks a hostname's addresses."""
+    rejection = check_url(replace(policy, public_only=True), output.url)
+    if isinstance(rejection, EgressRejection):
+        message = f"A customer's script can change `url` only at a public address ({rejection.reason}). Keep the URL."
+        return ScriptFailure(FailureKind.INVALID_OUTPUT, message)
+    return replace(output, public_only=True)
 
 
 def hide_from_customer(script: Script, given: ScriptInput, outcome: ScriptOutcome) -> ScriptOutcome:

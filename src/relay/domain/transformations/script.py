@@ -56,6 +56,8 @@ class Transformed:
     url: str
     headers: Mapping[str, str]
     body: bytes
+    public_only: bool = False
+    """Whether the request must go to a public address, even if the endpoint's own URL need not."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.routing import Rule
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import check_filter
+from relay.domain.transformations.output import chooses_url, restrict_to_public
 from relay.domain.transformations.script import Canceled, Script, ScriptFailure, ScriptInput, Transformed
 from relay.services.context import Context, query
 from relay.services.endpoints import transformation_rules as rules
@@ -58,6 +59,15 @@ class RecentResults:
         return len(self.failures)
 
 
+@dataclass(frozen=True, slots=True)
+class _Draft:
+    """A script to try, and its endpoint as the caller may see it."""
+
+    config: EndpointConfig
+    script: Script
+    has_restricted_author: bool
+
+
 def event_label(event_type: str, event_id: str) -> str:
     return f"{event_type} ({event_id})"
 
@@ -82,9 +92,9 @@ async def require_editable(ctx: Context, endpoint_id: UUID) -> None:
 
 @query(Scope.ADMIN, portal=True)
 async def try_transformation(ctx: Context, endpoint_id: UUID, given: TransformationToTest) -> TransformationTested:
-    config, script = await _prepare(ctx, endpoint_id, given.transformation, PortalQuota.SCRIPT_TESTS)
+    draft = await _prepare(ctx, endpoint_id, given.transformation, PortalQuota.SCRIPT_TESTS)
     event = _sample(ctx, given) if given.receipt_id is None else await _stored_event(ctx, given.receipt_id)
-    return await _run(ctx, config, script, event)
+    return await _run(ctx, draft, event)
 
 
 @query(Scope.ADMIN, portal=True)
@@ -93,7 +103,8 @@ async def try_on_recent_events(
 ) -> RecentResults:
     """Run a script on the last `MAX_RECENT` events that match the endpoint. No run starts after `seconds`."""
     require_permission(ctx.caller, get_payload.permission)
-    config, script = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
+    draft = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
+    config = draft.config
     channels = frozenset(config.channels) or None
     rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=channels)
     unread = await recent_subscribed(ctx, rule)
@@ -106,7 +117,7 @@ async def try_on_recent_events(
                 return replace(results, is_complete=False)
             if not rule.accepts(event):
                 continue
-            result = await _run(ctx, config, script, event)
+            result = await _run(ctx, draft, event)
             results.examined += 1
             results.canceled += result.canceled
             if result.error is not None:
@@ -125,17 +136,17 @@ async def _load_editable(ctx: Context, endpoint_id: UUID) -> EndpointConfig:
     return config
 
 
-async def _prepare(
-    ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, quota: PortalQuota
-) -> tuple[EndpointConfig, Script]:
-    """Return the endpoint as the caller may see it, and the script to try."""
+async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven | None, quota: PortalQuota) -> _Draft:
     config = await _load_editable(ctx, endpoint_id)
     await rules.require_confinement(ctx)
     script = rules.merge(config.transformation, given or TransformationGiven.model_construct()).script
     rules.check_variables(script)
     await ctx.use_quota(quota)
-    by_customer = script.by_customer or ctx.customer_access is not None
-    return portal.shown_to(ctx.customer_access, config), replace(script, by_customer=by_customer)
+    if config.transformation and script.by_customer:  # An unchanged script keeps its author.
+        is_restricted = await ctx.deps.destinations.has_restricted_author(endpoint_id, config.transformation.revision)
+    else:
+        script, is_restricted = replace(script, by_customer=ctx.customer_access is not None), ctx.is_restricted
+    return _Draft(portal.shown_to(ctx.customer_access, config), script, is_restricted)
 
 
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
@@ -155,7 +166,8 @@ async def _stored_event(ctx: Context, receipt_id: str) -> FilterInput:
     return events[receipt]
 
 
-async def _run(ctx: Context, config: EndpointConfig, script: Script, event: FilterInput) -> TransformationTested:
+async def _run(ctx: Context, draft: _Draft, event: FilterInput) -> TransformationTested:
+    config, script = draft.config, draft.script
     given = ScriptInput(
         payload=event.payload,
         event_type=event.type,
@@ -170,6 +182,8 @@ async def _run(ctx: Context, config: EndpointConfig, script: Script, event: Filt
     with rules.worker_errors():
         result = await ctx.deps.scripts.run(ctx.tenant, script, given, max_body_bytes=ctx.deps.limits.max_payload_bytes)
     outcome = result.outcome
+    if draft.has_restricted_author and chooses_url(outcome, given):
+        outcome = restrict_to_public(outcome, ctx.deps.egress)
     request = outcome if isinstance(outcome, Transformed) else None
     failure = outcome if isinstance(outcome, ScriptFailure) else None
     return TransformationTested(

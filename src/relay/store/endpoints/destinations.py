@@ -58,6 +58,11 @@ class Destinations:
         async with self._database.connection() as connection:
             return await read_script(connection, self._vault, endpoint_id, revision)
 
+    async def has_restricted_author(self, endpoint_id: UUID, revision: int) -> bool:
+        """Return whether the portal's restrictions now apply to the author of a revision that a customer wrote."""
+        async with self._database.connection() as connection:
+            return not await connection.fetchval(statements.text("is_by_unrestricted_key"), endpoint_id, revision)
+
     async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
         """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
         async with self._database.connection() as connection:

@@ -9,6 +9,15 @@ cross join lateral (
     select * from transformations t0 where t0.endpoint_id = wanted.endpoint_id and t0.revision = wanted.revision offset 0
 ) t;
 
+-- name: is_by_unrestricted_key
+-- parameters: endpoint id, revision
+-- index: transformations_pkey, endpoints_pkey, tenants_pkey
+select case when t.replaced_at is null then key_wrote_script(e.portal_fields) else t.by_key end and not (
+    select o.restrict_customer_keys from tenants o where o.id = (select c.parent from tenants c where c.id = e.tenant)
+)
+from transformations t, endpoints e
+where t.endpoint_id = $1 and t.revision = $2 and e.id = $1;
+
 -- name: count_transformations
 -- parameters: endpoint id, by customer
 -- index: transformations_pkey
@@ -24,7 +33,8 @@ values ($1, $2, $3, $4, $5, $6);
 -- parameters: endpoint id, revision, enabled or null to remove the script
 -- index: endpoints_pkey, transformations_pkey
 with replaced as (
-    update transformations t set replaced_at = clock_timestamp()
+    update transformations t
+    set replaced_at = clock_timestamp(), by_key = (select key_wrote_script(e.portal_fields) from endpoints e where e.id = $1)
     where t.endpoint_id = $1 and t.replaced_at is null and (t.revision < $2 or $3::boolean is null)
 )
 update endpoints e set transformation_revision = $2, transformation_enabled = $3 where e.id = $1;
