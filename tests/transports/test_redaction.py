@@ -1,6 +1,9 @@
 """Credentials that a receiver echoes are redacted from every part of its response."""
 
+import json
+from base64 import b64encode
 from dataclasses import replace
+from urllib.parse import quote
 
 import pytest
 from hypothesis import given, settings
@@ -10,9 +13,11 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.attempt import snippet_text
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.transformations.script import Script, Transformed
 from relay.transports.http.redaction import build_redactor
 from relay.transports.http.request import build, prepare
-from relay.transports.redaction import MIN_PREFIX_LENGTH, Redactor
+from relay.transports.redaction import MIN_PREFIX_LENGTH, MessageRedactor, Redactor
+from relay.transports.transformed import TransformedDestination
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 TOKEN, PASSWORD = "t0ken-of-the-url", "p%40ssw0rd-of-the-url"
@@ -172,3 +177,55 @@ def test_echoed_ed25519_signatures_are_masked(cut):
 def test_key_sent_as_basic_credentials_is_redacted(encoded, echo):
     destination = replace(DESTINATION, headers=(("Authorization", f"Basic {encoded}"),))
     assert read(b"who is " + echo + b"?", destination).snippet == b"who is ***?"
+
+
+SECRET = 'hunter2/"horse"+staple'
+CARRIERS = [SECRET, f"Bearer {SECRET}", f"Basic {b64encode(f'ada:{SECRET}'.encode()).decode()}"]
+
+
+def read_scripted(body, *, variables=None, headers=None, url=DESTINATION.url, destination=DESTINATION, customer=False):
+    prepared = prepare(destination, user_agent="", timeout_seconds=10.0)
+    output = Transformed("POST", url, headers or {}, b"{}")
+    scripted = TransformedDestination(destination, prepared, Script("", variables or {}, customer), output)
+    return scripted.read(SendResult(401, snippet=body.encode())).snippet
+
+
+@pytest.mark.parametrize("echo", [SECRET, quote(SECRET, safe=""), json.dumps(SECRET)[1:-1]])
+@pytest.mark.parametrize("value", CARRIERS)
+def test_endpoint_headers_script_headers_and_variables_are_masked_alike(value, echo):
+    for source in (
+        {"destination": replace(DESTINATION, headers=(("X-A", value),))},
+        {"headers": {"X-A": value}},
+        {"variables": {"A": value}},
+    ):
+        assert read_scripted(f"invalid {echo}!", **source) == b"invalid ***!"
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        {"url": "https://example.com/hook?a=open-sesame"},
+        {"url": "https://example.com/hook/open-sesame"},
+        {"headers": {"Cookie": "a=1; session=open-sesame"}},
+        {"variables": {"A": "open-sesame"}, "destination": replace(DESTINATION, headers=(("X-A", "open-se"),))},
+    ],
+)
+def test_secret_within_a_scripts_request_is_masked(source):
+    assert read_scripted("invalid open-sesame!", **source) == b"invalid ***!"
+
+
+@pytest.mark.parametrize("fragment", ["sk_1", "K_1-ZEBRA", "1-zebra-crossing", "ossing", "url-pass", "p@ssw0"])
+def test_fragments_are_masked_in_a_scripts_message(fragment):
+    redactor = MessageRedactor(["Bearer sk_1-zebra-crossing"], "https://example.com/hook?a=url-password&b=p%40ssw0rd")
+    assert redactor.redact(f"unexpected '{fragment}' at example.com") == "unexpected '***' at example.com"
+
+
+@pytest.mark.parametrize("guess", ["o", "x"])
+def test_customers_value_cannot_uncover_the_organizations_credential(guess):
+    overlapping, header = f"the-invalid-token-is:{guess}", ("X-A", "open-sesame")
+    with_own_header = replace(DESTINATION, headers=(header, ("X-B", overlapping)), portal_fields=("key:header:x-b",))
+    for source in (
+        {"destination": replace(DESTINATION, headers=(header,)), "variables": {"A": overlapping}, "customer": True},
+        {"destination": with_own_header},
+    ):
+        assert read_scripted("the-invalid-token-is:open-sesame!", **source) == b"the-invalid-token-is:***!"

@@ -17,7 +17,7 @@ from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import Destination
 from relay.transports.connector import Connector, Network
 from relay.transports.http import request as http
-from relay.transports.redaction import Redactor
+from relay.transports.redaction import Redactor, find_credentials
 
 _ATTRIBUTES = frozenset({
     "content-type", "relay-delivery-id", "relay-event-id", "relay-event-type", "relay-journal-position",
@@ -94,4 +94,5 @@ def prepare_messages(
 ) -> MessageDestination:
     """Prepare an endpoint whose URL contains no credential. `credentials` are redacted from every result."""
     as_http = http.prepare(replace(destination, url=""), user_agent="", timeout_seconds=timeout_seconds, traces=traces)
-    return MessageDestination(destination.url, as_http.timeout_seconds, connect, as_http, Redactor(credentials))
+    redactor = Redactor(find_credentials(credentials))
+    return MessageDestination(destination.url, as_http.timeout_seconds, connect, as_http, redactor)

@@ -1,15 +1,21 @@
-"""Redact a request's credentials from a response that echoes them.
+"""Redact credentials from a response that echoes them, and from a script's messages.
 
-A failing receiver often echoes the request, and Relay stores and displays the start of the response. A credential is
-redacted even if it is cut off at the end of the stored text. Encoded credentials, such as Base64, are not detected.
+`find_credentials` is the only rule for recognizing them. It applies alike to an endpoint's headers and URL, to a
+script's variables, and to the headers and URL that a script sets. A credential is redacted even if it is cut off at the
+end of the stored text. Encoded credentials, such as Base64, are not detected.
 """
 
 from __future__ import annotations
 
+import json
+import re
+from base64 import b64decode
 from collections.abc import Iterable
+from itertools import groupby, islice
+from urllib.parse import quote, quote_plus, unquote, unquote_plus
 
 from relay.domain.delivery.request import SendResult
-from relay.domain.egress.masking import MASK
+from relay.domain.egress.masking import MASK, url_credentials
 
 MIN_PREFIX_LENGTH = 6
 """How many leading characters of a secret must appear at the end of a truncated response to be redacted.
@@ -17,15 +23,23 @@ MIN_PREFIX_LENGTH = 6
 A whole secret of this length or shorter is never redacted, because it would often match by accident.
 """
 
+_MIN_WORD_LENGTH = 4
+"""A word of this length is redacted from a script's message if it is part of a credential."""
+
+_MAX_PAIRS = 8
+_PAIR_VALUE = re.compile(r"""=["']?([^\s;,&"']+)""")
+_WORD = re.compile(r"\w+")
+
 
 class Redactor:
     """Removes an endpoint's credentials from its responses. Checking a response that contains none is cheap."""
 
     __slots__ = ("_prefixes", "_values")
 
-    def __init__(self, values: Iterable[str]) -> None:
-        # Replace the longest first, because one value may contain another.
-        self._values = tuple(sorted({each for each in values if len(each) > MIN_PREFIX_LENGTH}, key=len, reverse=True))
+    def __init__(self, *groups: Iterable[str]) -> None:
+        # Within a group, replace the longest first, because one value may contain another.
+        ordered = (each for values in groups for each in sorted(values, key=len, reverse=True))
+        self._values = tuple(each for each in ordered if len(each) > MIN_PREFIX_LENGTH)
         # These are not compiled to a regex, because that would take longer than the rest of loading an endpoint.
         self._prefixes = tuple({each[:MIN_PREFIX_LENGTH].encode() for each in self._values})
 
@@ -49,11 +63,84 @@ class Redactor:
         if self._may_contain_value(snippet):
             for value in self._values:
                 snippet = _redact_value(snippet, value.encode())
-        for value in self._values if detail else ():
-            detail = detail.replace(value, MASK)
+        detail = detail and self.redact_text(detail)
         if snippet is result.snippet and detail == result.detail:
             return result
         return result._replace(snippet=snippet, detail=detail)
+
+    def redact_text(self, text: str) -> str:
+        for value in self._values:
+            text = text.replace(value, MASK)
+        return text
+
+
+class MessageRedactor:
+    """Removes credentials, and also their fragments, from the text that a script throws or logs.
+
+    Pass only values that the script can read. It could otherwise find a credential by guessing one piece at a time.
+    """
+
+    def __init__(self, values: Iterable[str], url: str) -> None:
+        values = list(values)
+        self.whole = Redactor(find_credentials(values, url))
+        values += [part for value in values for part in _basic_credentials(value)]
+        values += [spelling for value in url_credentials(url) for spelling in (value, unquote(value))]
+        self._fragments = {
+            value[start : start + length]
+            for value in {each.lower() for each in values}
+            for length in range(_MIN_WORD_LENGTH, MIN_PREFIX_LENGTH + 1)
+            for start in range(len(value) - length + 1)
+        }
+
+    def redact(self, text: str) -> str:
+        text = self.whole.redact_text(text)
+        runs = [(start, start + MIN_PREFIX_LENGTH) for start in range(len(text) - MIN_PREFIX_LENGTH + 1)]
+        hidden: set[int] = set()
+        for start, end in (*runs, *(word.span() for word in _WORD.finditer(text))):
+            if text[start:end].lower() in self._fragments:
+                hidden.update(range(start, end))
+        pieces = groupby(range(len(text)), hidden.__contains__)
+        return "".join(MASK if is_hidden else "".join(text[each] for each in piece) for is_hidden, piece in pieces)
+
+
+def find_credentials(values: Iterable[str], url: str = "") -> set[str]:
+    """Return the credentials in these values and in an HTTP URL, in every form that a receiver may echo."""
+    found = {part for value in values for part in _parts(value)}
+    if url:
+        found.update(url_credentials(url), _path_tokens(url.partition("?")[0]))
+    return {spelling for value in found if len(value) > MIN_PREFIX_LENGTH for spelling in _spellings(value)}
+
+
+def _parts(value: str) -> list[str]:
+    """Return a value, and the secrets within forms such as `Bearer TOKEN`, `Basic BASE64` and `session=TOKEN`."""
+    pairs = (match[1] for match in islice(_PAIR_VALUE.finditer(value), _MAX_PAIRS))
+    return [value, value.partition(" ")[2], *_basic_credentials(value), *pairs]
+
+
+def _basic_credentials(value: str) -> list[str]:
+    """Return the user name and password in a Basic header value. Either can be the secret."""
+    scheme, _, encoded = value.partition(" ")
+    try:
+        return b64decode(encoded).decode().split(":", 1) if scheme.lower() == "basic" else []
+    except ValueError:  # A custom header can hold any text.
+        return []
+
+
+def _path_tokens(url: str) -> list[str]:
+    """Return the tokens in a URL without a query. A token too short to redact alone includes the text before it."""
+    tokens: list[str] = []
+    for token in set(url_credentials(url)):
+        missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))
+        tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url) if missing else [token]
+    return tokens
+
+
+def _spellings(value: str) -> set[str]:
+    """Return the forms in which a receiver may echo a value: as sent, decoded, percent-encoded or escaped for JSON."""
+    spellings = {unquote_plus(value)}
+    for text in {value, unquote(value)}:
+        spellings |= {text, quote(text, safe=""), quote_plus(text), text.replace("/", "\\/"), json.dumps(text)[1:-1]}
+    return spellings
 
 
 def _redact_value(snippet: bytes, value: bytes) -> bytes:

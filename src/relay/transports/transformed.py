@@ -5,15 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 
-from relay.domain.delivery.headers import PUBLIC_HEADERS, SIGNATURE_HEADERS
+from relay.domain.delivery.headers import SIGNATURE_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import RequestOptions, SendResult
 from relay.domain.endpoints.config import Destination, HttpMethod
 from relay.domain.transformations.params import find_params
 from relay.domain.transformations.script import Script, ScriptInput, Transformed
-from relay.transports.http.redaction import redactor_for
+from relay.transports.http.redaction import build_redactor, private_headers
 from relay.transports.http.request import HttpDestination
 from relay.transports.interface import Outgoing, PreparedDestination
+from relay.transports.redaction import MessageRedactor, Redactor, find_credentials
 from relay.transports.registry import DRIVERS
 
 
@@ -32,10 +33,16 @@ def script_input(destination: Destination, claimed: ClaimedDelivery) -> ScriptIn
     )
 
 
+def message_redactor(script: Script, given: ScriptInput) -> MessageRedactor:
+    """Return a redactor for the credentials that a script can read."""
+    return MessageRedactor(script.variables.values(), given.url if given.is_http else "")
+
+
 @dataclass(frozen=True, slots=True)
 class TransformedDestination:
     """An endpoint that sends one script output in place of the event's payload."""
 
+    destination: Destination = field(repr=False)
     original: PreparedDestination
     script: Script
     output: Transformed = field(repr=False)
@@ -57,8 +64,20 @@ class TransformedDestination:
         return target.request(claimed, timestamp=timestamp, entropy=entropy)
 
     def read(self, result: SendResult) -> SendResult:
-        headers = [value for name, value in self.output.headers.items() if name.lower() not in PUBLIC_HEADERS]
-        return redactor_for([*self.script.variables.values(), *headers]).redact(self.original.read(result))
+        values = [*self.script.variables.values(), *dict(private_headers(self.output.headers.items())).values()]
+        if not isinstance(self.original, HttpDestination):
+            return Redactor(find_credentials(values)).redact(self.original.read(result))
+        if self.output.url != self.destination.url:
+            # Whatever the script added may come from its code, which a customer cannot read.
+            values += _url_values(self.output.url) - _url_values(self.destination.url)
+        redactor = build_redactor(self.destination, values, by_customer=self.script.by_customer)
+        return replace(self.original, redactor=redactor).read(result)
+
+
+def _url_values(url: str) -> set[str]:
+    """Return a URL's path segments and query values."""
+    path, _, query = url.partition("?")
+    return {*path.split("/"), *(each.partition("=")[2].lstrip("=") or each for each in query.split("&"))}
 
 
 def _override(prepared: HttpDestination, output: Transformed) -> HttpDestination:

@@ -98,6 +98,17 @@ async def test_preview_saves_and_sends_nothing(harness):
     assert (await preview(harness, endpoint, **SAMPLE)).status == 429
 
 
+async def test_preview_masks_variables_and_url_credentials(harness):
+    endpoint = await harness.create(url=f"{URL}?token=url-secret", transformation=SCRIPT)
+    uses = "w.headers.a = 'Bearer ' + w.env.key; w.url += '&b=' + w.env.key; console.log(w.env.key.slice(3))"
+    code = f"function handler(w) {{ {uses}; if (w.payload) throw w.url.split('?')[1].slice(7, 14); return w }}"
+    sent = (await preview(harness, endpoint, transformation={"code": code}, type="a", payload=0)).json()
+    assert (sent["url"], sent["headers"], sent["logs"]) == (f"{URL}?token=***&b=***", {"a": "Bearer ***"}, ["***"])
+    assert (await preview(harness, endpoint, transformation={"code": code}, **SAMPLE)).json()["error"][
+        "message"
+    ] == "***"
+
+
 async def test_stored_event_can_be_previewed_until_erased(harness):
     endpoint = await harness.create(transformation=SCRIPT)
     receipt = (await harness.post_event())["receipt_id"]

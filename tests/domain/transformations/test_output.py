@@ -6,8 +6,8 @@ import pytest
 
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.transformations.output import check_output, chooses_url, hide_from_customer, restrict_to_public
-from relay.domain.transformations.script import Canceled, FailureKind, Script, ScriptFailure, Transformed
-from tests.support.scripts import URL, script_input
+from relay.domain.transformations.script import OUT_OF_TIME, Canceled, FailureKind, Script, ScriptFailure, Transformed
+from tests.support.scripts import URL, handler, script_input
 
 
 def check(properties, body=None, **changes):
@@ -98,3 +98,11 @@ def test_restricted_choice_loses_the_allowance_for_private_networks():
     private, named = (Transformed("POST", f"https://{host}/a", {}, b"1") for host in ("127.0.0.2", "a.test"))
     assert restrict_to_public(private, policy).kind is FailureKind.INVALID_OUTPUT
     assert restrict_to_public(named, policy) == replace(named, public_only=True)
+
+
+@pytest.mark.parametrize("secret", ["const token = 'sesame'", "w.headers.a = 'sesame'", "f('4f9a1c77e2')"])
+def test_message_that_may_quote_a_credential_in_hidden_code_is_hidden(secret):
+    failure = ScriptFailure(FailureKind.EXCEPTION, "private")
+    assert "private" not in hide_from_customer(Script(secret), script_input(), failure).message
+    assert hide_from_customer(Script(secret), script_input(), OUT_OF_TIME) == OUT_OF_TIME
+    assert hide_from_customer(Script(handler("webhook.payload.a.b")), script_input(), failure) == failure

@@ -131,7 +131,7 @@ async def test_runaway_script_makes_a_dead_letter(running, receiver, statements)
 
 
 async def test_failures_spare_the_breaker_and_a_redrive_uses_the_current_script(running, receiver):
-    endpoint = Endpoint(running.gateway, receiver.url(), script("throw new Error('no ' + w.env.KEY)", KEY=PRIVATE))
+    endpoint = Endpoint(running.gateway, receiver.url(), script("throw Error('no ' + w.env.KEY.slice(2))", KEY=PRIVATE))
     for delivery in [endpoint.post() for _ in range(12)]:
         dead = await endpoint.until(delivery, "dead")
     assert dead["last_error"].endswith("no *** (line 2)")

@@ -13,7 +13,6 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import NamedTuple
-from urllib.parse import quote, quote_plus
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery import oauth2
@@ -25,7 +24,7 @@ from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from relay.store.db.errors import StoreUnavailable
 from relay.store.endpoints.tokens import SharedToken
 from relay.transports.connector import Network
-from relay.transports.redaction import Redactor
+from relay.transports.redaction import Redactor, find_credentials
 
 REDACTED_TOKENS = 4
 """How many of the latest tokens are redacted. A slow response can echo a token that has since been replaced."""
@@ -183,12 +182,9 @@ class TokenCache:
         )
 
     def _build_redactor(self) -> Redactor:
-        values = [oauth2.basic_credentials(self.options)]
         params = [value for name, value in self.options.params.items() if name not in oauth2.PUBLIC_PARAMS]
-        for value in (self.options.client_secret.expose(), *params, *self._recent_tokens):
-            # Include the forms that the value takes in a URL, a form and JSON with escaped slashes.
-            values += [value, quote(value, safe=""), quote_plus(value), value.replace("/", "\\/")]
-        return Redactor(values)
+        secrets = (oauth2.basic_credentials(self.options), self.options.client_secret.expose())
+        return Redactor(find_credentials([*secrets, *params, *self._recent_tokens]))
 
 
 def _failure(error: ErrorClass | None, detail: str, *, retry_after: float = 0.0) -> SendResult:

@@ -32,8 +32,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
 from relay.store.queue.script_runs import ScriptRuns
-from relay.transports.http.redaction import redactor_for
-from relay.transports.transformed import TransformedDestination, script_input
+from relay.transports.transformed import TransformedDestination, message_redactor, script_input
 
 REQUEUE_DELAY_SECONDS = 1.0
 
@@ -138,7 +137,7 @@ class Transformer:
         if isinstance(outcome, Transformed) and not self._executor.in_flight.replace_payload(delivery, outcome.body):
             self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)
         elif run.repeats(pinned) or await self._runs.add(delivery.lease, run):
-            self._apply(delivery, script, outcome)
+            self._apply(delivery, destination, script, outcome)
         else:
             self._executor.release(delivery, HandBackReason.LEASE)
 
@@ -149,14 +148,18 @@ class Transformer:
         async with self._reading_author.hold(destination.tenant):
             return await self._destinations.has_restricted_author(destination.endpoint_id, revision)
 
-    def _apply(self, delivery: InFlightDelivery, script: Script, outcome: ScriptOutcome) -> None:
+    def _apply(
+        self, delivery: InFlightDelivery, destination: Destination, script: Script, outcome: ScriptOutcome
+    ) -> None:
         prepared = delivery.endpoint.prepared
         if isinstance(outcome, Transformed):
-            delivery.endpoint = replace(delivery.endpoint, prepared=TransformedDestination(prepared, script, outcome))
+            transformed = TransformedDestination(destination, prepared, script, outcome)
+            delivery.endpoint = replace(delivery.endpoint, prepared=transformed)
             self._executor.send([delivery])
         elif isinstance(outcome, ScriptFailure):
             # The message may quote a variable or a token in the URL, which its readers may not be allowed to see.
-            error = prepared.read(redactor_for(script.variables.values()).redact(SendResult(detail=outcome.message)))
+            message = message_redactor(script, script_input(destination, delivery.claimed)).redact(outcome.message)
+            error = prepared.read(SendResult(detail=message))
             failure = replace(outcome, message=error.detail[:MAX_ERROR_LENGTH])
             self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, failure.description)
         else:

@@ -48,6 +48,7 @@ PUBLIC_HEADERS = ("content-type", "user-agent")
 """The custom headers whose purpose is known. Any other can hold a credential."""
 
 CREDENTIAL_NAME = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
+_SCHEME_OR_HEADER = re.compile("basic|bearer|header", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
 # RFC 9110, 5.5. Surrogates have no UTF-8 form.
 _VALUE = re.compile(r"(?![ \t])[^\x00-\x08\n-\x1f\x7f\ud800-\udfff]*(?<![ \t])")
@@ -96,6 +97,11 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
 def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
     """Mask the values that look like a credential, or whose header name suggests one."""
     return {name: MASK if value and _is_credential(name, value) else value for name, value in headers.items()}
+
+
+def mentions_credential(text: str) -> bool:
+    """Return whether free text, such as code, has a word or a value that suggests a credential."""
+    return bool(CREDENTIAL_NAME.search(text) or _SCHEME_OR_HEADER.search(text)) or looks_random(text)
 
 
 def _is_credential(name: str, value: str) -> bool:

@@ -175,6 +175,7 @@ class Destination:
     # The tenant's organization, if the tenant is a customer.
     organization: str | None = None
     public_only: bool = False
+    portal_fields: tuple[str, ...] = ()
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None

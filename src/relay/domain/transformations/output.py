@@ -7,7 +7,7 @@ from typing import TypeGuard
 
 import msgspec
 
-from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
+from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers, mentions_credential
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
@@ -83,10 +83,15 @@ def hide_from_customer(script: Script, given: ScriptInput, outcome: ScriptOutcom
     """Drop an error message that may quote the organization's secrets. Masking would miss a part or an encoding."""
     if not isinstance(outcome, ScriptFailure) or script.by_customer:
         return outcome
-    if script.variables or given.params or mask_endpoint_url(given.url) != given.url:
+    if script.variables or given.params or mask_endpoint_url(given.url) != given.url or _quotes_code(script, outcome):
         message = f"The provider's script failed ({outcome.kind}). The provider can test it on this event for details."
         return replace(outcome, message=message)
     return outcome
+
+
+def _quotes_code(script: Script, failure: ScriptFailure) -> bool:
+    """Return whether a message may quote a credential that is written in the code, which a customer cannot read."""
+    return failure.kind in (FailureKind.EXCEPTION, FailureKind.INVALID_OUTPUT) and mentions_credential(script.code)
 
 
 def clean_message(text: str) -> str:

@@ -30,6 +30,7 @@ from relay.services.endpoints.transformation_models import (
 from relay.services.parsing import invalid_field, not_found, parse_id
 from relay.services.receipts.service import get_payload
 from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
+from relay.transports.transformed import message_redactor
 from relay.web.auth.caller import require_permission
 
 MAX_RECENT = 100
@@ -186,12 +187,15 @@ async def _run(ctx: Context, draft: _Draft, event: FilterInput) -> Transformatio
         outcome = restrict_to_public(outcome, ctx.deps.egress)
     request = outcome if isinstance(outcome, Transformed) else None
     failure = outcome if isinstance(outcome, ScriptFailure) else None
+    redactor = message_redactor(script, given)
+    mask = redactor.whole.redact_text
     return TransformationTested(
         method=request.method if request else None,
-        url=request.url if request else None,
-        headers=dict(request.headers) if request else {},
+        url=mask(request.url) if request else None,
+        headers={name: mask(value) for name, value in request.headers.items()} if request else {},
         body=request.body.decode(errors="replace") if request else None,
         canceled=isinstance(outcome, Canceled),
-        logs=list(result.logs),
-        error=TransformationError(kind=failure.kind, message=failure.message, line=failure.line) if failure else None,
+        logs=list(map(redactor.redact, result.logs)),
+        error=failure
+        and TransformationError(kind=failure.kind, message=redactor.redact(failure.message), line=failure.line),
     )

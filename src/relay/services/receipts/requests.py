@@ -25,6 +25,7 @@ from relay.services.receipts.outputs import Recomputed, recompute, run_of
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
 from relay.transports.http.redaction import mask_signatures
 from relay.transports.message import Message
+from relay.transports.redaction import Redactor, find_credentials
 from relay.transports.registry import DRIVERS, prepare
 from relay.transports.transformed import TransformedDestination
 
@@ -56,8 +57,10 @@ async def reconstruct_requests(
             if run not in recomputed or (output := recomputed[run].output) is None:
                 return None
             masked = replace(output, headers={name: _mask(name, value) for name, value in output.headers.items()})
-            target, method = TransformedDestination(prepared, recomputed[run].script, masked), output.method
-            url = url if output.url == destination.url else mask_url(output.url)
+            script = recomputed[run].script
+            target, method = TransformedDestination(destination, prepared, script, masked), output.method
+            if output.url != destination.url:
+                url = mask_url(Redactor(find_credentials(script.variables.values())).redact_text(output.url))
         claimed = _claim(delivery, event, attempt, destination.revision)
         request = target.request(claimed, timestamp=int(attempt.at.timestamp()), entropy=b"1" * TRACE_ENTROPY_BYTES)
         is_message = isinstance(request, Message)

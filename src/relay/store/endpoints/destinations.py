@@ -122,6 +122,7 @@ class Destinations:
             credentials=config.credentials,
             organization=row["organization"] and sys.intern(row["organization"]),
             public_only=config.public_only,
+            portal_fields=config.portal_fields,
             svix_id=config.svix_id,
             external_id=row["external_id"]
             and external_id(row["external_id"], by_customer=has_customer_credentials(config)),

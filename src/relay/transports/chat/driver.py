@@ -38,7 +38,7 @@ from relay.transports.interface import (
     TransportDriver,
     ValidUrl,
 )
-from relay.transports.redaction import Redactor
+from relay.transports.redaction import Redactor, find_credentials
 
 MAX_TOKEN_LENGTH = 256
 
@@ -184,7 +184,7 @@ class ChatDriver(TransportDriver):
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
     ) -> PreparedDestination:
         token = destination.secret.expose()
-        redactor = Redactor([self.parse_token(token)])
+        redactor = Redactor(find_credentials([self.parse_token(token)]))
         chat = self.parse_url(destination.url)
         if isinstance(chat, EgressRejection):
             raise ValueError(chat.detail)  # noqa: TRY004 - the URL's value is wrong, not its type
