@@ -19,6 +19,10 @@ ENDPOINTS = {
         "url": URL,
         "oauth2": {"token_url": URL, "client_id": "relay", "client_secret": "hunter", "params": {"a": "hunter"}},
     },
+    "path": {
+        "url": f"{URL}/hunter/events?a=b",
+        "oauth2": {"token_url": "https://example.com/hunter/token", "client_id": "relay", "client_secret": "hunter"},
+    },
     "tuned": {
         "url": URL,
         "retry": {"base_seconds": 2},
@@ -57,6 +61,12 @@ async def test_repeating_a_file_or_its_export_changes_nothing(harness, name):
     assert await apply(harness, config) == await apply(harness, exported, prune=True) == []
     copy = exported["endpoints"][name] | ENDPOINTS[name]
     assert await apply(harness, {"endpoints": {"copy": copy}}) == ["create endpoints copy"]
+
+
+async def test_url_that_is_masked_only_at_its_tokens_still_applies(harness):
+    await harness.create(name="a", url=f"{URL}/billing/4f9a1c77e2?a=b")
+    assert await apply(harness, {"endpoints": {"a": {"url": f"{URL}/billing/***?a=***"}}}) == []
+    assert await apply(harness, {"endpoints": {"a": {"url": f"{URL}/events/***"}}}) == ["/config/endpoints/a/url"]
 
 
 async def test_export_has_every_field_that_the_api_can_set(harness):

@@ -8,6 +8,7 @@ from relay.domain.egress.masking import (
     mask_echoes,
     mask_endpoint_url,
     mask_error,
+    mask_for_export,
     mask_tokens,
     mask_url,
     url_credentials,
@@ -94,3 +95,20 @@ def test_tokens_in_stored_errors_are_masked(text, url, masked):
 
 def test_masking_only_tokens_keeps_ordinary_query_values():
     assert mask_tokens(f"{ORIGIN}/in/{GUID}?v=2&key={GUID}") == f"{ORIGIN}/in/***?v=2&key=***"
+
+
+@pytest.mark.parametrize(
+    ("path", "exported"),
+    [
+        ("/", "/"),
+        ("/api/v1/webhooks/", "/api/v1/webhooks/"),
+        ("/hooks?a=b", "/hooks?a=***"),
+        ("/sesame", "/***"),
+        ("/hooks/correct-horse/events?a=b", "/hooks/***"),
+        ("/hooks-sesame", "/***"),
+        ("/hooks;sesame", "/***"),
+        ("/api//v123456", "/api//***"),
+    ],
+)
+def test_export_keeps_only_the_conventional_start_of_a_path(path, exported):
+    assert mask_for_export(f"https://example.com{path}") == f"https://example.com{exported}"

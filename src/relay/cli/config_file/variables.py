@@ -19,6 +19,7 @@ from relay.transports.registry import CREDENTIALS
 _REFERENCE = re.compile(r"\$\$\{|\$\{(?:(?P<name>[A-Za-z_][A-Za-z0-9_]*)(?P<optional>:-\*\*\*)?\})?")
 _WITHOUT_BRACES = re.compile(r"(?<![\w$])\$([A-Za-z_][A-Za-z0-9_]*)")
 _MASK = re.compile(r"(?<!\$)\*\*\*")  # After a `$`, a reference would read as an escape.
+_URL_FIELDS = (("url",), ("oauth2", "token_url"))
 _CREDENTIAL_FIELDS = ("url", "secret", "headers", "oauth2", "tls", *CREDENTIALS)
 
 
@@ -55,6 +56,9 @@ def _map_masks(config: object, convert: Callable[[Path], str]) -> object:
         is_variable = path[2:4] == ("transformation", "variables")
         if path[0] != "endpoints" or not (is_variable or path[2] in _CREDENTIAL_FIELDS):
             return text
+        if path[2:] in _URL_FIELDS and text.endswith(f"/{MASK}"):
+            # The variable holds the whole rest of the URL, so it must not have the name of one that holds a token.
+            path = (*path, "path")
         paths = (path if number == 1 else (*path, str(number)) for number in count(1))
         return _MASK.sub(lambda _: convert(next(paths)), text)
 

@@ -10,7 +10,7 @@ from pydantic_core import to_jsonable_python
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.delivery.lifecycle import DeliveryStatus
-from relay.domain.egress.masking import MASK
+from relay.domain.egress.masking import MASK, mask_for_export
 from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
@@ -67,6 +67,10 @@ def export_endpoint(config: EndpointConfig) -> Fields:
     if config.transformation:
         shown["transformation"] = shown["transformation"].model_dump(exclude={"revision"})
     driver = DRIVERS[config.transport]
+    if driver.is_webhook:
+        shown["url"] = mask_for_export(config.url)
+    if config.oauth2:
+        shown["oauth2"] = shown["oauth2"].model_copy(update={"token_url": mask_for_export(config.oauth2.token_url)})
     if driver.has_token:
         shown |= _MASKED_SECRET  # Relay cannot generate a chat's token.
     fields = {name: shown[name] for name in EndpointNew.model_fields if name in shown and name != "name"}
