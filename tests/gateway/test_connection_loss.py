@@ -20,8 +20,8 @@ DEADLINE = 30.0
 STATEMENTS = {
     "append": b"append_events",
     "read routing rules": b"rule_changes",
-    "read schema catalog": b"s)::text as types",
-    "read credentials": b"active_credentials",
+    "read schema catalog": b"::text as types",
+    "read credentials": b"describe_credentials",
 }
 
 

@@ -114,7 +114,7 @@ class RouteCache:
                 # The schema catalog changes less often than the routing rules, so it is loaded separately. If the
                 # catalog is newer than the snapshot, the append fails and triggers a reload.
                 if self._catalog is None or self._catalog.version != snapshot.versions.schemas:
-                    self._catalog = await self._schemas.catalog()
+                    self._catalog = await self._schemas.catalog(self._catalog)
                 self.loaded = RoutingTable(snapshot, self._catalog)
             return self.loaded
 

@@ -143,7 +143,7 @@ class PayloadValidator:
         if _is_exempt(catalog, request):
             return None
         owner = _schema_owner(catalog, request)
-        versions = catalog.numbers.get((owner, request.type), ())
+        versions = catalog.numbers.get((owner, request.type)) or ()
         requested_schema = request.requested_schema
         if requested_schema is None:
             if not versions:

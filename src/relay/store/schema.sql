@@ -243,6 +243,17 @@ CREATE TABLE public.endpoint_state (
 )
 WITH (fillfactor='50');
 
+CREATE TABLE public.cache_changes (
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    counter text NOT NULL,
+    version bigint,
+    tenant text,
+    key_sha256 bytea,
+    source_id uuid,
+    event_type text,
+    CONSTRAINT cache_changes_counter_check CHECK ((counter = ANY (ARRAY['credentials'::text, 'schemas'::text])))
+);
+
 CREATE TABLE public.old_days (
     day date NOT NULL,
     kept bigint NOT NULL,
@@ -1209,6 +1220,9 @@ ALTER TABLE ONLY public.attempt_stats
 ALTER TABLE ONLY public.audit
     ADD CONSTRAINT audit_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.cache_changes
+    ADD CONSTRAINT cache_changes_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.commit_days
     ADD CONSTRAINT commit_days_pkey PRIMARY KEY (day);
 
@@ -1431,6 +1445,8 @@ CREATE INDEX audit_of_all ON public.audit USING btree (at, id);
 
 CREATE INDEX audit_page ON public.audit USING btree (tenant, at, id);
 
+CREATE INDEX cache_changes_version ON public.cache_changes USING btree (counter, version, tenant);
+
 CREATE INDEX console_sessions_expiry ON public.console_sessions USING btree (expires_at);
 
 CREATE INDEX customer_deletions_due ON public.customer_deletions USING btree (due_at);
@@ -1651,6 +1667,8 @@ CREATE CONSTRAINT TRIGGER endpoints_skipped_subscriptions AFTER UPDATE ON public
 
 CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
 
+CREATE TRIGGER keys_logged AFTER INSERT OR DELETE OR UPDATE ON public.keys FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
 CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
         CASE
             WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
@@ -1659,6 +1677,14 @@ CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deli
 
 CREATE TRIGGER receipts_release_payload AFTER UPDATE OF outcome, void_at ON public.receipts FOR EACH ROW WHEN ((new.is_payload_held AND ((new.outcome IS NOT NULL) OR (new.void_at IS NOT NULL)))) EXECUTE FUNCTION public.release_payload();
 
+CREATE TRIGGER schemas_logged AFTER INSERT OR DELETE OR UPDATE ON public.schemas FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
+CREATE TRIGGER secrets_logged AFTER UPDATE OF ciphertext ON public.secrets FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
+CREATE TRIGGER sources_logged AFTER INSERT OR DELETE OR UPDATE ON public.sources FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
+CREATE TRIGGER tenants_logged AFTER INSERT OR DELETE OR UPDATE ON public.tenants FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
 CREATE TRIGGER tenants_retention_changed AFTER UPDATE ON public.tenants FOR EACH ROW WHEN (((new.payload_retention_seconds IS DISTINCT FROM old.payload_retention_seconds) OR (new.svix_payload_retention AND (NOT old.svix_payload_retention)))) EXECUTE FUNCTION public.rescan_payloads();
 
 CREATE TRIGGER tenants_retention_set AFTER INSERT ON public.tenants FOR EACH ROW WHEN (((new.payload_retention_seconds IS NOT NULL) OR new.svix_payload_retention)) EXECUTE FUNCTION public.rescan_payloads();
@@ -1666,6 +1692,10 @@ CREATE TRIGGER tenants_retention_set AFTER INSERT ON public.tenants FOR EACH ROW
 CREATE TRIGGER tenants_upgrade_gate AFTER INSERT OR UPDATE ON public.tenants FOR EACH ROW WHEN (new.restrict_customer_keys) EXECUTE FUNCTION public.check_tenant_features();
 
 CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON public.tenants DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.kind = 'customer'::text) AND (old.removed_at IS NULL))) EXECUTE FUNCTION public.wait_for_appends();
+
+CREATE CONSTRAINT TRIGGER versions_credentials_logged AFTER UPDATE ON public.versions DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.credentials <> old.credentials)) EXECUTE FUNCTION public.log_cache_version('credentials');
+
+CREATE CONSTRAINT TRIGGER versions_schemas_logged AFTER UPDATE ON public.versions DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.schemas <> old.schemas)) EXECUTE FUNCTION public.log_cache_version('schemas');
 
 ALTER TABLE ONLY public.customer_deletions
     ADD CONSTRAINT customer_deletions_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);

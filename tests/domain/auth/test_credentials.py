@@ -16,6 +16,7 @@ from relay.domain.auth.credentials import (
     NO_CREDENTIALS,
     AuthFailure,
     AuthFailureReason,
+    CredentialChanges,
     CredentialSet,
     Expiry,
     Identity,
@@ -66,7 +67,27 @@ def source(*auth: Proof, name: str = "billing", keyed: bool = False, tenant: str
 
 def credential_set(*sources: Source, **keys: Key) -> CredentialSet:
     """Build a credential set. Each key's secret is its keyword argument's name."""
-    return CredentialSet(7, {A, B}, {hash_secret(secret): key for secret, key in keys.items()}, sources)
+    by_digest = {hash_secret(secret): key for secret, key in keys.items()}
+    by_id = {UUID(int=number): each for number, each in enumerate(sources)}
+    return CredentialSet(0).with_changes(7, CredentialChanges({A: False, B: False}, keys=by_digest, sources=by_id))
+
+
+def test_replaced_source_loses_its_old_secrets_and_subject() -> None:
+    before = credential_set(source(Proof.BEARER), source(Proof.MTLS, name="certified"))
+    rotated = Source(A, "billing", frozenset({Proof.BEARER}), None, (SourceSecret(hash_secret("newest"), None),))
+    after = before.with_changes(8, CredentialChanges(sources={UUID(int=0): rotated, UUID(int=1): None}))
+    for presented in (PresentedCredentials(subjects=(SUBJECT,)), PresentedCredentials(hash_secret("newest"))):
+        results = [isinstance(each.authenticate(presented, 0), AuthFailure) for each in (before, after)]
+        assert results == ([False, True] if presented.subjects else [True, False])
+    assert isinstance(after.authenticate(PresentedCredentials(hash_secret("new")), 0), AuthFailure)
+
+
+def test_only_an_active_secret_has_a_signer() -> None:
+    signer = object()
+    signing = Source(A, "billing", frozenset({Proof.HMAC}), None, (SourceSecret(None, NEW, signer=lambda: signer),))
+    before = credential_set(signing)
+    after = before.with_changes(8, CredentialChanges(sources={UUID(int=0): None}))
+    assert (before.signer(NEW), before.signer(OLD), after.signer(NEW), after.is_empty) == (signer, None, None, True)
 
 
 def with_bearer(
@@ -270,6 +291,8 @@ def test_new_secret_is_needed_if_not_stored_in_required_form(
 def test_key_works_until_it_expires(source_name: str | None) -> None:
     expiry = Expiry(datetime(2030, 1, 1, tzinfo=UTC), until=100.0)
     key = Key(A, "temporary", frozenset({Scope.INGEST}), source_name, expiry)
-    credentials = CredentialSet(1, [A], {b"digest": key}, [source(Proof.BEARER)])
-    assert credentials.authenticate(PresentedCredentials(b"digest"), 99.0).expiry == expiry
-    assert credentials.authenticate(PresentedCredentials(b"digest"), 100.0) == AuthFailure(AuthFailureReason.INVALID)
+    credentials = credential_set(source(Proof.BEARER), digest=key)
+    assert credentials.authenticate(PresentedCredentials(hash_secret("digest")), 99.0).expiry == expiry
+    assert credentials.authenticate(PresentedCredentials(hash_secret("digest")), 100.0) == AuthFailure(
+        AuthFailureReason.INVALID
+    )

@@ -2,7 +2,14 @@
 
 import pytest
 
-from relay.domain.auth.credentials import AuthFailure, CredentialSet, PresentedCredentials, Scope, User
+from relay.domain.auth.credentials import (
+    AuthFailure,
+    CredentialChanges,
+    CredentialSet,
+    PresentedCredentials,
+    Scope,
+    User,
+)
 from relay.domain.auth.sso import display_name, find_role, issuer_names, parse_role
 
 RULES = (
@@ -43,9 +50,9 @@ def test_name_prefers_a_verified_address():
 
 def test_user_has_access_only_while_the_tenant_exists():
     presented = PresentedCredentials(user=User("1", "N", "acct_a", Scope.SUPPORT))
-    found = CredentialSet(1, ["acct_a"], {}, ()).authenticate(presented, 0)
+    found = CredentialSet(0).with_changes(1, CredentialChanges({"acct_a": False})).authenticate(presented, 0)
     assert (found.tenant, found.actor, found.scopes) == ("acct_a", "user:1", {Scope.READ, Scope.SUPPORT})
-    assert isinstance(CredentialSet(2, [], {}, ()).authenticate(presented, 0), AuthFailure)
+    assert isinstance(CredentialSet(2).authenticate(presented, 0), AuthFailure)
 
 
 @pytest.mark.parametrize("issuer", ["https://accounts.google.com", "accounts.google.com"])

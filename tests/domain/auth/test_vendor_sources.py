@@ -3,7 +3,14 @@
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.auth.credentials import AuthFailure, CredentialSet, PresentedCredentials, Scope, hash_secret
+from relay.domain.auth.credentials import (
+    AuthFailure,
+    CredentialChanges,
+    CredentialSet,
+    PresentedCredentials,
+    Scope,
+    hash_secret,
+)
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import VendorCredential, VendorRevision, VendorSource
 
@@ -11,7 +18,7 @@ REVISION = VendorRevision(UUID(int=1), UUID(int=2), {})
 SECRETS = {b"new": Secret("new"), b"old": Secret("old")}
 ROTATED = VendorCredential(hash_secret("new"), b"new"), VendorCredential(hash_secret("old"), b"old", until=10)
 SOURCE = VendorSource("acct_a", "code", "github", REVISION, None, ROTATED, SECRETS.get)
-CREDENTIALS = CredentialSet(1, ["acct_a"], {}, [], vendors=[SOURCE])
+CREDENTIALS = CredentialSet(0).with_changes(1, CredentialChanges({"acct_a": False}, sources={SOURCE.id: SOURCE}))
 
 
 def test_previous_url_and_secret_expire():

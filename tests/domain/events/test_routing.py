@@ -11,7 +11,6 @@ from hypothesis import strategies as st
 
 from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.events.routing import (
-    MAX_RECENT_TENANTS,
     InvalidEventType,
     InvalidPattern,
     Rule,
@@ -23,6 +22,7 @@ from relay.domain.events.routing import (
 )
 from relay.domain.filters.event import FilterInput
 from relay.domain.ids import EPOCH
+from relay.domain.shared_map import MAX_RECENT
 
 TENANTS = ("acct_a", "acct_b")
 TYPES = [".".join(path) for length in (1, 2, 3) for path in product("ab", repeat=length)]
@@ -212,7 +212,7 @@ def test_incremental_changes_match_full_reload(before: bytes, after: bytes) -> N
 def test_changes_to_many_tenants_leave_earlier_rule_sets_alone():
     first = RuleSet(1, [rule(0, "*"), rule(1, "*", tenant="acct_kept")])
     second = first.with_changes(2, [], [("acct_a", rule(0).endpoint_id)])
-    added = [rule(n + 2, "*", tenant=f"acct_{n}") for n in range(MAX_RECENT_TENANTS)]
+    added = [rule(n + 2, "*", tenant=f"acct_{n}") for n in range(MAX_RECENT)]
     third = second.with_changes(3, added)
     assert [len(each.route("acct_a", "a")) for each in (first, second, third)] == [1, 0, 0]
     assert set(third.rules) == {*second.rules, *added}

@@ -52,9 +52,7 @@ def routes(*subscriptions: str) -> RoutingTable:
         Rule(endpoint_id=new_id(), consumer=f"consumer {n}", tenant=TENANT, patterns=(pattern,))
         for n, pattern in enumerate(subscriptions)
     )
-    return RoutingTable(
-        RoutingSnapshot(Versions(1, 1, 1), RuleSet(1, rules), {TENANT: 6}), SchemaCatalog(1, {}, frozenset())
-    )
+    return RoutingTable(RoutingSnapshot(Versions(1, 1, 1), RuleSet(1, rules), {TENANT: 6}), SchemaCatalog(1))
 
 
 def queue_of(submissions: Iterable[Submission]) -> SubmissionQueue:

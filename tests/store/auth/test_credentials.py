@@ -244,26 +244,13 @@ async def test_secrets_are_stored_hashed_or_encrypted_as_needed(admin: Credentia
     assert not any(each.secret in text for each in [key, *sources])
 
 
-async def test_read_returns_none_if_unchanged(admin: CredentialFactory, database: Database) -> None:
-    reader = CredentialReader(database, Vault([new_key()]), monotonic=lambda: 0.0)
-    empty = await reader.read(None)
-    assert empty is not None
-    assert empty.is_empty
-    assert await reader.read(empty.version) is None
-    await admin.key("admin")
-    newer = await reader.read(empty.version)
-    assert newer is not None
-    assert (newer.version > empty.version, newer.is_empty) == (True, False)
-
-
 async def test_repeated_rotation_keeps_only_two_secrets(admin: CredentialFactory, database: Database) -> None:
     await admin.key("admin")
     source = await admin.source("bearer", "hmac", name="billing")
     for _ in range(3):
         source = await admin.rotate(source)
     reader = CredentialReader(database, Vault([new_key()]), monotonic=lambda: 5.0)
-    credentials = await reader.read(None)
-    assert credentials is not None
+    credentials = await reader.read()
     found = credentials.source("billing")
     assert found is not None
     newest, previous = found.secrets
@@ -276,8 +263,7 @@ async def test_repeated_rotation_keeps_only_two_secrets(admin: CredentialFactory
 async def test_expired_secret_is_not_read(admin: CredentialFactory, database: Database) -> None:
     await admin.key("admin")
     await admin.rotate(await admin.source("hmac", name="billing"), overlap_seconds=0.0)
-    credentials = await CredentialReader(database, Vault([new_key()]), monotonic=lambda: 0.0).read(None)
-    assert credentials is not None
+    credentials = await CredentialReader(database, Vault([new_key()]), monotonic=lambda: 0.0).read()
     found = credentials.source("billing")
     assert found is not None
     assert len(found.secrets) == 1
@@ -297,11 +283,11 @@ async def test_slow_query_does_not_extend_secret_expiry(admin: CredentialFactory
     await admin.rotate(await admin.source("hmac", name="billing"), overlap_seconds=100.0)
     clock = [0.0]
     slow = Slow.__new__(Slow)
-    found = await CredentialReader(slow, Vault([new_key()]), monotonic=lambda: clock[-1]).read(None)
-    assert found is not None
+    found = await CredentialReader(slow, Vault([new_key()]), monotonic=lambda: clock[-1]).read()
     source = found.source("billing")
     assert source is not None
-    assert [each.until is None or each.until <= 100.0 for each in source.secrets] == [True, True]
+    requested_at = clock[1]  # The first query read only the version.
+    assert [each.until is None or each.until <= requested_at + 100.0 for each in source.secrets] == [True, True]
 
 
 async def test_first_claim_of_signed_request_wins_until_expiry(database: Database) -> None:

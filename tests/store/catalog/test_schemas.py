@@ -63,7 +63,7 @@ async def test_catalog_lists_types_and_versions_in_order(harness: Harness, schem
     catalog = await schemas.catalog()
     assert catalog.version == (await harness.versions()).schemas
     assert catalog.numbers == {(TENANT, "b"): (9, 10), ("acct_other", "b"): (1,), (TENANT, "a.x"): (1,)}
-    assert catalog.strict == {"acct_other"}
+    assert set(catalog.strict) == {"acct_other"}
     listed = await schemas.page(TENANT, after=FIRST, limit=10)
     assert [str(each.name) for each in listed] == ["a.x/v1", "b/v9", "b/v10"]
     assert await schemas.page("acct_other", after=FIRST, event_type="a.x", limit=10) == []

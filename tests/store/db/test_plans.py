@@ -69,7 +69,7 @@ WHOLE_TABLES = {
     "prune_heartbeats",
     "last_heartbeat",
     "count_recent_heartbeats",
-    "read_credentials",
+    "changed_credentials",
     "bump_schemas",
     "load_catalog",
     "bump_credentials",

@@ -112,7 +112,6 @@ def test_bulk_updates_lock_in_order_or_skip_locked() -> None:
 def test_user_facing_statements_filter_by_tenant() -> None:
     global_statements = {"insert_secret", "get_secrets", "bump_rules", "destinations", "longest_timeouts"}
     global_statements |= {
-        "read_credentials",
         "bump_credentials",
         "mark_keys_used",
         "require_known_scopes",

@@ -20,14 +20,14 @@ class GatedStore:
         self._may_finish = asyncio.Semaphore(0)
         self._started = asyncio.Semaphore(0)
 
-    async def read(self, _known: int | None) -> CredentialSet:
+    async def read(self) -> CredentialSet:
         self.reads += 1
         version = self.reads
         self._started.release()
         await self._may_finish.acquire()
         if self.errors:
             raise self.errors.pop()
-        return CredentialSet(version, (), {}, ())
+        return CredentialSet(version)
 
     def finish_read(self) -> None:
         """Let the current read, or the next one, finish."""

@@ -13,15 +13,20 @@ from __future__ import annotations
 
 import hashlib
 from base64 import urlsafe_b64encode
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field
 from datetime import datetime
 from enum import Enum, StrEnum, auto
+from typing import TYPE_CHECKING, TypeVar
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import VendorRevision, VendorSource
 from relay.domain.events.type_from import TypeFrom
+from relay.domain.shared_map import SharedMap
+
+if TYPE_CHECKING:
+    from relay.domain.endpoints.signing import Signer
 
 SECRET_ENTROPY_BYTES = 32
 """Number of random bytes in a bearer secret. A secret this long cannot be guessed, so its hash needs no salt."""
@@ -121,11 +126,13 @@ class SourceSecret:
     """A source's secret. `sha256` verifies bearer tokens, and `secret_id` identifies the key for HMAC signatures.
 
     `until` is when a rotated-out secret expires, in seconds on the monotonic clock. It is None for the current secret.
+    `signer` returns None if the key cannot be decrypted.
     """
 
     sha256: bytes | None
     secret_id: UUID | None
     until: float | None = None
+    signer: Callable[[], Signer | None] = field(default=lambda: None, compare=False, repr=False)
 
     def is_active(self, now: float) -> bool:
         return self.until is None or now < self.until
@@ -242,53 +249,59 @@ _INVALID = AuthFailure(AuthFailureReason.INVALID)
 _UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
 
 
-class CredentialSet:
-    """A versioned snapshot of the active credentials of all tenants.
+@dataclass(frozen=True, slots=True)
+class CredentialChanges:
+    """New values for the entries of a `CredentialSet`. None removes an entry. `keys` are by their secrets' SHA-256."""
 
-    `tenants` omits customers, because there can be very many. `parents` maps each customer that has credentials of its
-    own to its organization.
+    tenants: Mapping[str, bool | None] = field(default_factory=dict)
+    parents: Mapping[str, str | None] = field(default_factory=dict)
+    keys: Mapping[bytes, Key | None] = field(default_factory=dict)
+    sources: Mapping[UUID, Source | VendorSource | None] = field(default_factory=dict)
+
+
+class CredentialSet:
+    """An immutable, versioned snapshot of the active credentials of all tenants.
+
+    `tenants` maps each tenant to whether it is an organization. It omits customers, because there can be very many.
+    `parents` maps each customer that has credentials of its own to its organization.
     """
 
-    def __init__(
-        self,
-        version: int,
-        tenants: Iterable[str],
-        keys: Mapping[bytes, Key],
-        sources: Iterable[Source],
-        *,
-        organizations: Iterable[str] = (),
-        parents: Mapping[str, str] | None = None,
-        vendors: Iterable[VendorSource] = (),
-    ):
+    def __init__(self, version: int) -> None:
         self.version = version
-        self.tenants = frozenset(tenants)
-        self.organizations = frozenset(organizations)
-        self.parents = parents or {}
-        self._keys = keys
-        self._sources = {source.name: source for source in sources}
-        self._by_subject = {
-            source.certificate_subject: source for source in self._sources.values() if Proof.MTLS in source.auth
-        }
-        self._by_secret = {
-            secret.sha256: (source, secret)
-            for source in self._sources.values()
-            for secret in source.secrets
-            if secret.sha256 is not None
-        }
-        self._vendors = {vendor.id: vendor for vendor in vendors}
-        # The current credential comes last, so a URL that a rotation kept does not expire.
-        self._by_url = {
-            each.url_sha256: (vendor, each.until)
-            for vendor in self._vendors.values()
-            for each in reversed(vendor.credentials)
-        }
+        self.tenants: SharedMap[str, bool] = SharedMap()
+        self.parents: SharedMap[str, str] = SharedMap()
+        self.is_empty = True
+        self._keys: SharedMap[bytes, Key] = SharedMap()
+        self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
+        self._sources: SharedMap[str, Source] = SharedMap()
+        self._by_subject: SharedMap[str | None, Source] = SharedMap()
+        self._by_secret: SharedMap[bytes, tuple[Source, SourceSecret]] = SharedMap()
+        self._signing_secrets: SharedMap[UUID, SourceSecret] = SharedMap()
+        self._by_url: SharedMap[bytes, tuple[VendorSource, float]] = SharedMap()
 
-    @property
-    def is_empty(self) -> bool:
-        return not self._keys and not self._sources
+    def with_changes(self, version: int, changes: CredentialChanges) -> CredentialSet:
+        """Return a copy with the changes applied. The cost does not depend on the number of other credentials."""
+        old = _SourceIndex(map(self._by_id.get, changes.sources))
+        new = _SourceIndex(changes.sources.values())
+        copy = CredentialSet(version)
+        copy.tenants = self.tenants.with_changes(changes.tenants)
+        copy.parents = self.parents.with_changes(changes.parents)
+        copy._keys = self._keys.with_changes(changes.keys)
+        copy._by_id = self._by_id.with_changes(changes.sources)
+        copy._sources = _replace(self._sources, old.by_name, new.by_name)
+        copy._by_subject = _replace(self._by_subject, old.by_subject, new.by_subject)
+        copy._by_secret = _replace(self._by_secret, old.by_secret, new.by_secret)
+        copy._signing_secrets = _replace(self._signing_secrets, old.signing_secrets, new.signing_secrets)
+        copy._by_url = _replace(self._by_url, old.by_url, new.by_url)
+        copy.is_empty = not copy._keys and not copy._sources
+        return copy
 
     def source(self, name: str) -> Source | None:
         return self._sources.get(name)
+
+    def signer(self, secret_id: UUID) -> Signer | None:
+        secret = self._signing_secrets.get(secret_id)
+        return None if secret is None else secret.signer()
 
     def vendor_source(self, token: str, now: float) -> VendorSource | None:
         """Return the source whose ingest URL has this token. `now` is monotonic time in seconds."""
@@ -297,7 +310,7 @@ class CredentialSet:
 
     def ingest_url(self, token: str) -> tuple[VendorSource | None, float]:
         """Return the source of a current or previous ingest URL, and the URL's expiry on the monotonic clock."""
-        return self._by_url.get(hash_secret(token), (None, 0.0))
+        return self._by_url.get(hash_secret(token)) or (None, 0.0)
 
     def authenticate(self, presented: PresentedCredentials, now: float) -> Identity | AuthFailure:
         """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""
@@ -316,8 +329,8 @@ class CredentialSet:
         return failure if source is None else self._authenticate_source(source, None, presented, now, bearer=False)
 
     def _authenticate_vendor(self, revision: VendorRevision) -> Identity | AuthFailure:
-        vendor = self._vendors.get(revision.source_id)
-        if vendor is None or vendor.revision != revision:
+        vendor = self._by_id.get(revision.source_id)
+        if not isinstance(vendor, VendorSource) or vendor.revision != revision:
             return _INVALID
         return Identity(vendor.tenant, vendor.name, f"source:{vendor.name}", _IMPLIED_SCOPES[Scope.INGEST])
 
@@ -331,7 +344,7 @@ class CredentialSet:
     ) -> Identity | AuthFailure:
         key = self._keys.get(bearer)
         if key is None:
-            source, secret = self._by_secret.get(bearer, (None, None))
+            source, secret = self._by_secret.get(bearer) or (None, None)
             if source is None or secret is None or not secret.is_active(now) or not source.accepts_own_bearer_secret:
                 return _INVALID
             return self._authenticate_source(source, None, presented, now, bearer=True)
@@ -373,3 +386,31 @@ class CredentialSet:
         actor, scopes = (f"source:{source.name}", {Scope.INGEST}) if key is None else (key.actor, key.scopes)
         expiry = None if key is None else key.expiry
         return Identity(source.tenant, source.name, actor, effective_scopes(scopes), source.type_from, expiry)
+
+
+class _SourceIndex:
+    """The entries that some sources have in the lookup tables of a `CredentialSet`."""
+
+    def __init__(self, found: Iterable[Source | VendorSource | None]) -> None:
+        listed = list(found)
+        sources = [each for each in listed if isinstance(each, Source)]
+        secrets = [(source, secret) for source in sources for secret in source.secrets]
+        self.by_name = {source.name: source for source in sources}
+        self.by_subject = {source.certificate_subject: source for source in sources if Proof.MTLS in source.auth}
+        self.by_secret = {secret.sha256: (source, secret) for source, secret in secrets if secret.sha256 is not None}
+        self.signing_secrets = {secret.secret_id: secret for _, secret in secrets if secret.secret_id is not None}
+        # The current credential comes last, so a URL that a rotation kept does not expire.
+        self.by_url = {
+            each.url_sha256: (vendor, each.until)
+            for vendor in listed
+            if isinstance(vendor, VendorSource)
+            for each in reversed(vendor.credentials)
+        }
+
+
+_K = TypeVar("_K")
+_V = TypeVar("_V")
+
+
+def _replace(table: SharedMap[_K, _V], old: Iterable[_K], new: Mapping[_K, _V]) -> SharedMap[_K, _V]:
+    return table.with_changes({**dict.fromkeys(old), **new})

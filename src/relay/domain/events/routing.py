@@ -22,6 +22,7 @@ from uuid import UUID
 from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import Filter
+from relay.domain.shared_map import SharedMap
 
 ALL = "*"
 MAX_EVENT_TYPE_LENGTH = 256
@@ -30,8 +31,6 @@ TEST_EVENT_TYPE = "relay.test"
 
 EXAMPLE_SOURCE_PREFIX = "example:"
 """Starts the stored source of every test event. The type cannot identify one, because senders choose their types."""
-
-MAX_RECENT_TENANTS = 1_000
 
 MAX_SHARED_RULES = 16
 """Tenants with at most this many rules share an index if their patterns are equal, as most customers' patterns are."""
@@ -111,25 +110,21 @@ class RuleSet:
     If an endpoint has several rules, their patterns are merged into its first rule.
     """
 
-    __slots__ = ("_recent", "_tenants", "version")
+    __slots__ = ("_tenants", "version")
 
     def __init__(self, version: int, rules: Iterable[Rule]) -> None:
         self.version = version
         by_tenant: dict[str, list[Rule]] = {}
         for rule in rules:
             by_tenant.setdefault(rule.tenant, []).append(rule)
-        self._tenants = {tenant: _TenantRules(tuple(tenant_rules)) for tenant, tenant_rules in by_tenant.items()}
-        # Recently changed tenants, which override `_tenants`.
-        self._recent: dict[str, _TenantRules] = {}
+        self._tenants = SharedMap({tenant: _TenantRules(tuple(listed)) for tenant, listed in by_tenant.items()})
 
     def _of(self, tenant: str) -> _TenantRules:
-        return self._recent.get(tenant) or self._tenants.get(tenant, _NO_RULES)
+        return self._tenants.get(tenant) or _NO_RULES
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        return tuple(
-            chain.from_iterable(tenant_rules.rules for tenant_rules in (self._tenants | self._recent).values())
-        )
+        return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in self._tenants.values()))
 
     def for_tenant(self, tenant: str) -> tuple[Rule, ...]:
         return self._of(tenant).rules
@@ -158,18 +153,11 @@ class RuleSet:
             changes.setdefault(tenant, {})[endpoint] = None
         for rule in rules:
             changes.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
+        changed = {tenant: tuple(_apply_changes(self.for_tenant(tenant), each)) for tenant, each in changes.items()}
         rule_set = RuleSet(version, ())
-        recent = self._recent | {
-            tenant: _TenantRules(tuple(_apply_changes(self.for_tenant(tenant), tenant_rules)))
-            for tenant, tenant_rules in changes.items()
-        }
-        # Copying the table of all tenants takes milliseconds, so rule sets share it until many tenants have changed.
-        if len(recent) <= MAX_RECENT_TENANTS:
-            rule_set._tenants, rule_set._recent = self._tenants, recent
-        else:
-            rule_set._tenants = self._tenants | recent
-            for tenant in [tenant for tenant, tenant_rules in recent.items() if not tenant_rules.rules]:
-                del rule_set._tenants[tenant]
+        rule_set._tenants = self._tenants.with_changes(
+            {tenant: _TenantRules(listed) if listed else None for tenant, listed in changed.items()}
+        )
         return rule_set
 
 

@@ -1,13 +1,5 @@
 -- Tenants, sources and API keys. Every statement that serves a user filters by tenant.
 
--- name: read_credentials
--- parameters: known version
--- index: versions_pkey
--- Return the active credentials of all tenants, or null if they have not changed since the given version.
-select v.credentials, case when v.credentials is distinct from $1::bigint then active_credentials()::text end as active,
-       case when v.credentials is distinct from $1::bigint then active_vendor_sources()::text end as vendors
-from versions v;
-
 -- name: bump_credentials
 -- parameters: seen version
 -- index: versions_pkey
@@ -73,10 +65,13 @@ returning k.name, k.scopes;
 -- parameters: tenant
 -- index: keys_page
 -- Return whether any active key can create keys for the tenant. A customer's keys can be created by its organization.
-select exists (
-    select from keys k where k.revoked_at is null and (k.expires_at is null or k.expires_at > now())
-      and (k.tenant = $1 and 'admin' = any (k.scopes) or 'operator' = any (k.scopes))
-) or exists (select from tenants t where t.id = $1 and t.kind = 'customer');
+-- The last check may read every tenant's keys, so the others come first.
+with active as not materialized (
+    select k.tenant, k.scopes from keys k where k.revoked_at is null and (k.expires_at is null or k.expires_at > now())
+)
+select exists (select from tenants t where t.id = $1 and t.kind = 'customer')
+    or exists (select from active k where k.tenant = $1 and 'admin' = any (k.scopes))
+    or exists (select from active k where 'operator' = any (k.scopes));
 
 -- name: revoke_keys_of_source
 -- parameters: tenant, source id

@@ -1,19 +1,31 @@
-"""Load the active credentials and decrypt source secrets on demand.
+"""Load the active credentials, keep them up to date, and decrypt source secrets on demand.
 
-The credentials and their version always come from the same database snapshot.
+The first load reads all credentials in pages, and later loads read only the changes. The credentials that a load
+returns always match their version.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 from uuid import UUID
 
+import asyncpg
 import msgspec
 
-from relay.domain.auth.credentials import CredentialSet, Expiry, Key, Proof, Scope, Source, SourceSecret
+from relay.domain.auth.credentials import (
+    CredentialChanges,
+    CredentialSet,
+    Expiry,
+    Key,
+    Proof,
+    Scope,
+    Source,
+    SourceSecret,
+)
 from relay.domain.auth.vendor_sources import VendorCredential, VendorRevision, VendorSource
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
@@ -23,137 +35,175 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 
+PAGE_SIZE = 1_000
+"""Number of keys, of sources and of tenants that a full load reads per query."""
+
+
+class _Key(msgspec.Struct):
+    tenant: str
+    name: str
+    scopes: frozenset[Scope]
+    source: str | None
+    endpoint: UUID | None
+    expires_at: datetime | None
+    expires_in: float | None
+
 
 class _Source(msgspec.Struct):
     tenant: str
     name: str
-    auth: list[Proof]
+    auth: frozenset[Proof]
     subject: str | None
     keyed: bool
     type_from: str | None
+    provider: str | None
+    options: dict[str, Any] | None
+    verify_token: str | None
     sha256: str | None
     secret_id: UUID | None
-    sealed: str | None
+    ciphertext: str | None
     previous_for: float | None
     previous_sha256: str | None
     previous_secret_id: UUID | None
-    previous_sealed: str | None
-
-
-class _VendorSource(msgspec.Struct):
-    id: UUID
-    tenant: str
-    name: str
-    provider: str
-    options: dict[str, Any]
-    verify_token: str | None
-    secret_id: UUID | None
-    url_sha256: str
-    ciphertext: str | None
-    previous_for: float | None
-    previous_url_sha256: str | None
     previous_ciphertext: str | None
 
 
-class _ActiveCredentials(msgspec.Struct):
-    tenants: list[str]
-    organizations: list[str]
-    parents: dict[str, str]
-    keys: list[tuple[str, str, list[Scope], str | None, str]]
-    consumers: list[tuple[str, str, UUID, str]]
-    expiries: dict[str, tuple[datetime, float]]
-    sources: list[_Source]
+class _Tenant(msgspec.Struct):
+    is_organization: bool
+    parent: str | None
 
 
-_decode = msgspec.json.Decoder(_ActiveCredentials).decode
-_decode_vendors = msgspec.json.Decoder(list[_VendorSource]).decode
+class _Changes(msgspec.Struct):
+    keys: dict[str, _Key | None]
+    sources: dict[UUID, _Source | None]
+    tenants: dict[str, _Tenant | None]
+
+
+_decode = msgspec.json.Decoder(_Changes).decode
+
+
+@dataclass(frozen=True, slots=True)
+class _Snapshot:
+    """Credentials, and a UUID that identifies their version even if its number is reused."""
+
+    credentials: CredentialSet
+    mark: UUID | None
 
 
 class CredentialReader:
     """A loader for the active credentials. `monotonic` returns the process's clock in seconds."""
 
-    def __init__(self, database: Database, vault: Vault, *, monotonic: Callable[[], float]) -> None:
+    def __init__(
+        self, database: Database, vault: Vault, *, monotonic: Callable[[], float], page_size: int = PAGE_SIZE
+    ) -> None:
         self._database = database
         self._vault = vault
         self._monotonic = monotonic
-        self._ciphertexts: dict[UUID, bytes] = {}
-        self._signers: dict[UUID, Signer] = {}
+        self._page_size = page_size
+        self._latest: _Snapshot | None = None
 
-    async def read(self, known_version: int | None) -> CredentialSet | None:
-        """Return the credentials, or None if `known_version` is still current. Can raise `StoreUnavailable`."""
-        requested_at = self._monotonic()
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_credentials"), known_version)
-        assert row is not None, "the first migration creates the versions row"
-        if row["active"] is None:
-            return None
-        found = _decode(row["active"])
-        self._ciphertexts = dict(_ciphertexts(found.sources))
-        self._signers = {each: signer for each, signer in self._signers.items() if each in self._ciphertexts}
-        # Count expiry from before the query, so that a slow response cannot extend a credential's life.
-        expiries = {
-            sha256: Expiry(at.replace(tzinfo=UTC), requested_at + seconds)
-            for sha256, (at, seconds) in found.expiries.items()
-        }
-        keys = {
-            bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source, expiries.get(sha256))
-            for tenant, name, scopes, source, sha256 in found.keys
-        }
-        consumers = {
-            bytes.fromhex(sha256): Key(tenant, name, frozenset({Scope.CONSUME}), None, expiries.get(sha256), endpoint)
-            for tenant, name, endpoint, sha256 in found.consumers
-        }
-        return CredentialSet(
-            row["credentials"],
-            found.tenants,
-            keys | consumers,
-            [_source(each, requested_at) for each in found.sources],
-            organizations=found.organizations,
-            parents=found.parents,
-            vendors=[_vendor_source(each, self._vault, requested_at) for each in _decode_vendors(row["vendors"])],
-        )
+    async def read(self) -> CredentialSet:
+        """Return the current credentials, which are the previous object if nothing changed.
+
+        Calls must not overlap. Can raise `StoreUnavailable`.
+        """
+        found = None if self._latest is None else await self._apply_changes(self._latest)
+        while found is None:
+            # Applying the changes since the first page makes the paged read consistent.
+            found = await self._apply_changes(await self._load_all())
+        self._latest = found
+        return found.credentials
 
     def signer(self, secret_id: UUID) -> Signer | None:
         """Return the signer for a secret, or None if the secret is inactive or cannot be decrypted.
 
         A lost encryption key therefore affects only the sources that need it, until their secrets are rotated.
         """
-        cached = self._signers.get(secret_id)
-        if cached is None:
-            secret = readable_secret(self._vault, self._ciphertexts.get(secret_id))
-            if secret is None:
-                return None
-            cached = self._signers[secret_id] = create_signer(SignatureProfile.RELAY, (secret,))
-        return cached
+        return None if self._latest is None else self._latest.credentials.signer(secret_id)
+
+    async def _load_all(self) -> _Snapshot:
+        """Load all credentials in pages. The version is read first, so the pages may include later changes."""
+        current, _ = await self._fetch(statements.text("changed_credentials"), None, None)
+        credentials, after, has_more = CredentialSet(current["version"]), ("", b"", UUID(int=0)), True
+        while has_more:
+            page, changes = await self._fetch(statements.text("page_of_credentials"), *after, self._page_size)
+            assert changes is not None, "even an empty page is described"
+            credentials = credentials.with_changes(credentials.version, changes)
+            after, has_more = (page["tenant"], page["key"], page["source"]), page["has_more"]
+        return _Snapshot(credentials, current["mark"])
+
+    async def _apply_changes(self, known: _Snapshot) -> _Snapshot | None:
+        """Return `known` with later changes applied, or None if the change log is incomplete."""
+        version = known.credentials.version
+        row, changes = await self._fetch(statements.text("changed_credentials"), version, known.mark)
+        if changes is not None:
+            return _Snapshot(known.credentials.with_changes(row["version"], changes), row["mark"])
+        return known if (row["version"], row["mark"]) == (version, known.mark) else None
+
+    async def _fetch(self, statement: str, *arguments: object) -> tuple[asyncpg.Record, CredentialChanges | None]:
+        # Count expiry from before the query, so that a slow response cannot extend a credential's life.
+        requested_at = self._monotonic()
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statement, *arguments)
+        assert row is not None, "expected one row, got none"
+        return row, None if row["changes"] is None else _changes(_decode(row["changes"]), self._vault, requested_at)
 
 
-def _ciphertexts(sources: list[_Source]) -> Iterator[tuple[UUID, bytes]]:
-    for each in sources:
-        if each.secret_id is not None and each.sealed is not None:
-            yield each.secret_id, bytes.fromhex(each.sealed)
-        if each.previous_secret_id is not None and each.previous_sealed is not None:
-            yield each.previous_secret_id, bytes.fromhex(each.previous_sealed)
+def _changes(found: _Changes, vault: Vault, requested_at: float) -> CredentialChanges:
+    tenants, keys, sources = found.tenants.items(), found.keys.items(), found.sources.items()
+    return CredentialChanges(
+        tenants={tenant: None if row is None or row.parent else row.is_organization for tenant, row in tenants},
+        parents={tenant: None if row is None else row.parent for tenant, row in tenants},
+        keys={bytes.fromhex(sha256): None if row is None else _key(row, requested_at) for sha256, row in keys},
+        sources={each: None if row is None else _any_source(each, row, vault, requested_at) for each, row in sources},
+    )
 
 
-def _source(row: _Source, requested_at: float) -> Source:
-    secrets = [SourceSecret(_bytes(row.sha256), row.secret_id)]
+def _key(row: _Key, requested_at: float) -> Key:
+    expiry = None
+    if row.expires_at is not None and row.expires_in is not None:
+        expiry = Expiry(row.expires_at.replace(tzinfo=UTC), requested_at + row.expires_in)
+    return Key(row.tenant, row.name, row.scopes, row.source, expiry, row.endpoint)
+
+
+def _any_source(source_id: UUID, row: _Source, vault: Vault, requested_at: float) -> Source | VendorSource:
+    return _source(row, vault, requested_at) if row.auth else _vendor_source(source_id, row, vault, requested_at)
+
+
+def _source(row: _Source, vault: Vault, requested_at: float) -> Source:
+    secrets = [SourceSecret(_bytes(row.sha256), row.secret_id, None, _LazySigner(vault, _bytes(row.ciphertext)))]
     if row.previous_for is not None and row.previous_for > 0:
-        secrets.append(
-            SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, requested_at + row.previous_for)
-        )
+        until, signer = requested_at + row.previous_for, _LazySigner(vault, _bytes(row.previous_ciphertext))
+        secrets.append(SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, until, signer))
     type_from = None if row.type_from is None else parse_type_from(row.type_from)
-    return Source(row.tenant, row.name, frozenset(row.auth), row.subject, tuple(secrets), row.keyed, type_from)
+    return Source(row.tenant, row.name, row.auth, row.subject, tuple(secrets), row.keyed, type_from)
 
 
-def _vendor_source(row: _VendorSource, vault: Vault, requested_at: float) -> VendorSource:
-    credentials = [VendorCredential(bytes.fromhex(row.url_sha256), _bytes(row.ciphertext))]
+def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: float) -> VendorSource:
+    assert row.provider is not None, "a listed source without `auth` has a provider"
+    assert row.sha256 is not None, "a vendor source has a URL"
+    credentials = [VendorCredential(bytes.fromhex(row.sha256), _bytes(row.ciphertext))]
     if row.previous_for is not None:  # An expired URL stays known, so that its rejections can be explained.
-        url_sha256 = bytes.fromhex(row.previous_url_sha256 or row.url_sha256)
+        url_sha256 = bytes.fromhex(row.previous_sha256 or row.sha256)
         credentials.append(
             VendorCredential(url_sha256, _bytes(row.previous_ciphertext), requested_at + row.previous_for)
         )
-    revision, decrypt = VendorRevision(row.id, row.secret_id, row.options), partial(readable_secret, vault)
+    revision, decrypt = VendorRevision(source_id, row.secret_id, row.options or {}), partial(readable_secret, vault)
     return VendorSource(row.tenant, row.name, row.provider, revision, row.verify_token, tuple(credentials), decrypt)
+
+
+@dataclass(slots=True)
+class _LazySigner:
+    """A function that returns a secret's signer, and decrypts the secret on first use."""
+
+    vault: Vault
+    ciphertext: bytes | None
+    signer: Signer | None = None
+
+    def __call__(self) -> Signer | None:
+        if self.signer is None and (secret := readable_secret(self.vault, self.ciphertext)) is not None:
+            self.signer = create_signer(SignatureProfile.RELAY, (secret,))
+        return self.signer
 
 
 def _bytes(text: str | None) -> bytes | None:

@@ -7,14 +7,15 @@ Once the change is confirmed, no event can be appended with an older catalog.
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
+from uuid import UUID
 
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
 from relay.domain.schemas.name import SchemaName
+from relay.domain.shared_map import SharedMap
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
@@ -31,12 +32,13 @@ class SchemaCatalog:
     """The schemas that exist in one version of the catalog.
 
     `numbers` maps each (tenant, event type) pair to its schema versions in ascending order. `strict` holds the tenants
-    that reject event types without a schema.
+    that reject event types without a schema. `mark` identifies the version even if its number is reused.
     """
 
     version: int
-    numbers: Mapping[tuple[str, str], tuple[int, ...]]
-    strict: frozenset[str]
+    numbers: SharedMap[tuple[str, str], tuple[int, ...]] = field(default_factory=SharedMap)
+    strict: SharedMap[str, bool] = field(default_factory=SharedMap)
+    mark: UUID | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -151,15 +153,21 @@ class SchemaStore:
                     connection, self._author, tenant, AuditAction.TENANT_CHANGE, tenant, name=name, changes=changes
                 )
 
-    async def catalog(self) -> SchemaCatalog:
+    async def catalog(self, known: SchemaCatalog | None = None) -> SchemaCatalog:
+        """Return the current catalog. If `known` is given, try to load only the changes since then."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("load_catalog"))
+            row = await connection.fetchrow(
+                statements.text("load_catalog"), known and known.version, known and known.mark
+            )
         assert row is not None, "the first migration creates the versions row"
+        if known is None or row["is_whole"]:
+            known = SchemaCatalog(row["schemas"])
         types = _TYPES.decode(row["types"] or "[]")
         return SchemaCatalog(
             row["schemas"],
-            {(tenant, event_type): numbers for tenant, event_type, numbers in types},
-            frozenset(_TENANTS.decode(row["strict"] or "[]")),
+            known.numbers.with_changes({(tenant, event_type): numbers for tenant, event_type, numbers in types}),
+            known.strict.with_changes(_TENANTS.decode(row["strict"] or "{}")),
+            row["mark"],
         )
 
     async def reserves_relay_types(self, tenant: str) -> bool:
@@ -178,5 +186,5 @@ class SchemaStore:
         return row["schemas"], row["taken"]
 
 
-_TYPES = msgspec.json.Decoder(list[tuple[str, str, tuple[int, ...]]])
-_TENANTS = msgspec.json.Decoder(list[str])
+_TYPES = msgspec.json.Decoder(list[tuple[str, str, tuple[int, ...] | None]])
+_TENANTS = msgspec.json.Decoder(dict[str, bool | None])

@@ -63,15 +63,31 @@ update tenants t set strict_schemas = $2 where t.id = $1 and t.removed_at is nul
 returning t.name;
 
 -- name: load_catalog
--- parameters:
--- index: versions_pkey
--- Use one statement so that all parts come from the same snapshot.
-select v.schemas,
-       (select jsonb_agg(t.id) from tenants t where t.strict_schemas)::text as strict,
-       (select jsonb_agg(jsonb_build_array(s.tenant, s.type, s.versions))
-        from (select c.tenant, c.type, array_agg(c.version order by c.version) as versions
-              from schemas c where c.withdrawn_at is null group by c.tenant, c.type) s)::text as types
-from versions v;
+-- parameters: known version, its mark
+-- index: versions_pkey, schemas_pkey
+-- Return the changes since the given version, or the whole catalog if the log is incomplete. Null removes an entry.
+with log as materialized (
+    select v.schemas, cache_changes_since('schemas', $1, $2, v.schemas) as changes from versions v
+), changed as materialized (
+    select distinct c.tenant, c.event_type from log l cross join unnest(l.changes) c
+)
+select l.schemas, cache_mark('schemas', l.schemas) as mark, l.changes is null as is_whole,
+       case when l.changes is null
+            then (select jsonb_object_agg(t.id, true) from tenants t where t.strict_schemas)
+            else (select jsonb_object_agg(c.tenant, (select nullif(t.strict_schemas, false) from tenants t
+                                                     where t.id = c.tenant))
+                  from changed c where c.event_type is null)
+       end::text as strict,
+       case when l.changes is null
+            then (select jsonb_agg(jsonb_build_array(s.tenant, s.type, s.versions))
+                  from (select c.tenant, c.type, array_agg(c.version order by c.version) as versions
+                        from schemas c where c.withdrawn_at is null group by c.tenant, c.type) s)
+            else (select jsonb_agg(jsonb_build_array(c.tenant, c.event_type, (
+                      select array_agg(s.version order by s.version) from schemas s
+                      where s.tenant = c.tenant and s.type = c.event_type collate "C" and s.withdrawn_at is null)))
+                  from changed c where c.event_type is not null)
+       end::text as types
+from log l;
 
 -- name: check_before_rejecting
 -- parameters: tenant, source, key (null: none)

@@ -230,22 +230,28 @@ from endpoints e
 where e.id > $1 order by e.id limit $2;
 
 -- name: changed_rules
--- parameters: known rules version, its mark, known credentials version
+-- parameters: known rules version, its mark, known credentials version, its mark
 -- index: versions_pkey, rule_changes_pkey, endpoints_pkey
 -- Return the current versions and the changes since the given ones. If the change log is incomplete, `is_complete` is
--- false and `changes` is null. `tenants` is null if the credentials version is unchanged.
+-- false and `changes` is null. `tenants` has the partitions of the tenants that may have changed.
 with current_versions as materialized (
     select v.rules, v.credentials, v.schemas,
            (select c.mark from rule_changes c where c.version = v.rules) as mark,
+           cache_mark('credentials', v.credentials) as credentials_mark,
+           case when v.credentials = $3::bigint and cache_mark('credentials', $3) is not distinct from $4::uuid then '{}'
+                else cache_changes_since('credentials', $3, $4, v.credentials) end as tenant_changes,
            coalesce((select c.mark from rule_changes c where c.version = $1) is not distinct from $2::uuid
                     and (select count(*) from rule_changes c where c.version > $1 and c.version <= v.rules)
                         = v.rules - $1::bigint, false) as is_complete
     from versions v
 )
-select n.rules, n.credentials, n.schemas, n.mark, n.is_complete,
-       case when n.credentials is distinct from $3::bigint
-            then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t where t.parent is null)::text
-       end as tenants,
+select n.rules, n.credentials, n.schemas, n.mark, n.credentials_mark, n.is_complete,
+       case when n.tenant_changes is null
+            then (select jsonb_object_agg(t.id, t.partition) from tenants t where t.parent is null)
+            else (select jsonb_object_agg(c.tenant, (select case when t.parent is null then t.partition end
+                                                     from tenants t where t.id = c.tenant))
+                  from unnest(n.tenant_changes) c)
+       end::text as tenants,
        case when n.is_complete then (
            select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c

@@ -33,7 +33,7 @@ select (select b.rules from bumped b) + 1 - row_number() over (), r.id from remo
 -- name: revoke_customer_credentials
 -- parameters: tenant
 -- index: keys_page or keys_name, sources_page
--- Gateways reload their credentials only if the customer had any.
+-- The credentials version changes only if the customer had any.
 with revoked as (
     update keys k set revoked_at = now() where k.tenant = $1 and k.revoked_at is null returning k.id
 ), removed as (

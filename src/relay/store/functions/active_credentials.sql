@@ -2,7 +2,7 @@
 -- customers. `parents` has the organization of each customer that owns a key or source.
 --
 -- Secrets appear only as hashes or ciphertexts. `previous_for` is the number of seconds that a source's previous secret
--- remains valid. The reader is store/auth/snapshot.py.
+-- remains valid. Only gateways of 0.3.0 and earlier read this.
 --
 -- `expiries` has the UTC time at which a key expires, and the seconds until then. Expired keys stay in the document,
 -- because an installation without keys allows anonymous access.

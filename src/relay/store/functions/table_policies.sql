@@ -89,6 +89,7 @@ language sql immutable as $$
         -- The installation
         ('journal_heads',         null,     null,     null,       'advance', null),
         ('pruned_ranges',         null,     null,     null,       'advance', null),
+        ('cache_changes',         'latest', null,     'keep',     'restart', null),
         ('versions',              null,     null,     null,       'advance', null),
         ('key_marks',             null,     null,     null,       null,      'retire'),
         ('subject_key',           null,     null,     null,       null,      null),

@@ -6,7 +6,7 @@ therefore does not grow with the number of endpoints. The rules in a snapshot al
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -14,6 +14,7 @@ import msgspec
 
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.pattern import Filter
+from relay.domain.shared_map import SharedMap
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.journal.append import Versions
@@ -30,12 +31,14 @@ class RoutingSnapshot:
 
     `partitions` maps tenants other than customers to journal partitions. `mark` is a UUID that identifies this
     version of the rules even if its version number is reused. It is None until the rules first change.
+    `credentials_mark` does the same for the credentials version, which covers `partitions`.
     """
 
     versions: Versions
     rules: RuleSet
-    partitions: Mapping[str, int]
+    partitions: SharedMap[str, int]
     mark: UUID | None = None
+    credentials_mark: UUID | None = None
 
 
 async def snapshot(
@@ -66,7 +69,7 @@ def read_rule(
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     """Load all rules in pages. The version numbers are read first, so the pages may include later changes."""
     async with database.connection() as connection:
-        row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
+        row = await connection.fetchrow(statements.text("changed_rules"), None, None, None, None)
     assert row is not None, "the first migration creates the versions row"
     rules: list[Rule] = []
     # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
@@ -85,14 +88,19 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
         rows = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
-    return RoutingSnapshot(versions, RuleSet(versions.rules, rules), _partitions(row["tenants"]), row["mark"])
+    partitions = _with_tenants(SharedMap(), row["tenants"])
+    return RoutingSnapshot(versions, RuleSet(versions.rules, rules), partitions, row["mark"], row["credentials_mark"])
 
 
 async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingSnapshot | None:
     """Return `known` with later changes applied, or None if the change log is incomplete."""
     async with database.connection() as connection:
         row = await connection.fetchrow(
-            statements.text("changed_rules"), known.versions.rules, known.mark, known.versions.credentials
+            statements.text("changed_rules"),
+            known.versions.rules,
+            known.mark,
+            known.versions.credentials,
+            known.credentials_mark,
         )
     assert row is not None, "the first migration creates the versions row"
     if not row["is_complete"]:
@@ -108,13 +116,13 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
         [(tenant, endpoint) for endpoint, tenant, _, patterns, *_ in changes if patterns is None],
     )
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
-    partitions = known.partitions if row["tenants"] is None else _partitions(row["tenants"])
-    return RoutingSnapshot(versions, rules, partitions, row["mark"])
+    partitions = _with_tenants(known.partitions, row["tenants"])
+    return RoutingSnapshot(versions, rules, partitions, row["mark"], row["credentials_mark"])
 
 
-def _partitions(tenants: str | None) -> Mapping[str, int]:
-    return dict(_TENANTS.decode(tenants or "[]"))
+def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> SharedMap[str, int]:
+    return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 
 _CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None, list[str]]])
-_TENANTS = msgspec.json.Decoder(list[tuple[str, int]])
+_TENANTS = msgspec.json.Decoder(dict[str, int | None])

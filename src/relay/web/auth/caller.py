@@ -43,8 +43,8 @@ _BEARER = re.compile(rb"(?i:bearer) +([A-Za-z0-9._~+/-]+=*)")
 PACE_SECONDS = 0.1
 """Minimum interval between the queries of `CredentialCache.latest_paced`."""
 
-LoadCredentials = Callable[[int | None], Awaitable[CredentialSet | None]]
-"""A function that loads the active credentials, or returns None if they are still at the given version."""
+LoadCredentials = Callable[[], Awaitable[CredentialSet]]
+"""A function that loads the active credentials. It returns the same object while they are unchanged."""
 
 
 class Caller(Struct, frozen=True):
@@ -183,12 +183,12 @@ class CredentialCache:
     async def _refresh(self) -> None:
         covered = self._requested
         try:
-            newer = await self._load(None if self._cached is None else self._cached.version)
+            newer = await self._load()
         except StoreUnavailable as error:
             self._error = error
         else:
             self._error = None
-            if newer is not None:
+            if newer is not self._cached:
                 self._cached = newer
                 self._by_key, self._by_vendor = {}, {}
                 self._anonymous = _with_organization(structs.replace(ANONYMOUS, version=newer.version), newer)
@@ -358,7 +358,7 @@ def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
     tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
     if parent is not None:
         return structs.replace(caller, organization=parent, customer=Customer(tenant, parent))
-    return structs.replace(caller, organization=tenant if tenant in credentials.organizations else None, customer=None)
+    return structs.replace(caller, organization=tenant if credentials.tenants.get(tenant) else None, customer=None)
 
 
 def may_name_customer(caller: Caller, credentials: CredentialSet, tenant: str) -> bool:

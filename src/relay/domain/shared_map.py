@@ -1,0 +1,57 @@
+"""An immutable mapping whose changed copies share memory with it, so that a change costs the same at any size."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TypeVar
+
+MAX_RECENT = 1_000
+"""Copying a large table takes milliseconds, so copies share it until more than this many keys have changed."""
+
+_Key = TypeVar("_Key")
+_Value = TypeVar("_Value")
+
+
+class SharedMap(Mapping[_Key, _Value]):
+    """A shared table, and the recent changes that override it. A value cannot be None."""
+
+    __slots__ = ("_recent", "_size", "_table")
+
+    def __init__(self, table: Mapping[_Key, _Value] | None = None) -> None:
+        self._table = dict(table or {})
+        self._recent: dict[_Key, _Value | None] = {}
+        self._size = len(self._table)
+
+    def get(self, key: _Key) -> _Value | None:  # type: ignore[override]  # No caller needs another default.
+        return self._recent[key] if key in self._recent else self._table.get(key)
+
+    def __getitem__(self, key: _Key) -> _Value:
+        value = self.get(key)
+        if value is None:
+            raise KeyError(key)
+        return value
+
+    def __contains__(self, key: object) -> bool:
+        return self._recent[key] is not None if key in self._recent else key in self._table
+
+    def __iter__(self) -> Iterator[_Key]:
+        return (key for key, value in (self._table | self._recent).items() if value is not None)
+
+    def __len__(self) -> int:
+        return self._size
+
+    def with_changes(self, changes: Mapping[_Key, _Value | None]) -> SharedMap[_Key, _Value]:
+        """Return a copy with these values. None removes a key."""
+        copy: SharedMap[_Key, _Value] = SharedMap()
+        copy._size = self._size + sum((value is not None) - (key in self) for key, value in changes.items())
+        recent = {**self._recent, **changes}
+        if len(recent) <= MAX_RECENT:
+            copy._table, copy._recent = self._table, recent
+            return copy
+        copy._table = self._table.copy()
+        for key, value in recent.items():
+            if value is None:
+                copy._table.pop(key, None)
+            else:
+                copy._table[key] = value
+        return copy

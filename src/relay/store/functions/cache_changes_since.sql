@@ -1,0 +1,21 @@
+-- Return what changed between a gateway's version of a counter and the current one, or null if the log cannot tell.
+--
+-- The result includes the changes that have no version yet, so applying it equals a full load from the same snapshot.
+-- An entry may repeat one that the gateway has already applied.
+create or replace function cache_changes_since(p_counter text, p_known bigint, p_mark uuid, p_current bigint)
+returns cache_changes[] language plpgsql stable as $$
+declare
+    changes cache_changes[];
+begin
+    if p_known is null or cache_mark(p_counter, p_known) is distinct from p_mark then
+        return null;
+    end if;
+    changes := array(
+        select c from cache_changes c where c.counter = p_counter and c.version > p_known
+        union all select c from cache_changes c where c.counter = p_counter and c.version is null
+    );
+    if (select count(*) from unnest(changes) c where c.tenant is null) <> p_current - p_known then
+        return null;
+    end if;
+    return array(select c from unnest(changes) c where c.tenant is not null);
+end $$;
