@@ -232,6 +232,6 @@ class Harness:
         """Wait until the queued events and the finished `posts` add up to `events`."""
 
         async def are_queued() -> bool:
-            return len(self.gateway.appender._queue) + sum(post.done() for post in posts) == events
+            return self.gateway.appender.queued + sum(post.done() for post in posts) == events
 
         await eventually(are_queued, DEADLINE, f"{events} events are queued")

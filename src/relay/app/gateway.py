@@ -113,7 +113,8 @@ logger = logging.getLogger("relay")
 _APPENDING, _WAKING, _CHECKING = 2, 1, 1
 _BARRIER = GATEWAY_DIRECT_CONNECTIONS - _APPENDING - _WAKING - _CHECKING
 """The number of database connections reserved for journal appends, wake-up notifications, readiness checks and waiting
-for replication. The API has a separate pool, so API load cannot delay ingest or fail health checks.
+for replication. The API has a separate pool, so API load cannot delay ingest or fail health checks. Large requests
+take at most one of the append connections.
 """
 
 API_SECONDS = 8.0

@@ -1098,12 +1098,7 @@ CREATE VIEW public.shown_deliveries AS
             WHEN ((d.status = 'pending'::public.delivery_status) AND (d.due_at = public.parked_at())) THEN ( SELECT ARRAY[(f.id)::text, (f.receipt_id)::text, ( SELECT r.event_id
                        FROM public.receipts r
                       WHERE (r.id = f.receipt_id))] AS "array"
-               FROM ( SELECT f0.id,
-                        f0.receipt_id
-                       FROM public.deliveries f0
-                      WHERE ((f0.endpoint_id = d.endpoint_id) AND (f0.order_key = d.order_key) AND (f0.status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])))
-                      ORDER BY ((f0.status = 'dead'::public.delivery_status) OR (f0.due_at = public.parked_at())), f0.order_no
-                     LIMIT 1) f
+               FROM public.first_in_order(d.endpoint_id, d.order_key) f(id, receipt_id, tenant, status, due_at)
               WHERE (f.id <> d.id))
             ELSE NULL::text[]
         END AS awaited,

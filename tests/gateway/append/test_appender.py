@@ -11,7 +11,7 @@ import asyncpg
 import pytest
 
 from relay.domain.telemetry.events import AppendCommitted
-from relay.gateway.append.appender import BUSY_REQUESTS
+from relay.gateway.append.writers import BUSY_REQUESTS
 from relay.store.db.database import Database
 from relay.store.db.errors import DataRejected, StoreUnavailable
 from relay.store.journal.append import Journal
@@ -48,7 +48,7 @@ async def test_busy_gateway_delays_next_append_to_batch_more(database_dsn: str) 
     all_joined = asyncio.Event()
     runtime = replace(real_runtime(), monotonic=lambda: 100.0, sleep=lambda _: all_joined.wait())
     async with Harness.start(database_dsn, runtime=runtime) as harness:
-        harness.gateway.appender._pacer.record_append(99.0, 100.0, BUSY_REQUESTS)
+        harness.gateway.appender._main.pacer.record_append(99.0, 100.0, BUSY_REQUESTS)
         posts = []
         for number in range(3):
             posts.append(asyncio.create_task(harness.post()))
@@ -61,7 +61,7 @@ async def test_busy_gateway_delays_next_append_to_batch_more(database_dsn: str) 
 async def test_drain_timeout_rejects_events_waiting_for_pacing(database_dsn: str) -> None:
     async with Harness.start(database_dsn, pacing_seconds=60.0) as harness:
         now = harness.gateway.runtime.monotonic()
-        harness.gateway.appender._pacer.record_append(now - 60.0, now, BUSY_REQUESTS)
+        harness.gateway.appender._main.pacer.record_append(now - 60.0, now, BUSY_REQUESTS)
         post = asyncio.create_task(harness.post())
         await harness.until_queued(1, [post])
         await asyncio.sleep(0)  # Let the append task start its pause.
@@ -77,7 +77,7 @@ async def test_drain_skips_pacing_delay(database_dsn: str) -> None:
             now = harness.gateway.runtime.monotonic()
             stopping = asyncio.create_task(harness.gateway.appender.drain(30.0))
             await asyncio.sleep(0)
-            harness.gateway.appender._pacer.record_append(now - 60.0, now, BUSY_REQUESTS)
+            harness.gateway.appender._main.pacer.record_append(now - 60.0, now, BUSY_REQUESTS)
         assert await stopping == 0
         assert {(await each).status for each in (first, *more)} == {202}
 

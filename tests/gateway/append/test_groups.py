@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
@@ -12,7 +12,16 @@ from msgspec import structs
 
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.domain.events.routing import Rule, RuleSet
-from relay.gateway.append.groups import KEY_REUSED, MAX_BYTES, MAX_ROWS, AppendGroup, outcomes, take_group
+from relay.gateway.append.groups import (
+    KEY_REUSED,
+    MAX_BYTES,
+    MAX_ROWS,
+    AppendGroup,
+    build_group,
+    is_large,
+    outcomes,
+    select_events,
+)
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.route_cache import RoutingTable
 from relay.store.catalog.schemas import SchemaCatalog
@@ -21,6 +30,7 @@ from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.store.replication.barrier import Durability
 from relay.web.auth.caller import ANONYMOUS, Caller
 from tests.gateway.harness import TENANT, new_id
+from tests.support.runtime import real_runtime
 
 NOW = datetime(2026, 1, 31, 9, 5, tzinfo=UTC)
 
@@ -66,8 +76,37 @@ def _unexpected_recheck(_: Caller) -> None:
     raise AssertionError("callers with current credentials need no recheck")
 
 
-def take(queue: SubmissionQueue, snapshot: RoutingTable) -> AppendGroup:
-    return take_group(queue, snapshot, Durability(1, 1), os.urandom, _unexpected_recheck)
+def take(queue: SubmissionQueue, snapshot: RoutingTable, **options: bool) -> AppendGroup:
+    selection = select_events(queue, snapshot, _unexpected_recheck, **options)
+    return asyncio.run(build_group(selection, snapshot, Durability(1, 1), real_runtime()))
+
+
+def test_request_is_large_if_it_alone_exceeds_an_append() -> None:
+    snapshot, half = routes(*["*"] * (MAX_ROWS // 2)), submission(body=b"x" * (MAX_BYTES // 2))
+    assert [is_large(snapshot, [submission()] * count) for count in (2, 3)] == [False, True]
+    assert [is_large(routes(), [half] * count) for count in (2, 3)] == [False, True]
+
+
+def test_rest_of_a_split_batch_does_not_split_the_next_one() -> None:
+    waiting = [submission() for _ in range(3)]
+    for each, batch in zip(waiting, "abb", strict=True):
+        each.batch = batch
+    queue = queue_of(waiting)
+    assert [take(queue, routes("*"), one_request=True).submissions for _ in range(2)] == [waiting[:1], waiting[1:]]
+
+
+def test_other_tasks_run_while_a_large_group_is_built() -> None:
+    pauses = []
+
+    async def sleep(seconds: float) -> None:
+        pauses.append(seconds)
+
+    waiting, snapshot = [submission() for _ in range(3)], routes(*["*"] * (MAX_ROWS + 1))
+    for each in waiting:
+        each.batch = "a"
+    selection = select_events(queue_of(waiting), snapshot, _unexpected_recheck)
+    asyncio.run(build_group(selection, snapshot, Durability(1, 1), replace(real_runtime(), sleep=sleep)))
+    assert pauses == [0, 0]
 
 
 def test_bisected_events_are_grouped_only_with_each_other() -> None:
@@ -125,14 +164,10 @@ def test_oversized_event_forms_its_own_group(body: bytes) -> None:
 
 
 def test_error_while_grouping_keeps_queue_intact() -> None:
-    queue = queue_of([submission(), submission()])
-    with pytest.raises(RuntimeError):
-        take_group(queue, routes("*"), Durability(1, 1), _no_entropy, _unexpected_recheck)
+    queue = queue_of([submission(), structs.replace(submission(), caller=ANONYMOUS)])
+    with pytest.raises(AssertionError):
+        take(queue, routes("*"))
     assert len(queue) == 2
-
-
-def _no_entropy(count: int) -> bytes:
-    raise RuntimeError("no entropy")
 
 
 def test_requeued_events_go_to_front() -> None:

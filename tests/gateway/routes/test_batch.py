@@ -80,8 +80,8 @@ async def test_thousand_events_use_one_append(harness: Harness) -> None:
     assert [row["payload"] for row in order] == [b'{"n":%d}' % n for n in range(1000)]
 
 
-async def test_large_batch_is_not_split_across_appends(harness: Harness) -> None:
-    for _ in range(5):
+async def test_batch_is_not_split_across_appends(harness: Harness) -> None:
+    for _ in range(2):
         await harness.subscribe()
     async with harness.appends_blocked():
         blocker = asyncio.create_task(harness.post())
@@ -94,7 +94,7 @@ async def test_large_batch_is_not_split_across_appends(harness: Harness) -> None
     assert (await blocker).status == 202
     *singles, batch = [await each for each in waiting]
     assert codes(batch) == ["stored"] * 1000
-    assert MAX_ROWS < 5 * 1000
+    assert MAX_ROWS < 2 * 1002
     assert [committed.events for committed in harness.recorder.of_type(AppendCommitted)] == [1, 1002]
     assert [reply.status for reply in singles] == [202, 202]
 

@@ -1,7 +1,8 @@
 """Append events to the journal using group commit.
 
 One append runs at a time. Events that arrive in the meantime are written together by the next append, which does not
-wait for the replicas to confirm earlier ones.
+wait for the replicas to confirm earlier ones. Large requests would delay the others, so a second writer appends them,
+one at a time.
 
 Each request gets exactly one outcome, after the append and any required replica confirmation. A queued event is
 appended even if its client disconnects. If the database rejects one event, only that event fails.
@@ -31,10 +32,21 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
 )
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
-from relay.gateway.append.groups import MAX_ROWS, NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
-from relay.gateway.append.submission import DRAINING, Submission, SubmissionQueue, resolve_all
+from relay.gateway.append.groups import (
+    MAX_ROWS,
+    NO_ENDPOINT,
+    AppendGroup,
+    GroupMember,
+    Selection,
+    build_group,
+    is_large,
+    outcomes,
+    select_events,
+)
+from relay.gateway.append.submission import DRAINING, Submission, resolve_all
 from relay.gateway.append.tenant_limits import BlockedTenants, QueueUsage
 from relay.gateway.append.wakeups import DispatcherNotifier
+from relay.gateway.append.writers import MAX_DELAY_SECONDS, AppendPacer, Writer
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
@@ -85,29 +97,6 @@ UNSTORABLE = Problem(
 
 logger = logging.getLogger(__name__)
 
-BUSY_REQUESTS = 4
-"""Appends are delayed to form larger groups once a single append serves at least this many HTTP requests."""
-
-MAX_DELAY_SECONDS = 0.01
-
-
-class AppendPacer:
-    """Delays appends under load, so that each append writes more events.
-
-    The delay equals the duration of the previous append, up to `longest_seconds`. Times are monotonic seconds.
-    """
-
-    def __init__(self, longest_seconds: float = MAX_DELAY_SECONDS) -> None:
-        self._longest_seconds = longest_seconds
-        self._not_before = 0.0
-
-    def record_append(self, started: float, now: float, requests: int) -> None:
-        # The round trip, commit and locks of one append cost about as much as writing fifteen events.
-        self._not_before = now + min(now - started, self._longest_seconds) if requests >= BUSY_REQUESTS else now
-
-    def delay(self, now: float) -> float:
-        return max(0.0, self._not_before - now)
-
 
 @dataclass(frozen=True, slots=True)
 class AppendTuning:
@@ -123,7 +112,7 @@ DEFAULT_TUNING = AppendTuning()
 
 
 class Appender:
-    """The queue and task that append one process's events to the journal."""
+    """The queues and tasks that append one process's events to the journal."""
 
     def __init__(  # noqa: PLR0913 - seven collaborators and their limits, all passed by keyword
         self,
@@ -153,20 +142,22 @@ class Appender:
             emit=emit,
             void_seconds=tuning.void_seconds,
         )
-        self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=self._requeue)
+        self._main, self._large = Writer(AppendPacer(tuning.pacing_seconds)), Writer(AppendPacer())
+        requeue = partial(self._enqueue, self._main)
+        self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=requeue)
         self._max_waiting = max_waiting
         self._max_waiting_bytes = tuning.waiting_bytes
         self._retry_window_seconds = tuning.retry_window_seconds
-        self._queue = SubmissionQueue()
-        self._pacer = AppendPacer(tuning.pacing_seconds)
-        self._appending: asyncio.Task[None] | None = None
         self._draining = False
         self._abandoned = 0
-        self._lock_failures = 0
         self._blocked = BlockedTenants()
-        self._is_backlogged = False
         # Counted only while the queue is full, and at most once per append.
         self._usage: QueueUsage | None = None
+
+    @property
+    def queued(self) -> int:
+        """The number of events that wait for an append."""
+        return len(self._main.queue) + len(self._large.queue)
 
     def submit(self, submission: Submission) -> None:
         """Queue an event for the journal. The result, including any rejection, is set on `submission.outcome`."""
@@ -176,8 +167,8 @@ class Appender:
         if rejection is not None:
             submission.resolve(rejection)
             return
-        self._queue.append(submission)
-        self._ensure_running()
+        self._main.queue.append(submission)
+        self._ensure_running(self._main)
 
     def submit_batch(self, submissions: Sequence[Submission]) -> None:
         """Queue all events of a batch request together, or reject all of them."""
@@ -193,8 +184,7 @@ class Appender:
         batch = object()
         for submission in submissions:
             submission.batch = batch
-            self._queue.append(submission)
-        self._ensure_running()
+        self._enqueue(self._main, submissions)
 
     async def drain(self, timeout: float) -> int:
         """Reject new events and store the queued ones. Return how many were unfinished after `timeout` seconds."""
@@ -202,10 +192,10 @@ class Appender:
         deadline = self._runtime.monotonic() + timeout
         abandoned = 0
         # Loop, because confirming an event can requeue another request with the same idempotency key.
-        while self._appending is not None or self._confirmer.is_busy or self._revalidator.is_busy:
+        while self._main.task or self._large.task or self._confirmer.is_busy or self._revalidator.is_busy:
             abandoned += await self._revalidator.drain(self._remaining(deadline))
-            if self._appending is not None:
-                _, unfinished = await asyncio.wait([self._appending], timeout=self._remaining(deadline))
+            if tasks := [each.task for each in (self._main, self._large) if each.task]:
+                _, unfinished = await asyncio.wait(tasks, timeout=self._remaining(deadline))
                 for task in unfinished:
                     task.cancel()
                     await asyncio.wait([task])
@@ -230,13 +220,14 @@ class Appender:
             self._emit(QuorumFailed(count))
             return QUORUM_UNAVAILABLE
         # An empty queue accepts any request. The per-request limits have already been checked.
-        waiting = len(self._queue) + self._confirmer.waiting + self._revalidator.waiting
-        waiting_bytes = self._queue.payload_bytes + self._confirmer.payload_bytes
+        waiting = self.queued + self._confirmer.waiting + self._revalidator.waiting
+        waiting_bytes = self._main.queue.payload_bytes + self._large.queue.payload_bytes + self._confirmer.payload_bytes
         if not waiting or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
             self._usage = None
             return None
         if self._usage is None:
-            self._usage = QueueUsage([*self._queue, *self._confirmer.submissions, *self._revalidator.submissions])
+            queued = [*self._main.queue, *self._large.queue]
+            self._usage = QueueUsage([*queued, *self._confirmer.submissions, *self._revalidator.submissions])
         held = self._usage
         if not (
             fair_share.fits(count, held=held.events[tenant], total=waiting, limit=self._max_waiting)
@@ -246,65 +237,72 @@ class Appender:
         held.add(tenant, count, size)
         return None
 
-    def _ensure_running(self) -> None:
-        if self._queue and self._appending is None:
-            self._appending = asyncio.create_task(self._append_all(), name="append")
+    def _ensure_running(self, writer: Writer) -> None:
+        if writer.task is None and writer.queue:
+            writer.task = asyncio.create_task(self._append_all(writer), name="append")
 
-    async def _append_all(self) -> None:
+    async def _append_all(self, writer: Writer) -> None:
         try:
-            while self._queue:
-                await self._append_next()
+            while writer.queue:
+                await self._append_next(writer)
         finally:
-            self._appending = None
+            writer.task = None
 
-    async def _append_next(self) -> None:
+    async def _append_next(self, writer: Writer) -> None:
         routes: RoutingTable | None = None
-        group: AppendGroup | None = None
+        selection: Selection | None = None
         try:
-            if pause := self._pause():
+            if pause := self._pause(writer):
                 await self._runtime.sleep(pause)
             if self._barrier.missing is not None:
                 # Events written without a quorum would only have to be canceled.
-                self._reject_waiting()
+                self._reject_waiting(writer)
                 return
             routes, credentials = await self._consistent_snapshot()
-            self._revalidator.submit(self._queue.take_outdated(routes.catalog.version))
-            if not self._queue:
+            self._divert(writer, routes)
+            if not writer.queue:
                 return
-            group = self._take_group(routes, credentials)
-            await self._append(routes, group)
-            self._lock_failures = 0
+            selection = self._select(writer, routes, credentials)
+            group = await build_group(selection, routes, self._barrier.durability, self._runtime)
+            await self._append(writer, routes, group)
+            writer.lock_failures = 0
         except StaleSnapshot:
             if routes is not None:
                 self._route_cache.invalidate(routes)
-            self._retry_or_fail(self._affected(group), STALE)
+            self._retry_or_fail(writer, _affected(writer, selection), STALE)
         except StoreBusy:
-            self._lock_failures += 1
-            self._retry_or_fail(self._affected(group), BUSY)
+            writer.lock_failures += 1
+            self._retry_or_fail(writer, _affected(writer, selection), BUSY)
         except StoreUnavailable as error:
             self._log_failure(error)
             problem = outage_problem(error, _SEND_AGAIN)
-            resolve_all(self._affected(group), problem)
+            resolve_all(_affected(writer, selection), problem)
             # Also fail the queued requests that cannot wait for another append to time out.
             cutoff = self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)
-            resolve_all(self._queue.take_older(cutoff), problem)
+            resolve_all(writer.queue.take_older(cutoff), problem)
         except asyncio.CancelledError:
-            self._abandon(group)
+            self._abandon(writer, selection)
             raise
         except Exception:
             logger.exception("append_met_bug")
-            resolve_all(self._affected(group), INTERNAL_ERROR)
+            resolve_all(_affected(writer, selection), INTERNAL_ERROR)
 
-    def _take_group(self, routes: RoutingTable, credentials: CredentialSet) -> AppendGroup:
+    def _divert(self, writer: Writer, routes: RoutingTable) -> None:
+        """Pass on the events that need another validation, and the requests that are too large for the main writer."""
+        self._revalidator.submit(writer.queue.take_outdated(routes.catalog.version))
+        if writer is self._main and (large := writer.queue.take_requests(partial(is_large, routes))):
+            self._enqueue(self._large, large)
+
+    def _select(self, writer: Writer, routes: RoutingTable, credentials: CredentialSet) -> Selection:
         """Take the events for the next append. If they may not all fit, tenants take turns."""
-        if self._is_backlogged or len(self._queue) > MAX_ROWS:
-            self._queue.interleave_tenants()
+        if writer.is_backlogged or len(writer.queue) > MAX_ROWS:
+            writer.queue.interleave_tenants()
         recheck_caller = partial(self._credential_cache.recheck, credentials)
-        group = take_group(self._queue, routes, self._barrier.durability, self._runtime.entropy, recheck_caller)
-        self._is_backlogged, self._usage = bool(self._queue), None
-        for submission, rejection in group.rejected:
+        selection = select_events(writer.queue, routes, recheck_caller, one_request=writer is self._large)
+        writer.is_backlogged, self._usage = bool(writer.queue), None
+        for submission, rejection in selection.rejected:
             submission.resolve(rejection)
-        return group
+        return selection
 
     def _log_failure(self, error: StoreUnavailable) -> None:
         logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
@@ -323,7 +321,7 @@ class Appender:
                 self._route_cache.invalidate(routes)
         raise StaleSnapshot
 
-    async def _append(self, routes: RoutingTable, group: AppendGroup) -> None:
+    async def _append(self, writer: Writer, routes: RoutingTable, group: AppendGroup) -> None:
         started = self._runtime.monotonic()
         events = [member.event for member in group.members]
         try:
@@ -331,49 +329,45 @@ class Appender:
                 routes.versions, events, quorum=self._barrier.standbys_needed > 0, customers=group.customers
             )
         except CustomersChanged as changed:
-            self._queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
+            writer.queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
             resolve_all(
                 [each for each in group.submissions if each.caller.customer in changed.customers], CUSTOMER_CHANGED
             )
         except WriteRejected as error:
-            self._bisect(group, error)
+            self._bisect(writer, group, error)
         else:
-            self._pacer.record_append(started, self._runtime.monotonic(), group.requests)
+            writer.pacer.record_append(started, self._runtime.monotonic(), group.requests)
             if self._barrier.standbys_needed or any(result.timeline for result in appended):
                 self._confirmer.submit(group, appended)
             else:
                 self._finish(group, appended)
 
-    def _affected(self, group: AppendGroup | None) -> Sequence[Submission]:
-        """Return the submissions of a failed append: those in `group`, or the whole queue if `group` is None."""
-        return self._queue.take_all() if group is None else group.submissions
-
-    def _pause(self) -> float:
+    def _pause(self, writer: Writer) -> float:
         """Return how long to wait before the next append, for more events to arrive or for a lock to be released."""
-        pause = 0.0 if self._draining else self._pacer.delay(self._runtime.monotonic())
-        if self._lock_failures:
-            backoff = exponential_delay(MIN_BACKOFF_SECONDS, self._lock_failures - 1, MAX_BACKOFF_SECONDS)
+        pause = 0.0 if self._draining else writer.pacer.delay(self._runtime.monotonic())
+        if writer.lock_failures:
+            backoff = exponential_delay(MIN_BACKOFF_SECONDS, writer.lock_failures - 1, MAX_BACKOFF_SECONDS)
             pause += backoff * (1 - self._runtime.draw() / 2)
         return pause
 
-    def _requeue(self, submissions: Sequence[Submission]) -> None:
+    def _enqueue(self, writer: Writer, submissions: Sequence[Submission]) -> None:
         for submission in submissions:
-            self._queue.append(submission)
-        self._ensure_running()
+            writer.queue.append(submission)
+        self._ensure_running(writer)
 
-    def _reject_waiting(self) -> None:
+    def _reject_waiting(self, writer: Writer) -> None:
         """Fail all queued events because too few database replicas are available."""
-        waiting = self._queue.take_all()
+        waiting = writer.queue.take_all()
         self._emit(QuorumFailed(len(waiting)))
         resolve_all(waiting, QUORUM_UNAVAILABLE)
 
-    def _retry_or_fail(self, submissions: Sequence[Submission], problem: Problem) -> None:
+    def _retry_or_fail(self, writer: Writer, submissions: Sequence[Submission], problem: Problem) -> None:
         """Requeue the submissions for another attempt. Fail those past the retry time limit with `problem`."""
         accepted_after = self._runtime.monotonic() - self._retry_window_seconds
-        self._queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
+        writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
         resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
 
-    def _bisect(self, group: AppendGroup, error: WriteRejected) -> None:
+    def _bisect(self, writer: Writer, group: AppendGroup, error: WriteRejected) -> None:
         """Retry a rejected append in two halves, to find the event that the database rejects.
 
         Once an append of a single event is rejected, that event fails. Finding one bad event among n takes about 2 log
@@ -389,12 +383,12 @@ class Appender:
             leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
         for submission in retries:
             submission.max_group_size = (len(group.members) + 1) // 2
-        self._retry_or_fail(retries, OVERLOADED)
+        self._retry_or_fail(writer, retries, OVERLOADED)
 
-    def _abandon(self, group: AppendGroup | None) -> None:
-        """Fail all unfinished events at shutdown. The events in `group` may already have been stored."""
-        in_progress = () if group is None else group.submissions
-        waiting = self._queue.take_all()
+    def _abandon(self, writer: Writer, selection: Selection | None) -> None:
+        """Fail all unfinished events at shutdown. The events in `selection` may already have been stored."""
+        in_progress = () if selection is None else selection.submissions
+        waiting = writer.queue.take_all()
         self._abandoned += len(in_progress) + len(waiting)
         resolve_all(in_progress, UNAVAILABLE)
         resolve_all(waiting, DRAINING)
@@ -418,8 +412,8 @@ class Appender:
                 else:
                     submission.resolve(outcome)
         if retries:
-            self._queue.put_back(retries)
-            self._ensure_running()
+            self._main.queue.put_back(retries)
+            self._ensure_running(self._main)
         # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
         # current.
         resolve_all(group.missing_endpoint, NO_ENDPOINT)
@@ -440,3 +434,8 @@ class Appender:
             self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
         if closed:
             self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))
+
+
+def _affected(writer: Writer, selection: Selection | None) -> Sequence[Submission]:
+    """Return the submissions of a failed append, or the whole queue if none had been selected."""
+    return writer.queue.take_all() if selection is None else selection.submissions

@@ -13,6 +13,7 @@ from msgspec import Struct
 
 from relay.domain import ids
 from relay.domain.auth.tenants import Customer
+from relay.domain.runtime import Runtime
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.append.tenant_limits import rate_limited
 from relay.gateway.route_cache import EventRoute, RoutingTable
@@ -59,14 +60,12 @@ class GroupMember(Struct, frozen=True):
 class AppendGroup(Struct, frozen=True):
     """The events that are written together in one append, and the requests waiting for them, in arrival order.
 
-    Submissions in `missing_endpoint` (the target endpoint was removed) and `rejected` (the credential is no longer
-    valid) are not written.
+    Submissions in `missing_endpoint` are not written, because their target endpoint was removed.
     """
 
     members: Sequence[GroupMember]
     submissions: Sequence[Submission]
     missing_endpoint: Sequence[Submission] = ()
-    rejected: Sequence[tuple[Submission, Problem]] = ()
 
     @property
     def customers(self) -> list[Customer]:
@@ -84,29 +83,53 @@ class AppendGroup(Struct, frozen=True):
         return count
 
 
-def take_group(
-    queue: SubmissionQueue,
-    routes: RoutingTable,
-    durability: Durability,
-    entropy: Callable[[int], bytes],
-    recheck_caller: RecheckCaller,
-) -> AppendGroup:
+class RoutedEvent(Struct, frozen=True):
+    """An event that was chosen for an append, before its endpoints' filters apply."""
+
+    submission: Submission
+    route: EventRoute
+    followers: list[Submission]
+
+
+class Selection(Struct, frozen=True):
+    """An `AppendGroup` whose members are not built yet. `rejected` has those whose credential is no longer valid."""
+
+    events: Sequence[RoutedEvent]
+    submissions: Sequence[Submission]
+    missing_endpoint: Sequence[Submission]
+    rejected: Sequence[tuple[Submission, Problem]]
+
+
+def is_large(routes: RoutingTable, request: Sequence[Submission]) -> bool:
+    """Return whether a request alone exceeds `MAX_ROWS` or `MAX_BYTES`."""
+    rows = size = 0
+    for submission in request:
+        rows += len(_route(submission, routes).endpoints) or 1
+        size += len(submission.envelope.payload)
+    return rows > MAX_ROWS or size > MAX_BYTES
+
+
+def select_events(
+    queue: SubmissionQueue, routes: RoutingTable, recheck_caller: RecheckCaller, *, one_request: bool = False
+) -> Selection:
     """Remove the events for the next append from the front of the queue.
 
     The events of a batch request stay together, up to `MAX_BATCH_ROWS` and `MAX_BATCH_BYTES`.
     """
-    members: list[GroupMember] = []
+    events: list[RoutedEvent] = []
     missing_endpoint: list[Submission] = []
     rejected: list[tuple[Submission, Problem]] = []
     credentials = routes.versions.credentials
-    by_key: dict[tuple[str, str, str], GroupMember] = {}
+    by_key: dict[tuple[str, str, str], RoutedEvent] = {}
     count = rows = size = 0
     max_group_size: int | None = None
     for submission in queue:
-        if not members:
+        if not events:
             max_group_size = submission.max_group_size
         elif submission.max_group_size != max_group_size:
             break  # Keep new events out of the retries of a rejected append, which would delay them.
+        elif one_request and not _is_same_batch(events[-1].submission, submission):
+            break
         if submission.caller.version != credentials and (problem := recheck_caller(submission.caller)) is not None:
             rejected.append((submission, problem))
             count += 1
@@ -116,28 +139,40 @@ def take_group(
             by_key[key_scope].followers.append(submission)
             count += 1
             continue
-        envelope = submission.envelope
-        only = submission.target_endpoint
-        route = routes.route(envelope.tenant, envelope.type) if only is None else routes.route_to(envelope.tenant, only)
-        if only is not None and not route.endpoints:
+        route = _route(submission, routes)
+        if submission.target_endpoint is not None and not route.endpoints:
             # If stored, the event would become a dead letter, and a re-drive would send it to other endpoints.
             missing_endpoint.append(submission)
             count += 1
             continue
         rows += len(route.endpoints) or 1
-        size += len(envelope.payload)
-        if members and (
-            len(members) == max_group_size
-            or ((rows > MAX_ROWS or size > MAX_BYTES) and _can_split(members[-1].submission, submission, rows, size))
+        size += len(submission.envelope.payload)
+        if events and (
+            len(events) == max_group_size
+            or ((rows > MAX_ROWS or size > MAX_BYTES) and _can_split(events[-1].submission, submission, rows, size))
         ):
             break
-        member = _build_member(submission, route, routes.partition(envelope.tenant), durability, entropy)
-        members.append(member)
+        events.append(RoutedEvent(submission, route, []))
         count += 1
         if key_scope is not None:
-            by_key[key_scope] = member
+            by_key[key_scope] = events[-1]
     # Dequeue last, so that an exception above loses no submission.
-    return AppendGroup(members, _without(queue.take(count), rejected), missing_endpoint, rejected)
+    return Selection(events, _without(queue.take(count), rejected), missing_endpoint, rejected)
+
+
+async def build_group(
+    selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime
+) -> AppendGroup:
+    """Apply the filters, and build the deliveries and responses. Let other tasks run after every `MAX_ROWS`."""
+    members, rows = [], 0
+    for event in selection.events:
+        if rows > MAX_ROWS:
+            rows = 0
+            await runtime.sleep(0)
+        rows += len(event.route.endpoints)
+        partition = routes.partition(event.submission.envelope.tenant)
+        members.append(_build_member(event, partition, durability, runtime.entropy))
+    return AppendGroup(members, selection.submissions, selection.missing_endpoint)
 
 
 def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
@@ -184,13 +219,22 @@ def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]
 
 def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
     """Return whether the append may end after `last`. `rows` and `size` are its totals if `following` were added."""
-    is_within_a_batch = following.batch is not None and following.batch is last.batch
-    return not is_within_a_batch or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
+    return not _is_same_batch(last, following) or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
+
+
+def _is_same_batch(first: Submission, second: Submission) -> bool:
+    return first.batch is not None and first.batch is second.batch
+
+
+def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
+    envelope, only = submission.envelope, submission.target_endpoint
+    return routes.route(envelope.tenant, envelope.type) if only is None else routes.route_to(envelope.tenant, only)
 
 
 def _build_member(
-    submission: Submission, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
+    routed: RoutedEvent, partition: int, durability: Durability, entropy: Callable[[int], bytes]
 ) -> GroupMember:
+    submission, route = routed.submission, routed.route
     envelope = submission.envelope
     presented = submission.caller.presented
     is_from_vendor = presented.vendor is not None
@@ -206,4 +250,4 @@ def _build_member(
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed, is_from_vendor)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
     event = NewEvent(envelope, partition, key, fan_out, may_be_unwanted and not fan_out)
-    return GroupMember(submission, event, head, tail, [])
+    return GroupMember(submission, event, head, tail, routed.followers)

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, deque
-from collections.abc import Iterator, Sequence
-from itertools import groupby
+from collections.abc import Callable, Iterator, Sequence
 from uuid import UUID
 
 from msgspec import Struct, field
@@ -131,24 +130,40 @@ class SubmissionQueue:
             return
         ahead: Counter[str] = Counter()
         turns: list[tuple[int, list[Submission]]] = []
-        for _, events in groupby(self._submissions, key=lambda each: each.batch or each):
-            request = list(events)
+        for request in self._requests():
             tenant = request[0].envelope.tenant
             turns.append((ahead[tenant] if request[0].max_group_size is None else -1, request))
             ahead[tenant] += len(request)
         turns.sort(key=lambda turn: turn[0])
         self._submissions = deque(each for _, request in turns for each in request)
 
+    def take_requests(self, is_wanted: Callable[[Sequence[Submission]], bool]) -> list[Submission]:
+        """Remove and return the events of the requests for which `is_wanted` is true."""
+        return self._remove([each for request in self._requests() if is_wanted(request) for each in request])
+
     def take_outdated(self, current_version: int) -> list[Submission]:
         """Remove and return the submissions that were validated before the latest schema change."""
-        outdated = [each for each in self._submissions if each.catalog_version not in (current_version, None)]
-        if outdated:
-            self._submissions = deque(
-                each for each in self._submissions if each.catalog_version in (current_version, None)
-            )
-            self.payload_bytes -= sum([len(each.envelope.payload) for each in outdated])
-        return outdated
+        return self._remove([each for each in self._submissions if each.catalog_version not in (current_version, None)])
 
     def put_back(self, submissions: Sequence[Submission]) -> None:
         self._submissions.extendleft(reversed(submissions))
         self.payload_bytes += sum([len(submission.envelope.payload) for submission in submissions])
+
+    def _requests(self) -> list[list[Submission]]:
+        """Group the events by request. The events of a batch are adjacent."""
+        requests: list[list[Submission]] = []
+        batch = None
+        for each in self._submissions:
+            if batch is not None and each.batch is batch:
+                requests[-1].append(each)
+            else:
+                requests.append([each])
+                batch = each.batch
+        return requests
+
+    def _remove(self, submissions: list[Submission]) -> list[Submission]:
+        if submissions:
+            removed = set(submissions)
+            self._submissions = deque(each for each in self._submissions if each not in removed)
+            self.payload_bytes -= sum([len(each.envelope.payload) for each in submissions])
+        return submissions

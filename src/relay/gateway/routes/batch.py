@@ -95,7 +95,7 @@ class BatchHandler(IngestHandler):
         authenticated = structs.replace(authenticated, caller=selected)
         validated = await self._validate(callers, posted)
         request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), options.hops)
-        prepared = self._build_submissions(request, callers, posted, validated)
+        prepared = await self._build_submissions(request, callers, posted, validated)
         if is_atomic and (problem := _first_problem(prepared)):
             await self._senders.recheck(authenticated.caller)
             raise ProblemError(problem)
@@ -161,14 +161,15 @@ class BatchHandler(IngestHandler):
                 validated.append(await self._validator.validate(ValidationRequest.of(caller, each)))
         return validated
 
-    def _build_submissions(
+    async def _build_submissions(
         self,
         request: RequestInfo,
         callers: Sequence[Caller | Problem],
         posted: Sequence[PostedEvent | Problem],
         validated: Sequence[Validated | Problem],
     ) -> list[Submission | Problem]:
-        entropy = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted))
+        """Build the submissions in turns with other requests, because each payload is hashed."""
+        entropy, built_bytes = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted)), 0
         prepared: list[Submission | Problem] = []
         for index, (caller, event, result) in enumerate(zip(callers, posted, validated, strict=True)):
             if isinstance(result, Problem):
@@ -180,6 +181,10 @@ class BatchHandler(IngestHandler):
                 request = structs.replace(request, caller=caller)
             event_entropy = entropy[index * ids.ENTROPY_BYTES : (index + 1) * ids.ENTROPY_BYTES]
             prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
+            built_bytes += len(event.payload)
+            if built_bytes >= BYTES_PER_TURN:
+                built_bytes = 0
+                await self._runtime.sleep(0)
         return prepared
 
     def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:

@@ -132,6 +132,13 @@ begin
         from unnest(p_events) e where p_subjects[e.ordinal] is not null;
     end if;
 
+    -- Inserting this many rows under the heads' locks would hold up other tenants. Only a gateway's writer of large
+    -- requests reaches this size, which is twice its MAX_ROWS, so no small request waits in provisional_numbers.
+    if cardinality(ordered) > 0 and cardinality(p_deliveries) > 4000 then
+        perform insert_ordered_deliveries(p_events, p_deliveries, provisional_numbers(p_events), ordered);
+        ordered := '{}';
+    end if;
+
     for n in 1 .. cardinality(p_events) loop
         counts[p_events[n].partition] := coalesce(counts[p_events[n].partition], 0) + 1;
     end loop;

@@ -34,12 +34,7 @@ begin
     with first as materialized (
         select f.id, k.endpoint_id, k.order_key
         from (select distinct * from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)) k
-        cross join lateral (
-            select d.id, d.status, d.due_at from deliveries d
-            where d.endpoint_id = k.endpoint_id and d.order_key = k.order_key
-              and d.status in ('pending', 'in_flight', 'dead')
-            order by d.status = 'dead' or d.due_at = parked_at(), d.order_no limit 1
-        ) f
+        cross join lateral first_in_order(k.endpoint_id, k.order_key) f
         where f.status = 'pending' and f.due_at = parked_at()
           -- A hold, a change of the endpoint's ordering and a recovery all end with a new mark.
           and not exists (select from order_marks h

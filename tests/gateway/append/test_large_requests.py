@@ -1,0 +1,83 @@
+"""Large requests have their own writer, so they do not hold up other tenants' appends."""
+
+import asyncio
+from contextlib import asynccontextmanager
+from dataclasses import replace
+
+import asyncpg
+
+from relay.domain.telemetry.events import AppendCommitted
+from relay.gateway.append.groups import MAX_ROWS
+from relay.gateway.routes.batch import BYTES_PER_TURN
+from tests.gateway.harness import MAX_PAYLOAD_BYTES, TENANT, Harness, element
+from tests.store.timeouts import DEADLINE
+from tests.support.runtime import real_runtime
+
+OTHER = ("Relay-Tenant", "acct_other")
+ENDPOINTS = 10
+LARGE = MAX_ROWS // ENDPOINTS + 1
+
+
+@asynccontextmanager
+async def partition_locked(harness):
+    """Give the default tenant enough endpoints for large batches, and block its appends."""
+    await harness.credentials.tenant(OTHER[1])
+    for _ in range(ENDPOINTS):
+        await harness.subscribe()
+    holder = await asyncpg.connect(harness.dsn)
+    try:
+        async with holder.transaction():
+            await holder.execute(
+                "select from journal_heads h join tenants t using (partition) where t.id = $1 for update of h",
+                TENANT,
+            )
+            yield
+    finally:
+        await holder.close()
+
+
+async def test_event_is_stored_while_a_large_batch_is_being_appended(harness):
+    async with partition_locked(harness):
+        batches = [asyncio.create_task(harness.post_batch([element()] * size)) for size in (LARGE, LARGE + 1)]
+        await harness.until_append_blocks()
+        async with asyncio.timeout(DEADLINE):
+            assert (await harness.post(None, OTHER)).status == 202
+        assert not any(each.done() for each in batches)
+    assert [(await each).status for each in batches] == [202, 202]
+    assert [each.events for each in harness.recorder.of_type(AppendCommitted)] == [1, LARGE, LARGE + 1]
+
+
+async def test_drain_fails_the_large_batches_that_it_cannot_store(harness):
+    async with partition_locked(harness):
+        batches = [asyncio.create_task(harness.post_batch([element()] * LARGE)) for _ in range(2)]
+        await harness.until_append_blocks()
+        await harness.until_queued(LARGE)
+        assert await harness.gateway.appender.drain(0) == 2 * LARGE
+        assert [(await each).code for each in batches] == ["database_unavailable", "draining"]
+
+
+async def test_waiting_large_batches_count_toward_the_queue_limit(harness):
+    async with Harness.start(harness.dsn, pool=harness.database, max_waiting=LARGE) as gateway:
+        async with partition_locked(gateway):
+            batches = [asyncio.create_task(gateway.post_batch([element()] * LARGE))]
+            await gateway.until_append_blocks()
+            batches.append(asyncio.create_task(gateway.post_batch([element()] * LARGE)))
+            await gateway.until_queued(LARGE)
+            assert (await gateway.post(None, OTHER)).status == 202
+            assert (await gateway.post()).code == "overloaded"
+        assert [(await each).status for each in batches] == [202, 202]
+
+
+async def test_other_tasks_run_while_large_payloads_are_hashed(harness):
+    pauses = []
+
+    async def sleep(seconds):
+        pauses.append(seconds)
+        await asyncio.sleep(seconds)
+
+    payload = b'"%b"' % (b"x" * (MAX_PAYLOAD_BYTES - 2))
+    async with Harness.start(
+        harness.dsn, pool=harness.database, runtime=replace(real_runtime(), sleep=sleep)
+    ) as gateway:
+        assert (await gateway.post_batch([element(payload=payload)] * (BYTES_PER_TURN // len(payload)))).status == 202
+    assert pauses == [0]
