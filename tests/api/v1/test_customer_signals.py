@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from dataclasses import replace
 
 import pytest
@@ -9,7 +10,8 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.store.auth.small_organizations import MAX_CUSTOMERS
 from relay.store.db import statements
-from relay.store.history.customer_totals import save_customer_totals
+from relay.store.db.errors import StoreUnavailable
+from relay.store.history.customer_totals import ROUND_SECONDS, CustomerTotalsRecorder
 from relay.store.history.signals import SignalStore
 from relay.store.history.workload import read_busy_workload
 from relay.store.maintenance.health import DEFAULT_DEADLINES
@@ -34,7 +36,7 @@ async def fail_all(harness, organization):
 async def make_large(harness, organization):
     await harness.sql(
         "insert into tenants (id, name, kind, parent, partition)"
-        " select 'acct_idle' || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
+        " select $1 || n, 'Idle', 'customer', $1, 0 from generate_series(1, $2::integer) n",
         organization.id,
         MAX_CUSTOMERS,
     )
@@ -49,12 +51,12 @@ async def counts(harness, organization):
     return activity.failing, activity.active, activity.is_widespread
 
 
-async def report(harness):
+async def report(harness, recorder=None):
     """Do what the reporting dispatcher does."""
     async with harness.health.reporting() as reporter:
         await reporter.measure()
         await SignalStore(harness.database).aggregate_dead_letters()
-        return await save_customer_totals(reporter, DEFAULT_DEADLINES)
+        return await (recorder or CustomerTotalsRecorder(DEFAULT_DEADLINES, lambda: 0.0)).save(reporter)
 
 
 async def test_totals_include_customers_on_request(harness, organization):
@@ -175,3 +177,42 @@ async def test_stored_depth_counts_a_backlog_that_moves_between_customers(harnes
     monkeypatch.setattr("relay.store.history.customer_totals.read_busy_workload", move_and_read)
     await report(harness)
     assert (await totals(harness, organization)).workload.depth.pending == 1
+
+
+async def measured(harness):
+    """Return the organizations whose totals were stored since the last call."""
+    return [row[0] for row in await harness.sql("delete from customer_totals returning organization")]
+
+
+async def make_two_large(harness, organization):
+    for each in (organization, await create_organization(harness, "acct_other", ("zed",))):
+        await make_large(harness, each)
+        each.act_in(next(iter(each.customers)))
+        await harness.create()
+        await harness.post_event()
+        await succeed(harness)
+
+
+async def test_slow_organizations_take_turns(harness, organization):
+    await make_two_large(harness, organization)
+    recorder = CustomerTotalsRecorder(DEFAULT_DEADLINES, itertools.count(step=ROUND_SECONDS).__next__)
+    rounds = []
+    for _ in range(2):
+        assert await report(harness, recorder) == 2
+        rounds.append(await measured(harness))
+    assert sorted(rounds) == [["acct_org"], ["acct_other"]]
+
+
+async def test_organization_that_cannot_be_measured_does_not_hold_up_another(harness, organization):
+    await make_two_large(harness, organization)
+    await harness.post_event()
+    await exhaust(harness)
+    await harness.sql(
+        "create or replace function endpoints_of(p_tenants text[]) returns setof endpoints language plpgsql as $$ begin"
+        " if p_tenants <> '{}' then raise query_canceled; end if; end $$"
+    )
+    recorder = CustomerTotalsRecorder(DEFAULT_DEADLINES, lambda: 0.0)
+    with pytest.raises(StoreUnavailable):
+        await report(harness, recorder)
+    await report(harness, recorder)
+    assert await measured(harness) == ["acct_org"]

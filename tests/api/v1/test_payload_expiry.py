@@ -98,6 +98,40 @@ async def test_tenants_take_turns(harness, organization):
     assert (await harness.get(f"/v1/receipts/{quiet['receipt_id']}/payload")).status == 410
 
 
+async def make_ready(harness, organization, count):
+    """Give each of the three customers `count` payloads that are ready to be erased."""
+    await retain(organization, 600)
+    for customer in organization.customers:
+        organization.act_in(customer)
+        await harness.post_batch(count)
+    await age(harness, 600)
+    await harness.sql("select find_expired_payloads(100)")
+
+
+async def erased_by_tenant(harness):
+    return [row[0] for row in await harness.sql("select count(erased_at) from journal group by tenant order by tenant")]
+
+
+async def test_step_in_progress_does_not_hold_up_another_process(harness, organization):
+    await make_ready(harness, organization, 2)
+    async with harness.database.transaction() as other:
+        await other.execute("select find_expired_payloads(100), expire_payloads('', 3)")
+        assert await PayloadExpiry(harness.database, 3).advance()
+        assert await erased_by_tenant(harness) == [1, 1, 1]
+    assert await erased_by_tenant(harness) == [2, 2, 2]
+
+
+async def test_idle_step_does_not_cost_later_tenants_their_turn(harness, organization):
+    await make_ready(harness, organization, 3)
+    expiry = PayloadExpiry(harness.database, 1)
+    for _ in range(3):
+        await expiry.advance()
+        async with harness.database.transaction() as other:
+            await other.execute("select from payload_expiries for update")
+            assert not await expiry.advance()
+    assert await erased_by_tenant(harness) == [1, 1, 1]
+
+
 async def test_retry_and_erasure_after_expiry_store_nothing(harness, organization):
     await retain(organization, 600)
     await sweep(harness)

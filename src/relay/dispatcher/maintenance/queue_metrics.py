@@ -14,7 +14,7 @@ from relay.dispatcher.maintenance.backlog_watch import BacklogWatch
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import ReportingEnded, poll_delay
-from relay.store.history.customer_totals import save_customer_totals
+from relay.store.history.customer_totals import CustomerTotalsRecorder
 from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
@@ -45,6 +45,7 @@ class QueueMetricsReporter:
         self._signals = signals
         self._deadlines = deadlines
         self._backlogs = BacklogWatch(worker_slots, emit)
+        self._totals = CustomerTotalsRecorder(deadlines, runtime.monotonic)
         self._runtime = runtime
         self._emit = emit
 
@@ -69,7 +70,7 @@ class QueueMetricsReporter:
                     due = started + SAMPLE_INTERVAL_SECONDS
                 while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
                     pass
-                saved = await save_customer_totals(session, self._deadlines)
+                saved = await self._totals.save(session)
                 self._emit(LoopSucceeded(Loop.REPORTER))
                 duration = self._runtime.monotonic() - started
                 delay = poll_delay(

@@ -25,17 +25,19 @@ async def overdue_payload_days(connection: Connection) -> float:
 
 
 class PayloadExpiry:
-    """The sweep of all tenants. Several processes can run it."""
+    """The sweep of all tenants. Several processes can erase concurrently, while one at a time scans."""
 
     def __init__(self, database: Database, batch: int) -> None:
         self._database = database
         self._batch = batch
-        self._last_tenant: str | None = None
+        self._last_tenant = ""
 
     async def advance(self) -> bool:
         """Take one step, and return whether there may be more to do. Can raise `StoreUnavailable`."""
-        scanned, after = SCANNED_BATCHES * self._batch, self._last_tenant or ""
         async with self._database.connection() as connection:
-            has_more: bool = await connection.fetchval(statements.text("find_expired_payloads"), scanned)
-            self._last_tenant = await connection.fetchval(statements.text("expire_payloads"), after, self._batch)
-        return has_more or self._last_tenant is not None
+            has_more = await connection.fetchval(
+                statements.text("find_expired_payloads"), SCANNED_BATCHES * self._batch
+            )
+            served = await connection.fetchval(statements.text("expire_payloads"), self._last_tenant, self._batch)
+        self._last_tenant = served or self._last_tenant
+        return has_more or served is not None

@@ -1,7 +1,8 @@
 -- Check about `p_batch` ready payloads, shared equally among the next tenants after `p_after`.
 --
 -- Return the last tenant that had its turn, or null if there was none. The decision is made under the events' locks, so
--- a concurrent re-drive either reopens the receipt first or finds the payload gone.
+-- a concurrent re-drive either reopens the receipt first or finds the payload gone. Concurrent calls skip each other's
+-- rows.
 create or replace function expire_payloads(p_after text, p_batch integer) returns text language plpgsql as $$
 declare
     last_tenant text := p_after;
@@ -16,13 +17,13 @@ begin
         exit when last_tenant is null;
         turns := turns || last_tenant;
     end loop;
-    if turns is null or not pg_try_advisory_xact_lock(hashtextextended('payload expiry', 0)) then
+    if turns is null then
         return null;
     end if;
     batch := first_events(array(
         select x.receipt_id from unnest(turns) as t (id) cross join lateral (
             select x0.receipt_id from payload_expiries x0 where x0.due_at is null and x0.tenant between t.id and t.id
-            order by x0.tenant, x0.receipt_id limit p_batch / cardinality(turns)
+            order by x0.tenant, x0.receipt_id limit p_batch / cardinality(turns) for update skip locked
         ) x
     ), p_batch);
     select max(x.tenant) into last_tenant from payload_expiries x where x.receipt_id = any (batch);

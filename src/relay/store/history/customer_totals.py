@@ -1,22 +1,27 @@
 """Add up the workload of an organization's customers.
 
 A small organization is measured on demand. That would take seconds for a large one, so the dispatcher that reports the
-queue metrics measures it and stores the result.
+queue metrics measures it and stores the result. Large organizations take turns.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 
 import msgspec
 
 from relay.domain.telemetry.customers import CustomerActivity
+from relay.domain.telemetry.measuring_turns import MeasuringTurns
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
 from relay.store.db import statements
 from relay.store.db.database import Connection, transaction
 from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
 from relay.store.stats.activity import read_customer_activity
+
+ROUND_SECONDS = 5.0
+"""A round starts no further measurement after this long. The organizations that it left out go first in the next."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,27 +44,42 @@ async def read_customer_totals(
     return CustomerTotals(activity, await read_workload(connection, customers, deadlines))
 
 
-async def save_customer_totals(reporter: QueueReporter, deadlines: DeliveryDeadlines) -> int:
-    """Store the totals of the large organizations, and return their number. Call `reporter.measure` first."""
-    connection = reporter.connection
-    large = await connection.fetchval(statements.text("large_organizations"), list(reporter.activity), MAX_CUSTOMERS)
-    workloads = await _read_workloads(connection, large, deadlines) if large else {}
-    for organization, workload in workloads.items():
-        totals = msgspec.json.encode(CustomerTotals(reporter.activity[organization], workload))
-        await connection.execute(statements.text("save_customer_totals"), organization, totals.decode())
-    await connection.execute(statements.text("prune_customer_totals"), large)
-    return len(large)
+class CustomerTotalsRecorder:
+    """Measures and stores the totals of large organizations. `monotonic` returns the process's clock in seconds."""
 
+    def __init__(self, deadlines: DeliveryDeadlines, monotonic: Callable[[], float]) -> None:
+        self._deadlines = deadlines
+        self._monotonic = monotonic
+        self._turns = MeasuringTurns()
 
-async def _read_workloads(
-    connection: Connection, organizations: list[str], deadlines: DeliveryDeadlines
-) -> dict[str, Workload]:
-    """Measure in one snapshot, because the set of customers with a delivery in flight changes within milliseconds."""
-    timeout = MEASUREMENT_TIMEOUT_SECONDS
-    async with transaction(connection, snapshot=True):
-        rows = await connection.fetch(statements.text("busy_customers"), timeout=timeout)
-        busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
-        return {
-            each: await read_busy_workload(connection, busy.get(each, BusyTenants()), deadlines, timeout)
-            for each in organizations
-        }
+    async def save(self, reporter: QueueReporter) -> int:
+        """Run one round, and return the number of large organizations. Call `reporter.measure` first."""
+        connection, activity = reporter.connection, reporter.activity
+        large = await connection.fetchval(statements.text("large_organizations"), list(activity), MAX_CUSTOMERS)
+        due = self._turns.due(large, self._monotonic())
+        workloads = await self._read_workloads(connection, due) if due else {}
+        for organization, workload in workloads.items():
+            totals = msgspec.json.encode(CustomerTotals(activity[organization], workload))
+            await connection.execute(statements.text("save_customer_totals"), organization, totals.decode())
+        await connection.execute(statements.text("prune_customer_totals"), large)
+        return len(large)
+
+    async def _read_workloads(self, connection: Connection, organizations: list[str]) -> dict[str, Workload]:
+        """Measure in one snapshot, because the customers with a delivery in flight change within milliseconds."""
+        workloads: dict[str, Workload] = {}
+        async with transaction(connection, snapshot=True):
+            rows = await connection.fetch(statements.text("busy_customers"), timeout=MEASUREMENT_TIMEOUT_SECONDS)
+            busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
+            deadline = self._monotonic() + ROUND_SECONDS
+            for each in organizations:
+                started = self._monotonic()
+                try:
+                    workloads[each] = await read_busy_workload(
+                        connection, busy.get(each, BusyTenants()), self._deadlines, MEASUREMENT_TIMEOUT_SECONDS
+                    )
+                finally:
+                    now = self._monotonic()
+                    self._turns.record(each, started, now, failed=each not in workloads)
+                if now >= deadline:
+                    break
+        return workloads

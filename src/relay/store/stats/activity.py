@@ -21,7 +21,7 @@ from relay.store.db.database import Connection
 async def read_customer_activity(connection: Connection, organization: str) -> CustomerActivity:
     """Return the organization's counts. Their `is_widespread` says whether it has a widespread failure.
 
-    A large organization's counts are those that `save_customer_totals` last stored.
+    A large organization's counts are those that `CustomerTotalsRecorder` last stored.
     """
     if stored := await connection.fetchval(statements.text("stored_customer_activity"), organization):
         return msgspec.json.decode(stored, type=CustomerActivity)
