@@ -81,3 +81,18 @@ async def test_other_tasks_run_while_large_payloads_are_hashed(harness):
     ) as gateway:
         assert (await gateway.post_batch([element(payload=payload)] * (BYTES_PER_TURN // len(payload)))).status == 202
     assert pauses == [0]
+
+
+async def test_large_batch_is_stored_although_the_rules_change_in_every_pause(harness):
+    pauses = []
+
+    async def sleep(seconds):
+        if seconds == 0:
+            pauses.append(await harness.subscribe("other"))
+
+    for _ in range(ENDPOINTS):
+        await harness.subscribe()
+    runtime = replace(real_runtime(), sleep=sleep)
+    async with Harness.start(harness.dsn, pool=harness.database, runtime=runtime) as gateway:
+        assert (await gateway.post_batch([element()] * (LARGE + 1))).status == 202
+    assert (len(pauses), await harness.count("journal")) == (1, LARGE + 1)

@@ -263,10 +263,13 @@ class Appender:
             if not writer.queue:
                 return
             selection = self._select(writer, routes, credentials)
-            group = await build_group(selection, routes, self._barrier.durability, self._runtime)
+            # A retry does not pause, or frequent configuration changes could make a large request stale every time.
+            in_turns, writer.was_stale = not writer.was_stale, False
+            group = await build_group(selection, routes, self._barrier.durability, self._runtime, in_turns=in_turns)
             await self._append(writer, routes, group)
             writer.lock_failures = 0
         except StaleSnapshot:
+            writer.was_stale = True
             if routes is not None:
                 self._route_cache.invalidate(routes)
             self._retry_or_fail(writer, _affected(writer, selection), STALE)

@@ -161,12 +161,12 @@ def select_events(
 
 
 async def build_group(
-    selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime
+    selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime, *, in_turns: bool = True
 ) -> AppendGroup:
-    """Apply the filters, and build the deliveries and responses. Let other tasks run after every `MAX_ROWS`."""
+    """Apply the filters, and build the deliveries and responses. `in_turns` lets other tasks run meanwhile."""
     members, rows = [], 0
     for event in selection.events:
-        if rows > MAX_ROWS:
+        if in_turns and rows > MAX_ROWS:
             rows = 0
             await runtime.sleep(0)
         rows += len(event.route.endpoints)

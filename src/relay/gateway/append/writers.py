@@ -40,3 +40,5 @@ class Writer:
     task: asyncio.Task[None] | None = None
     lock_failures: int = 0
     is_backlogged: bool = False
+    was_stale: bool = False
+    """Whether the last append failed because the configuration had changed."""
