@@ -14,7 +14,7 @@ import pytest_asyncio
 
 from relay.domain.transformations.script import MAX_LOG_LINES, MAX_MESSAGE_LENGTH, Canceled, FailureKind, Script
 from relay.sandbox.scripts import DEFAULT_LIMITS, script_pool
-from relay.sandbox.workers import WorkerUnavailable
+from relay.sandbox.workers import WorkerBusy, WorkerUnavailable
 from tests.support.scripts import URL, handler, script_input
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
@@ -253,14 +253,15 @@ async def test_overloaded_worker_is_not_a_script_failure():
     async with script_pool(replace(LIMITS, max_waiting=1)) as pool:
         first, second = await asyncio.gather(run(pool, ""), run(pool, ""), return_exceptions=True)
     assert first.outcome.body == b"{}"
-    assert isinstance(second, WorkerUnavailable)
+    assert isinstance(second, WorkerBusy)
 
 
 async def test_worker_that_cannot_start_is_not_a_script_failure(monkeypatch, tmp_path):
     monkeypatch.setenv("PYTHONHOME", str(tmp_path))
     async with script_pool(LIMITS) as pool:
-        with pytest.raises(WorkerUnavailable):
+        with pytest.raises(WorkerUnavailable) as caught:
             await run(pool, "")
+    assert not isinstance(caught.value, WorkerBusy)
 
 
 async def test_worker_starts_on_first_use_with_a_filter_and_no_secrets(monkeypatch):

@@ -161,6 +161,7 @@ class Dispatcher:
             max_payload_bytes=self._config.max_payload_bytes,
             runtime=self._runtime,
             on_settled=partial(self._on_results, ()),
+            announce=lambda endpoints: self._claimer.announce(endpoints),  # noqa: PLW0108 - the claimer is built later
         )
 
     def _build_claimer(self, endpoint_cache: EndpointCache) -> Claimer:

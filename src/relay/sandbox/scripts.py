@@ -10,6 +10,7 @@ from __future__ import annotations
 import logging
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from functools import cache
 from importlib.util import find_spec
 
@@ -29,14 +30,22 @@ from relay.domain.transformations.script import (
     ScriptResult,
 )
 from relay.sandbox.javascript.messages import Call, Request, Response
-from relay.sandbox.workers import SLOW_WORKER_NICENESS, LimitExceeded, Probation, Program, Worker, WorkerLimits
+from relay.sandbox.workers import (
+    SLOW_WORKER_NICENESS,
+    LimitExceeded,
+    Probation,
+    Program,
+    Worker,
+    WorkerBusy,
+    WorkerLimits,
+    WorkerTimedOut,
+)
 
 DEFAULT_LIMITS = WorkerLimits(max_waiting=1000, long_seconds=0.01, probation_requests=10, answering_seconds=10.0)
 
 _MAX_QUICK_PAYLOAD_BYTES = 128 * 1024
 _PROVEN_CALLS = 10_000
 """The number of calls for which a script may use the slow worker after it finishes a slow call."""
-_LIMITS = (FailureKind.TIME_LIMIT, FailureKind.MEMORY_LIMIT)
 _NO_ENGINE = ScriptFailure(FailureKind.UNSUPPORTED, "Transformations need quickjs-ng. Install it, and restart Relay.")
 
 logger = logging.getLogger(__name__)
@@ -46,12 +55,14 @@ class ScriptPool:
     """A process's script workers. Each starts on first use.
 
     `tenant` is the endpoint's own tenant, so that the customers of one organization also take turns. A script's failure
-    is a result. A lost or overloaded worker raises `WorkerUnavailable`.
+    is a result. A lost worker raises `WorkerUnavailable`, and a full queue raises its subclass `WorkerBusy`.
+    `max_slow_waiting` replaces `limits.max_waiting` at every worker except the quick one.
     """
 
-    def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS) -> None:
-        self._for_organizations = _WorkerGroup(limits)
-        self._for_customers = _WorkerGroup(limits)
+    def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS, *, max_slow_waiting: int | None = None) -> None:
+        slow_limits = replace(limits, max_waiting=max_slow_waiting or limits.max_waiting)
+        self._for_organizations = _WorkerGroup(limits, slow_limits)
+        self._for_customers = _WorkerGroup(limits, slow_limits)
         self._is_confined: bool | None = None
 
     async def check(self, tenant: str, code: str, *, by_customer: bool = False) -> ScriptFailure | None:
@@ -81,6 +92,11 @@ class ScriptPool:
         )
         return ScriptResult(outcome, tuple(map(clean_message, response.logs[:MAX_LOG_LINES])))
 
+    def free_places(self, tenant: str) -> int:
+        """Return how many more of the tenant's calls can wait, whichever worker they need."""
+        workers = (*self._for_organizations.workers, *self._for_customers.workers)
+        return min(worker.free_places(tenant) for worker in workers)
+
     async def is_confined(self) -> bool:
         """Return whether this system can confine workers. The first call starts one to find out."""
         if self._is_confined is None:
@@ -104,13 +120,14 @@ class ScriptPool:
 class _WorkerGroup:
     """Four workers, and the recent history that assigns scripts to them."""
 
-    def __init__(self, limits: WorkerLimits) -> None:
+    def __init__(self, limits: WorkerLimits, slow_limits: WorkerLimits) -> None:
         program = Program("relay.sandbox.javascript.worker", msgspec.msgpack.Decoder(Response).decode, _log_loss)
         self._quick_seconds = limits.long_seconds
         self._quick_worker = Worker(program, limits, has_spare=True)
-        self._trial_worker = Worker(program, limits)
-        self._slow_worker = Worker(program, limits)
-        self._runaway_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
+        self._trial_worker = Worker(program, slow_limits)
+        self._slow_worker = Worker(program, slow_limits)
+        self._runaway_worker = Worker(program, slow_limits, niceness=SLOW_WORKER_NICENESS)
+        self.workers = (self._quick_worker, self._trial_worker, self._slow_worker, self._runaway_worker)
         self._slow = Probation(limits.probation_requests)
         self._proven = Probation(_PROVEN_CALLS)
         self._runaway = Probation(limits.probation_requests)
@@ -124,8 +141,13 @@ class _WorkerGroup:
             async with worker.acquire(tenant):
                 if worker is not self._runaway_worker and self._is_demoted(script, is_quick):
                     continue  # Another call of the script was slow while this one was waiting.
-                response = await _call(worker, request, self._quick_seconds if is_quick else MAX_CPU_SECONDS)
-            hit_limit = response.failure is not None and response.failure.kind in _LIMITS
+                try:
+                    response = await _call(worker, request, self._quick_seconds if is_quick else MAX_CPU_SECONDS)
+                except WorkerTimedOut:
+                    if worker is self._runaway_worker:  # Its low priority lets a busy machine starve it.
+                        raise WorkerBusy("the low-priority worker got no CPU time") from None
+                    raise
+            hit_limit = response.failure is not None and response.failure.is_limit
             self._slow.record(script, is_slow=hit_limit or response.seconds > self._quick_seconds)
             if not (is_quick and hit_limit):
                 self._proven.record(script, is_slow=not is_quick and not hit_limit)
@@ -134,7 +156,7 @@ class _WorkerGroup:
             needs_time = True
 
     async def close(self) -> None:
-        for worker in (self._quick_worker, self._trial_worker, self._slow_worker, self._runaway_worker):
+        for worker in self.workers:
             await worker.close()
 
     def _choose(self, script: tuple[str, int], needs_time: bool) -> Worker[Response]:

@@ -50,6 +50,10 @@ class WorkerUnavailable(Exception):
     """The worker is overloaded or was lost. The request is not at fault, so try it again later."""
 
 
+class WorkerBusy(WorkerUnavailable):
+    """The worker is healthy, but the request did not get its turn."""
+
+
 class WorkerTimedOut(WorkerUnavailable):
     """The worker took the request, but did not respond in time."""
 
@@ -125,11 +129,15 @@ class Worker(Generic[ResponseT]):
             self._process, self._spare = self._spare, None
             await self._stop_process()
 
+    def free_places(self, tenant: str) -> int:
+        """Return how many more of the tenant's requests can wait for the worker."""
+        return self._limits.max_waiting - self._waiting[tenant]
+
     @asynccontextmanager
     async def acquire(self, tenant: str) -> AsyncIterator[None]:
-        """Reserve the worker for one of the tenant's requests. Raises `WorkerUnavailable`."""
-        if self._waiting[tenant] >= self._limits.max_waiting:
-            raise WorkerUnavailable("too many requests are waiting for the worker")
+        """Reserve the worker for one of the tenant's requests. Raises `WorkerBusy`."""
+        if not self.free_places(tenant):
+            raise WorkerBusy("too many requests are waiting for the worker")
         self._waiting[tenant] += 1
         try:
             try:
@@ -137,7 +145,7 @@ class Worker(Generic[ResponseT]):
                     async with asyncio.timeout(self._limits.waiting_seconds):
                         await self._lock.acquire(tenant)
             except TimeoutError:
-                raise WorkerUnavailable("the worker stayed busy for too long") from None
+                raise WorkerBusy("the worker stayed busy for too long") from None
             try:
                 yield
             finally:

@@ -11,7 +11,7 @@ def destination(tenant):
     return SimpleNamespace(tenant=tenant, endpoint_id=tenant)
 
 
-async def test_hits_do_not_wait_and_tenants_take_turns_to_load():
+async def test_one_tenants_stalled_loads_delay_neither_hits_nor_other_loads():
     loads, released = [], asyncio.Event()
 
     async def load(endpoint_id, _revision):
@@ -22,11 +22,12 @@ async def test_hits_do_not_wait_and_tenants_take_turns_to_load():
 
     cache, (cached, noisy, quiet) = ScriptCache(load), map(destination, ("cached", "noisy", "quiet"))
     await cache.get(cached, 1)
-    misses = asyncio.gather(*(cache.get(noisy, revision) for revision in (1, 2, 3, 3)), cache.get(quiet, 1))
+    misses = asyncio.gather(*(cache.get(noisy, revision) for revision in (1, 2, 3, 3)))
     assert await asyncio.wait_for(asyncio.create_task(cache.get(cached, 1)), 30) == Script("cached")
+    assert await asyncio.wait_for(asyncio.create_task(cache.get(quiet, 1)), 30) == Script("quiet")
     released.set()
     await misses
-    assert loads == ["cached", "noisy", "noisy", "quiet", "noisy"]
+    assert loads == ["cached", "noisy", "quiet", "noisy", "noisy"]
 
 
 async def test_deleted_revision_is_forgotten_when_its_endpoint_is_reloaded():

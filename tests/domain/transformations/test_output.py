@@ -70,6 +70,7 @@ def test_failure_is_described_with_its_line_and_hides_its_message_from_logs():
     failure = ScriptFailure(FailureKind.EXCEPTION, "private", 3)
     assert failure.description == "private (line 3)"
     assert "private" not in repr(failure)
+    assert (failure.is_limit, OUT_OF_TIME.is_limit) == (False, True)
 
 
 def test_message_is_hidden_only_if_it_may_quote_the_organizations_variables():

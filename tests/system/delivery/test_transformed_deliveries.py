@@ -11,7 +11,7 @@ import pytest
 
 from relay.broker.address import DEFAULT_STREAM
 from tests.cli.conftest import Shell, run_on_terminal
-from tests.support.installation import add_endpoint, api, children, eventually, kill, post
+from tests.support.installation import add_endpoint, api, children, eventually, kill, metrics, post
 from tests.support.stream_server import StreamServer, valkey
 from tests.support.vendors import STANDARD_PYPI, STRIPE_PYPI
 from tests.system.faults.test_broker_outage import wait_for_mode, wait_until_empty
@@ -128,6 +128,22 @@ async def test_runaway_script_makes_a_dead_letter(running, receiver, statements)
     endpoint = Endpoint(running.gateway, receiver.url(), script(statements))
     assert (await endpoint.until(endpoint.post(), "dead"))["reason"] == "transformation_failed"
     assert not receiver.received()
+
+
+async def test_waiting_for_a_worker_is_not_a_failure(installation, receiver):
+    large = json.dumps({"text": "x" * 140_000}).encode()  # Only the workers for slow scripts take this size.
+    gateway = installation.gateway()
+    for _ in range(6):
+        add_endpoint(gateway, receiver.url(), transformation=script("w.payload = []"), retry={"max_attempts": 1})
+    for _ in range(4):
+        post(gateway, large, relay_event_type="report.ready").raise_for_status()
+    await installation.fetch("update endpoint_state set answered_at = now()")
+    dispatcher = installation.dispatcher()
+    await installation.wait_until_delivered(4, DEADLINE)
+    samples = metrics(dispatcher)
+    assert samples['relay_deliveries_handed_back_total{reason="script"}'] > 0
+    assert samples['relay_deliveries_handed_back_total{reason="local"}'] == 0
+    assert await installation.value("select max(attempts) from deliveries") == 1
 
 
 async def test_failures_spare_the_breaker_and_a_redrive_uses_the_current_script(running, receiver):

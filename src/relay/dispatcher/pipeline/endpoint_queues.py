@@ -78,6 +78,8 @@ class EndpointQueues:
         self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._dormant: OrderedDict[UUID, EndpointQueue] = OrderedDict()
         self._paused: set[UUID] = set()
+        # These endpoints get no turn at a claim until `ScriptWaits` announces them.
+        self.awaiting_script: set[UUID] = set()
         self._blocked_at: dict[UUID, float] = {}
 
     def identify(self, holders: Mapping[UUID, Holder], now: float) -> None:
@@ -186,7 +188,8 @@ class EndpointQueues:
 
     def has_capacity(self, endpoint: UUID) -> bool:
         queue = self._active.get(endpoint)
-        return endpoint not in self._paused and (queue is None or queue.in_flight < queue.window)
+        is_held = endpoint in self._paused or endpoint in self.awaiting_script
+        return not is_held and (queue is None or queue.in_flight < queue.window)
 
     def effective_window(self, endpoint: UUID) -> int:
         """Return the lower of the endpoint's concurrency limit and its peak number of deliveries in flight."""

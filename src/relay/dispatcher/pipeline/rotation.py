@@ -85,6 +85,8 @@ class Rotation:
         """Give each endpoint a turn, unless it is already waiting for one. `extra` raises the size limit."""
         turns, limit = self.turns, self._limit + extra
         for endpoint in endpoints:
+            if endpoint in self._queues.awaiting_script:
+                continue
             profile = self._queues.directory.get(endpoint)
             if profile is None and len(self._unidentified) < limit:
                 self._unidentified[endpoint] = None

@@ -2,31 +2,44 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import OrderedDict
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
 from uuid import UUID
+from weakref import WeakValueDictionary
 
 from relay.domain.endpoints.config import Destination
 from relay.domain.transformations.script import Script
-from relay.sandbox.fair_lock import FairLock
 
 MAX_CACHED_SCRIPTS = 1000
 
+MAX_LOADS = 2
+"""How many database connections the loads can use. The others stay free for recording outcomes."""
+
 
 class ScriptCache:
-    """A cache whose hits never wait. Tenants take turns to load, so that loads use only one database connection."""
+    """A cache whose hits never wait. Tenants take turns to load, and each loads one script at a time."""
 
     def __init__(self, load: Callable[[UUID, int], Awaitable[Script | None]]) -> None:
         self._load = load
-        self._loading = FairLock()
+        self._connections = asyncio.Semaphore(MAX_LOADS)
+        self._tenants: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._scripts: OrderedDict[tuple[UUID, int], tuple[Destination, Script]] = OrderedDict()
 
     async def get(self, destination: Destination, revision: int) -> Script | None:
         """Return a revision, or None if it is no longer stored."""
         if script := self._find(destination, revision):
             return script
-        async with self._loading.hold(destination.tenant):
+        async with self.turn(destination.tenant):
             return self._find(destination, revision) or await self._add(destination, revision)
+
+    @asynccontextmanager
+    async def turn(self, tenant: str) -> AsyncIterator[None]:
+        """Wait for the tenant's turn at the database. At most one query of each other tenant goes first."""
+        lock = self._tenants.setdefault(tenant, asyncio.Lock())
+        async with lock, self._connections:
+            yield
 
     def _find(self, destination: Destination, revision: int) -> Script | None:
         key = destination.endpoint_id, revision

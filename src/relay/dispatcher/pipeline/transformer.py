@@ -1,20 +1,24 @@
 """Run endpoints' scripts on claimed deliveries, before the executor signs and sends them.
 
-A delivery keeps its slots while it waits here, and leaves before its lease gets too short for the request. Its script
-run is stored before anything is sent, which pins the script even if this process dies. After an error, the delivery is
-requeued or dead-lettered. It is never sent untransformed.
+A delivery keeps its slots while it waits here, and leaves before its lease gets too short for the request. Only a few
+of a tenant's deliveries wait here for a slow script. The others return to their queues, which is not a failure.
+
+A script run is stored before anything is sent, which pins the script even if this process dies. After an error, the
+delivery is requeued or dead-lettered. It is never sent untransformed.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Collection, Coroutine, Sequence
 from dataclasses import replace
 from functools import partial
+from uuid import UUID
 
 from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.dispatcher.pipeline.script_cache import ScriptCache
+from relay.dispatcher.pipeline.script_waits import ScriptWaits
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import HandBackReason
@@ -25,9 +29,8 @@ from relay.domain.runtime import Runtime
 from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Script, ScriptFailure, ScriptOutcome, Transformed
-from relay.sandbox.fair_lock import FairLock
 from relay.sandbox.scripts import ScriptPool
-from relay.sandbox.workers import WorkerUnavailable
+from relay.sandbox.workers import WorkerBusy, WorkerUnavailable
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
@@ -35,6 +38,9 @@ from relay.store.queue.script_runs import ScriptRuns
 from relay.transports.transformed import TransformedDestination, message_redactor, script_input
 
 REQUEUE_DELAY_SECONDS = 1.0
+
+MAX_SLOW_WAITING = 8
+"""How many of a tenant's deliveries can hold a slot while they wait for one of the workers for slow scripts."""
 
 MAX_ERROR_LENGTH = 450
 """The length at which a script's error message is cut, so that its line number still fits in `last_error`."""
@@ -53,6 +59,7 @@ class Transformer:
         max_payload_bytes: int,
         runtime: Runtime,
         on_settled: Callable[[], None],
+        announce: Callable[[Collection[UUID]], None],
     ) -> None:
         self._executor = executor
         self._runs = runs
@@ -61,9 +68,10 @@ class Transformer:
         self._max_payload_bytes = max_payload_bytes
         self._runtime = runtime
         self._on_settled = on_settled
-        self._pool = ScriptPool()
+        self._pool = ScriptPool(max_slow_waiting=MAX_SLOW_WAITING)
+        self._queues = executor.in_flight.queues
+        self._waits = ScriptWaits(self._queues, free_places=self._pool.free_places, announce=announce, runtime=runtime)
         self._scripts = ScriptCache(destinations.script)
-        self._reading_author = FairLock()
         self._tasks: set[asyncio.Task[None]] = set()
         self._waiting: set[InFlightDelivery] = set()
 
@@ -145,7 +153,7 @@ class Transformer:
         """Look up a customer's restrictions. They are not cached, because they can change without the endpoint."""
         if destination.public_only:
             return True
-        async with self._reading_author.hold(destination.tenant):
+        async with self._scripts.turn(destination.tenant):
             return await self._destinations.has_restricted_author(destination.endpoint_id, revision)
 
     def _apply(
@@ -160,6 +168,9 @@ class Transformer:
             # The message may quote a variable or a token in the URL, which its readers may not be allowed to see.
             message = message_redactor(script, script_input(destination, delivery.claimed)).redact(outcome.message)
             error = prepared.read(SendResult(detail=message))
+            if outcome.is_limit and delivery.queue is not None:
+                # Like a receiver that hangs, a runaway script may use only the slots for failing endpoints.
+                self._queues.on_failure(delivery.queue, self._runtime.monotonic())
             failure = replace(outcome, message=error.detail[:MAX_ERROR_LENGTH])
             self._executor.dead_letter(delivery, DeadReason.TRANSFORMATION_FAILED, failure.description)
         else:
@@ -172,6 +183,11 @@ class Transformer:
     def _requeue(self, delivery: InFlightDelivery, error: Exception) -> None:
         if isinstance(error, TimeoutError):
             self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
+            return
+        if isinstance(error, WorkerBusy):
+            assert delivery.queue is not None, "only admitted deliveries are submitted"
+            self._executor.release(delivery, HandBackReason.SCRIPT)
+            self._start(self._waits.wait(delivery.endpoint.tenant, delivery.queue))
             return
         self._executor.in_flight.finish(delivery)
         fail = partial(self._executor.failures.add, delivery.claimed, delivery.endpoint)

@@ -118,6 +118,8 @@ class HandBackReason(StrEnum):
     """The process is shutting down."""
     MEMORY = "memory"
     """The delivery's payload does not fit in its tenant's share of the dispatcher's memory."""
+    SCRIPT = "script"
+    """The delivery's script has to wait for its turn at a worker."""
 
 
 class DeliveryControl(StrEnum):

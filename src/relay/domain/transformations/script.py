@@ -85,6 +85,10 @@ class ScriptFailure:
     line: int | None = None
 
     @property
+    def is_limit(self) -> bool:
+        return self.kind in (FailureKind.TIME_LIMIT, FailureKind.MEMORY_LIMIT)
+
+    @property
     def description(self) -> str:
         return self.message if self.line is None else f"{self.message} (line {self.line})"
 

@@ -40,8 +40,8 @@ REPEAT_LOG_SECONDS = 60.0
 _LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
 """Dead-letter reasons that already appear in the log line for the delivery attempt."""
 
-_LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
-"""Reasons for requeuing a delivery that are logged only at `debug`, because another log event already reports them."""
+_LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL, HandBackReason.SCRIPT})
+"""Reasons for requeuing a delivery that are logged only at `debug`, because another event or a metric reports them."""
 
 
 def _dead_letter_level(event: t.DeadLettered) -> int:
@@ -50,7 +50,7 @@ def _dead_letter_level(event: t.DeadLettered) -> int:
 
 
 def _hand_back_level(event: t.DeliveriesHandedBack) -> int:
-    """debug for a blocked endpoint or a local error, otherwise info"""
+    """debug for a blocked endpoint, a waiting script or a local error, otherwise info"""
     return DEBUG if event.reason in _LOGGED_ELSEWHERE else INFO
 
 

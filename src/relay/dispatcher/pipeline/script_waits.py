@@ -1,0 +1,52 @@
+"""Stop claiming for endpoints whose scripts cannot get a worker, so that their deliveries wait without a slot."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection
+from uuid import UUID
+
+from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQueues
+from relay.domain.runtime import Runtime
+
+CHECK_SECONDS = 0.05
+"""The interval between checks for free places. It is shorter than the time that a full queue of slow calls takes."""
+
+
+class ScriptWaits:
+    """The waiting endpoints of each tenant, in the order in which they resume.
+
+    `free_places` returns how many more calls a tenant can queue. `announce` gives endpoints a turn at a claim.
+    """
+
+    def __init__(
+        self,
+        queues: EndpointQueues,
+        *,
+        free_places: Callable[[str], int],
+        announce: Callable[[Collection[UUID]], None],
+        runtime: Runtime,
+    ) -> None:
+        self._queues = queues
+        self._free_places = free_places
+        self._announce = announce
+        self._runtime = runtime
+        self._waiting: dict[str, deque[UUID]] = {}
+
+    async def wait(self, tenant: str, queue: EndpointQueue) -> None:
+        """Hold an endpoint. The call that holds a tenant's first endpoint returns when all of them have resumed."""
+        # With its old concurrency limit, the endpoint's next claim would overflow the worker's queue again.
+        queue.window = max(1, min(queue.window, queue.in_flight))
+        if queue.endpoint in self._queues.awaiting_script:
+            return
+        self._queues.awaiting_script.add(queue.endpoint)
+        if tenant in self._waiting:
+            self._waiting[tenant].append(queue.endpoint)
+            return
+        waiting = self._waiting[tenant] = deque([queue.endpoint])
+        while waiting:
+            await self._runtime.sleep(CHECK_SECONDS)
+            if resumed := [waiting.popleft() for _ in range(min(len(waiting), self._free_places(tenant)))]:
+                self._queues.awaiting_script.difference_update(resumed)
+                self._announce(resumed)
+        del self._waiting[tenant]
