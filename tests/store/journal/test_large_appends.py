@@ -5,8 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from relay.gateway.append.groups import MAX_ROWS
+from relay.gateway.append.groups import MAX_BYTES, MAX_ROWS
 from tests.store.harness import TENANT, UNLIMITED, Harness, event, new_id, single_connection
+from tests.store.timeouts import DEADLINE
+from tests.support.installation import eventually
 
 FIRST = "select (select receipt_id from first_in_order($1, 0))"
 
@@ -46,6 +48,26 @@ async def journal_order(harness):
     return [row[0] for row in await harness.sql("select receipt_id from journal order by number")]
 
 
+async def two_lock_waits(harness):
+    """Wait until two sessions are blocked, and return the kinds of their locks."""
+    waits = "select wait_event from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
+
+    async def both():
+        kinds = sorted(row[0] for row in await harness.sql(waits))
+        return kinds if len(kinds) == 2 else None
+
+    return await eventually(both, DEADLINE, "two appends are blocked")
+
+
+async def test_only_one_large_append_at_a_time_waits_for_the_partition(harness):
+    async with harness.database.transaction() as holder:
+        await holder.execute("select from journal_heads for update")
+        appends = [asyncio.create_task(harness.append(event(payload=bytes(MAX_BYTES)))) for _ in range(2)]
+        kinds = await two_lock_waits(harness)
+    await asyncio.gather(*appends)
+    assert kinds == ["advisory", "transactionid"]
+
+
 async def test_deliveries_are_written_before_the_partition_is_locked(harness, ordered):
     size = "select pg_relation_size('order_marks')"
     async with harness.database.transaction() as holder:
@@ -67,10 +89,7 @@ async def test_event_that_overtakes_large_appends_is_released_first(harness, ord
     async with harness.database.transaction() as holder:
         await holder.execute("select from journal_heads for update")
         appends = [asyncio.create_task(harness.append(*large(ordered, 3))) for _ in range(2)]
-        await harness.until_blocked(appends[0])
-        async with asyncio.timeout(20):
-            while await harness.value("select count(*) from pg_locks where not granted") < 2:  # noqa: ASYNC110 - the database sends no notification
-                await asyncio.sleep(0.005)
+        await two_lock_waits(harness)
         await Harness.for_database(single_connection(holder)).append(event(to=[ordered]), event(to=[ordered]))
     await asyncio.gather(*appends)
     assert await released(harness, ordered) == await journal_order(harness)
@@ -108,6 +127,6 @@ async def test_customer_deletion_that_waits_for_an_append_does_not_hold_up_other
         await appending.execute(check)
         deleting = asyncio.create_task(harness.sql("update tenants set removed_at = now() where id = 'acct_c'"))
         await harness.until_blocked(deleting)
-        assert await other.fetchval(check, timeout=20) == []
+        assert await other.fetchval(check, timeout=DEADLINE) == []
         assert not deleting.done()
     await deleting

@@ -132,11 +132,15 @@ begin
         from unnest(p_events) e where p_subjects[e.ordinal] is not null;
     end if;
 
-    -- Inserting this many rows under the heads' locks would hold up other tenants. Only a gateway's writer of large
-    -- requests reaches this size, which is twice its MAX_ROWS, so no small request waits in provisional_numbers.
-    if cardinality(ordered) > 0 and cardinality(p_deliveries) > 4000 then
-        perform insert_ordered_deliveries(p_events, p_deliveries, provisional_numbers(p_events), ordered);
-        ordered := '{}';
+    -- Large appends take turns in each partition, so that a small one never queues behind several at the head. Their
+    -- ordered deliveries are inserted first. A group of small requests has at most twice a gateway's MAX_ROWS.
+    if cardinality(p_deliveries) > 4000 or pg_column_size(p_payloads) > 8 * 1024 * 1024 then
+        perform pg_advisory_xact_lock(hashtext('large_appends'), p.partition)
+        from (select distinct e.partition from unnest(p_events) e order by e.partition) p;
+        if cardinality(ordered) > 0 then
+            perform insert_ordered_deliveries(p_events, p_deliveries, provisional_numbers(p_events), ordered);
+            ordered := '{}';
+        end if;
     end if;
 
     for n in 1 .. cardinality(p_events) loop
