@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 from datetime import UTC, date, datetime, timedelta
+from importlib.resources import files
 from uuid import UUID
 
 import asyncpg
@@ -501,6 +502,21 @@ async def test_old_events_in_default_partition_are_pruned(harness: Harness, rete
     assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
     assert await row_counts(harness) == NOTHING
     assert await verifies(harness)
+
+
+async def test_backfill_deletes_only_the_attempts_of_pruned_events(harness: Harness) -> None:
+    await dead(harness, days=0)
+    kept = await harness.sql("select * from delivery_attempts")
+    await harness.sql(
+        "insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, snippet)"
+        " select id, now(), gen_random_uuid(), n, 0, 'permanent', 'personal data'"
+        " from (select gen_random_uuid() as id from generate_series(1, 1700)) as pruned, generate_series(1, 3) as n"
+    )
+    (backfill,) = files("relay.store").joinpath("migrations").glob("*_orphaned_attempts.backfill.sql")
+    cursor = None
+    while cursor := (await harness.sql(backfill.read_text(), cursor))[0]["cursor"]:
+        pass
+    assert await harness.sql("select * from delivery_attempts") == kept != []
 
 
 async def test_old_attempts_in_default_partition_are_dropped(harness: Harness, retention: Retention) -> None:

@@ -38,12 +38,6 @@ def diagnose_settings(settings: Settings) -> Findings:
     except SettingsError as error:
         return tuple(failure("settings", line) for line in str(error).splitlines())
     warnings = [warning("settings", each) for each in security_warnings(settings)]
-    if settings.retain_attempts_days > settings.retain_delivered_days:
-        message = (
-            f"RELAY_RETAIN_ATTEMPTS_DAYS ({settings.retain_attempts_days}) exceeds RELAY_RETAIN_DELIVERED_DAYS "
-            f"({settings.retain_delivered_days}), so erasures miss the responses of pruned events. Make them equal."
-        )
-        warnings.append(warning("settings", message))
     return tuple(warnings) or (ok("settings", "All valid. See `relay config`."),)
 
 
