@@ -89,6 +89,12 @@ class Page:
         """Return the attribute's value on every element that has it."""
         return values_of(self.markup, attribute)
 
+    @property
+    def seen(self) -> str:
+        """The version that all of the page's forms submit, to detect a concurrent change."""
+        (version,) = set(re.findall(r'name="seen" value="([^"]*)"', self.markup))
+        return unescape(version)
+
     def texts(self, marker: str) -> list[str]:
         """Return the text of every element whose start tag contains `marker`, such as `class="empty"`."""
         found = re.findall(rf"<(\w+)\s[^>]*{re.escape(marker)}[^>]*>(.*?)</\1>", self.markup, re.DOTALL)

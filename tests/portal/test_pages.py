@@ -224,8 +224,10 @@ async def test_customer_manages_an_endpoint(harness, organization):
 
     before = (await harness.get(f"{api}/secret")).json()["secret"]
     assert before not in (await ada.open("GET", page)).markup
-    await ada.open("POST", f"{page}/rotate-secret")
+    seen = (await ada.open("GET", f"{page}/rotate-secret")).seen
+    await ada.open("POST", f"{page}/rotate-secret", seen=seen)
     after = (await harness.get(f"{api}/secret")).json()["secret"]
+    assert (await ada.open("POST", f"{page}/rotate-secret", seen=seen)).status == 422
     assert before != after in (await ada.open("POST", f"{page}/reveal-secret")).text
 
     for action, state in (("pause", "paused"), ("resume", "active")):

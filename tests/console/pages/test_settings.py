@@ -233,6 +233,19 @@ async def test_resubmitted_rotation_rotates_once(harness: ConsoleHarness, admin:
     assert row["count"] == 1
 
 
+async def test_two_open_pages_rotate_a_source_once(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SOURCES, {"name": "billing", "auth": "bearer"})
+    path = f"{SOURCES}/{(await ids_of(harness, 'sources'))[-1]}"
+    seen = (await browser.get(SOURCES)).seen
+    pages = await asyncio.gather(*(browser.post(f"{path}/rotate", {"once": tab, "seen": seen}) for tab in "ab"))
+    assert sorted(page.status for page in pages) == [200, 412]
+    assert (await browser.post(f"{path}/change", {"auth": "hmac", "seen": seen})).status == 412
+    assert (await browser.post(f"{path}/rotate", {"seen": (await browser.get(SOURCES)).seen})).status == 200
+    (row,) = await harness.relay.sql("select count(*) from audit where action = 'source.rotate'")
+    assert row["count"] == 2
+
+
 async def test_rotation_resubmitted_late_in_session_is_rejected(
     harness: ConsoleHarness, admin: IssuedCredential
 ) -> None:

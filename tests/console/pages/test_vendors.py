@@ -3,6 +3,8 @@
 import json
 from uuid import uuid4
 
+import pytest
+
 from relay.domain.vendors.providers import PROVIDERS
 from tests.api.database import async_fixture
 
@@ -49,6 +51,23 @@ async def test_only_a_rotation_without_revoking_keeps_the_previous_secret(browse
     ):
         assert (await browser.post(f"{path}/secret", fields)).status == 303
         assert ("overlap" in (await browser.get(path)).values("data-fact")) == overlaps
+
+
+@pytest.mark.parametrize(
+    ("provider", "first", "second"),
+    [
+        ("token", {}, {}),
+        ("github", {"secret": "a"}, {"secret": "b"}),
+        ("github", {"secret": "a", "revoke": "on"}, {"secret": "b", "revoke": "on"}),
+    ],
+)
+async def test_a_stale_form_does_not_replace_the_secret(browser, provider, first, second):
+    path = await create(browser, provider)
+    seen = (await browser.get(path)).seen
+    assert (await browser.post(f"{path}/secret", {"seen": seen, **first})).status == 303
+    current = (await browser.get(path)).seen
+    assert (await browser.post(f"{path}/secret", {"seen": seen, **second})).status == 412
+    assert (await browser.get(path)).seen == current
 
 
 async def test_rotating_a_token_source_shows_a_new_url(browser):

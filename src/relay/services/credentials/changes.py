@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
+from uuid import UUID
 
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Context
@@ -26,6 +27,10 @@ T = TypeVar("T")
 _MAX_ATTEMPTS = 10
 
 _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progress. Try again shortly.")
+_STALE = Problem(
+    ErrorCode.PRECONDITION_FAILED,
+    "Nothing was changed, because the source got a new secret after you opened this page. Reload the page.",
+)
 
 
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
@@ -67,6 +72,22 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
         raise invalid_field("tenant", "No tenant with that id exists.") from None
     finally:
         lock.release()
+
+
+async def apply_source_change(
+    ctx: Context, source_id: UUID, secret_version: str | None, change: Callable[[int], Awaitable[T]]
+) -> T:
+    """Like `apply_change`, but reject the change if `secret_version` is given and is no longer the source's.
+
+    A rotation between the check and the write changes the credentials' version, which repeats both.
+    """
+
+    async def checked(seen: int) -> T:
+        if secret_version and (await ctx.credentials.source(ctx.tenant, source_id)).secret_version != secret_version:
+            raise ProblemError(_STALE)
+        return await change(seen)
+
+    return await apply_change(ctx, checked)
 
 
 async def _with_retries(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, Field, field_validator, model_validator
+from pydantic.json_schema import SkipJsonSchema
 
 from relay.domain import ids
 from relay.domain.auth.certificate import MAX_SUBJECT_LENGTH, normalize_subject
@@ -233,11 +234,13 @@ class SourceShown(ResponseModel):
     hmac: dict[str, str] | None
     last_event: SourceLastEvent | None
     last_rejection: SourceLastRejection | None
+    secret_version: SkipJsonSchema[str] = Field("", exclude=True)  # Only the console's forms use it.
 
     @classmethod
     def of(cls, source: SourceRow, base_url: str, *, is_admin: bool, secret: Secret | None = None) -> Self:
         """Describe a source. `secret` is one that Relay has just generated."""
         fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _source(source)
+        fields["secret_version"] = source.secret_version
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)
         if secret is not None:

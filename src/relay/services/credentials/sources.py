@@ -14,7 +14,7 @@ from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.vendors.options import InvalidOption
 from relay.services.context import Context, command, query
 from relay.services.credentials import vendors
-from relay.services.credentials.changes import apply_change
+from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.credentials.models import (
     SourceChange,
     SourceChanged,
@@ -64,24 +64,31 @@ async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShow
 
 
 @command()
-async def change_source(ctx: Context, source_id: UUID, change: SourceChange, base_url: str) -> SourceChanged:
+async def change_source(
+    ctx: Context, source_id: UUID, change: SourceChange, base_url: str, secret_version: str | None = None
+) -> SourceChanged:
     with _source_errors():
         vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
         if vendor is None:
-            source, secret = await _change(ctx, source_id, change)
+            source, secret = await _change(ctx, source_id, change, secret_version)
         else:
-            source, secret = await vendors.change(ctx, source_id, vendor.provider, change), None
+            source, secret = await vendors.change(ctx, source_id, vendor.provider, change, secret_version), None
     return SourceChanged.of(source, base_url, is_admin=True, secret=secret)
 
 
 @command()
-async def rotate_source(ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str) -> SourceRotated:
+async def rotate_source(
+    ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
+) -> SourceRotated:
     with _source_errors():
         vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
         if vendor is None:
-            source, secret = await _rotate(ctx, source_id)
+            source, secret = await _rotate(ctx, source_id, secret_version)
         else:
-            source, secret = await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret), None
+            source, secret = (
+                await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
+                None,
+            )
     shown = _shown(ctx, source, base_url)
     return SourceRotated(
         id=shown.id,
@@ -121,7 +128,9 @@ async def _create(ctx: Context, tenant: str, new: SourceNew) -> tuple[SourceRow,
     return await apply_change(ctx, create), secret
 
 
-async def _change(ctx: Context, source_id: UUID, change: SourceChange) -> tuple[SourceRow, Secret | None]:
+async def _change(
+    ctx: Context, source_id: UUID, change: SourceChange, secret_version: str | None
+) -> tuple[SourceRow, Secret | None]:
     _reject_vendor_settings(change)
     secret, update = _generate_secret(ctx), partial(_changed_config, change)
 
@@ -136,11 +145,11 @@ async def _change(ctx: Context, source_id: UUID, change: SourceChange) -> tuple[
             credentials_version=seen,
         )
 
-    source, has_new_secret = await apply_change(ctx, apply)
+    source, has_new_secret = await apply_source_change(ctx, source_id, secret_version, apply)
     return source, secret if has_new_secret else None
 
 
-async def _rotate(ctx: Context, source_id: UUID) -> tuple[SourceRow, Secret]:
+async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> tuple[SourceRow, Secret]:
     secret = _generate_secret(ctx)
 
     async def rotate(seen: int) -> SourceRow:
@@ -153,7 +162,7 @@ async def _rotate(ctx: Context, source_id: UUID) -> tuple[SourceRow, Secret]:
             credentials_version=seen,
         )
 
-    return await apply_change(ctx, rotate), secret
+    return await apply_source_change(ctx, source_id, secret_version, rotate), secret
 
 
 def _shown(ctx: Context, source: SourceRow, base_url: str) -> SourceShown:

@@ -10,7 +10,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import TOKEN_ENTROPY_BYTES
 from relay.domain.vendors.options import check_secret, find_provider, parse_options
 from relay.services.context import Context
-from relay.services.credentials.changes import apply_change
+from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.credentials.models import SourceChange, SourceNew
 from relay.services.parsing import invalid_field
 from relay.store.auth.source_rows import SourceRow
@@ -29,20 +29,30 @@ async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> So
     )
 
 
-async def change(ctx: Context, source_id: UUID, provider: str, body: SourceChange) -> SourceRow:
+async def change(
+    ctx: Context, source_id: UUID, provider: str, body: SourceChange, secret_version: str | None
+) -> SourceRow:
     _reject_auth(body)
     secret = _given_secret(provider, body.secret)
-    return await apply_change(
-        ctx, lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(source_id, body.overrides(), secret)
+    return await apply_source_change(
+        ctx,
+        source_id,
+        secret_version,
+        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(source_id, body.overrides(), secret),
     )
 
 
-async def rotate(ctx: Context, source_id: UUID, provider: str, given: SecretStr | None) -> SourceRow:
+async def rotate(
+    ctx: Context, source_id: UUID, provider: str, given: SecretStr | None, secret_version: str | None
+) -> SourceRow:
     if given is None and (name := find_provider(provider).secret_name):
         raise invalid_field("secret", f"Provide the vendor's new {name}. Relay cannot generate it.")
     secret, overlap = _given_secret(provider, given) or _new_token(ctx), ctx.deps.secret_overlap_seconds
-    return await apply_change(
-        ctx, lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap)
+    return await apply_source_change(
+        ctx,
+        source_id,
+        secret_version,
+        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap),
     )
 
 

@@ -94,7 +94,8 @@ update versions set credentials = credentials + 1 where exists (select from revo
 -- index: sources_name
 insert into sources as s (id, tenant, name, auth, certificate_subject, secret_sha256, secret_id, type_from)
 values ($1, $2, $3, $4, $5, $6, $7, $8)
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at,
+          s.secret_sha256, s.secret_id;
 
 -- name: list_sources
 -- parameters: tenant, before id, limit
@@ -102,6 +103,7 @@ returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.
 -- The anonymous source has no credential and is not listed.
 select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
+       s.secret_sha256, s.secret_id,
        (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)
 from sources s
 where s.tenant = $1 and s.id < $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
@@ -118,6 +120,7 @@ where s.tenant = $1 and s.name = $2 and s.removed_at is null and (s.auth <> '{}'
 -- index: sources_page
 select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
+       s.secret_sha256, s.secret_id,
        (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)
 from sources s
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null);
@@ -131,7 +134,8 @@ set secret_sha256 = $3, secret_id = $4, previous_secret_sha256 = s.secret_sha256
     previous_secret_expires_at =
         case when num_nonnulls(s.secret_sha256, s.secret_id) > 0 then now() + $5 * interval '1 second' end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at,
+          s.secret_sha256, s.secret_id;
 
 -- name: has_keys_of_source
 -- parameters: tenant, source id
@@ -151,7 +155,8 @@ set auth = $3, certificate_subject = $4, type_from = $8,
     previous_secret_expires_at =
         case when not $5 and $3::text[] && array['bearer', 'hmac'] then s.previous_secret_expires_at end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}'
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at,
+          s.secret_sha256, s.secret_id;
 
 -- name: remove_source
 -- parameters: tenant, id

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
+from hashlib import sha256
 from typing import Any
 from uuid import UUID
 
@@ -34,7 +35,7 @@ class VendorRow:
 
 @dataclass(frozen=True, slots=True)
 class SourceRow:
-    """A source. It has either `auth` or `vendor`."""
+    """A source. It has either `auth` or `vendor`. `secret_version` changes with its secret, and reveals nothing."""
 
     id: UUID
     tenant: str
@@ -44,6 +45,7 @@ class SourceRow:
     type_from: str | None
     previous_secret_expires_at: datetime | None
     created_at: datetime
+    secret_version: str
     vendor: VendorRow | None = None
 
     @property
@@ -67,6 +69,7 @@ def read_source(row: asyncpg.Record, vault: Vault) -> SourceRow:
         row["type_from"],
         row["previous_secret_expires_at"],
         row["created_at"],
+        sha256(repr((row["secret_sha256"], row["secret_id"])).encode()).hexdigest()[:16],
         None if row["auth"] else _read_vendor(row, vault),
     )
 

@@ -121,7 +121,11 @@ async def change_source(visit: PageVisit) -> Response:
     source_id = visit.path_id(ids.SOURCE)
     try:
         changed = await sources.change_source(
-            visit.client, source_id, parse_body(SourceChange, body), base_url(visit.request.scope)
+            visit.client,
+            source_id,
+            parse_body(SourceChange, body),
+            base_url(visit.request.scope),
+            visit.form.text("seen"),
         )
     except ProblemError as rejection:
         return await show_sources(
@@ -135,7 +139,11 @@ async def change_source(visit: PageVisit) -> Response:
 async def rotate_source(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
     rotated = await sources.rotate_source(
-        visit.client, visit.path_id(ids.SOURCE), parse_body(SourceRotation, {}), base_url(visit.request.scope)
+        visit.client,
+        visit.path_id(ids.SOURCE),
+        parse_body(SourceRotation, {}),
+        base_url(visit.request.scope),
+        visit.form.text("seen"),
     )
     until = rotated.previous_secret_expires_at
     return _secret_page(visit, "Source secret rotated", SOURCES, rotated.secret, until=until)

@@ -94,11 +94,12 @@ async def set_secret(visit: PageVisit) -> Response:
     source, _ = await _load(visit)
     await visit.reject_duplicate()
     source_id, body, base = visit.path_id(ids.SOURCE), visit.form.filled("secret"), base_url(visit.request.scope)
+    seen = visit.form.text("seen")
     try:
         if body and visit.form.has("revoke"):
-            await sources.change_source(visit.client, source_id, parse_body(SourceChange, body), base)
+            await sources.change_source(visit.client, source_id, parse_body(SourceChange, body), base, seen)
         else:
-            await sources.rotate_source(visit.client, source_id, parse_body(SourceRotation, body), base)
+            await sources.rotate_source(visit.client, source_id, parse_body(SourceRotation, body), base, seen)
     except ProblemError as rejection:
         return await show_source(visit, form_errors(rejection, ("secret",)))
     return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 
 from starlette.background import BackgroundTask
@@ -29,6 +30,11 @@ from relay.ui import credential_fields
 from relay.ui.snippets import endpoint_snippets
 
 _RECENT = 10
+
+_STALE_FORM = (
+    "Nothing was rotated, because this endpoint changed after you opened this page. "
+    "Check whether it already has a new secret before you try again."
+)
 
 
 async def show_list(visit: Visit) -> Response:
@@ -73,12 +79,21 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
     )
 
 
-async def confirm(action: str, visit: Visit) -> Response:
-    return visit.render("endpoints/confirm.html", action=action, endpoint=await current_endpoint(visit))
+async def confirm(action: str, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
+    current = await service.get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.render("endpoints/confirm.html", errors, action=action, endpoint=current.value, seen=current.revision)
 
 
 async def rotate_secret(visit: Visit) -> Response:
-    rotated = await service.rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), SecretGiven.model_construct())
+    """Rotate once per form. A second rotation would invalidate the secret that the receiver still uses."""
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    revision = (await service.get_endpoint(visit.client, endpoint_id)).revision
+    # A form that an earlier release rendered has no `seen`.
+    if visit.form.get("seen", str(revision)) != str(revision):
+        return await confirm("rotate-secret", visit, {"": _STALE_FORM})
+    rotated = await service.rotate_secret(
+        visit.client, endpoint_id, SecretGiven.model_construct(), frozenset({revision})
+    )
     return visit.redirect(f"/endpoints/{rotated.value.id}", "key_rotated" if rotated.value.public_key else "rotated")
 
 
