@@ -304,7 +304,8 @@ def test_paused_endpoint_that_a_user_disables_stays_disabled(source, organizatio
     organization.api.patch(f"{path}/headers", json={"headers": headers})
     organization.api.put(path, json={"url": URL, "disabled": True}).raise_for_status()
     assert native_endpoint(organization)["state"] == "paused"
-    organization.api.patch(path, json={"disabled": True})
+    endpoint = native_endpoint(organization)["id"]
+    organization.native.post(f"/endpoints/{endpoint}/disable", headers={"relay-tenant": "ada"}).raise_for_status()
     for disabled in (False, True, False):
         source.change(path, disabled=disabled)
         sync(source, organization)

@@ -52,13 +52,21 @@ class ResourceBody(Body):
     def _normalize(cls, body: object) -> object:
         if not isinstance(body, dict):
             return body
-        given = body | {new: body[old] for new, old in _OLDER_NAMES.items() if old in body and body.get(new) is None}
+        given = _with_newer_names(body)
         if given.get("metadata", {}) is None:
             given["metadata"] = {}
-        for field in cls.model_fields.values():
-            if field.default is not None and given.get(field.alias) is None:
-                given.pop(field.alias, None)
+        for name, field in cls.model_fields.items():
+            if field.default is not None and given.get(alias := field.alias or name) is None:
+                given.pop(alias, None)
         return given
+
+
+def _with_newer_names(body: dict[str, Any]) -> dict[str, Any]:
+    newer = {new: body[old] for new, old in _OLDER_NAMES.items() if old in body and body.get(new) is None}
+    given = body | newer
+    for old in _OLDER_NAMES.values():
+        given.pop(old, None)
+    return given
 
 
 class Query(BaseModel):
@@ -81,6 +89,31 @@ def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = 
         raise invalid(("body",), "A number in the body is too large.", DECODE_ERROR) from None
     except ValidationError as failure:
         raise invalid_values(_describe("body", each) for each in failure.errors()) from None
+
+
+def parse_changes(model: type[B], body: bytes, shown: Mapping[str, object], *, replace: bool = False) -> dict[str, Any]:
+    """Return a body's fields by their Python names, without those that repeat a value that a GET has `shown`.
+
+    A shown value can be masked, rounded, or valid only in Relay's own API, so it is neither validated nor stored.
+    With `replace`, omitted fields get their defaults, as in a PUT.
+    """
+    optional = {field.alias or name: name for name, field in model.model_fields.items() if not field.is_required()}
+    repeated: set[str] = set()
+
+    def without_repeated(text: bytes) -> object:
+        if not isinstance(document := decode_rounded(text), dict):
+            return document
+        given = _with_newer_names(document)
+        same = {alias for alias in optional.keys() & given.keys() & shown.keys() if given[alias] == shown[alias]}
+        repeated.update(optional[alias] for alias in same)
+        for alias in same:
+            del given[alias]
+        return given
+
+    parsed = parse_body(model, body, without_repeated)
+    return {
+        name: value for name, value in (dict(parsed) if replace else parsed.given()).items() if name not in repeated
+    }
 
 
 def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:

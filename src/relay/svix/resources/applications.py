@@ -26,6 +26,7 @@ from relay.svix.models import (
     an_id,
     metadata_out,
     not_an_id,
+    parse_changes,
 )
 from relay.svix.paging import ListQuery
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
@@ -88,15 +89,13 @@ async def get_application(request: Request) -> HttpResponse:
 @router.operation("PUT /app/{app}", Scope.ADMIN, Scope.PORTAL)
 @router.describe(responses.ApplicationOut, 200, 201, body=ApplicationIn)
 async def put_application(request: Request) -> HttpResponse:
-    given = await request.json(ApplicationIn)
-    settings = given.model_dump(exclude={"imported_id"})
-    if row := await _change(request, settings):
+    if row := await _change(request, ApplicationIn):
         return respond(_application_out(row))
-    row, is_new = await _get_or_create(request.client, given)
+    row, is_new = await _get_or_create(request.client, await request.json(ApplicationIn))
     if is_new:
         return respond(_application_out(row), 201)
     # A concurrent request may have created the application that the path names.
-    if row := await _change(request, settings):
+    if row := await _change(request, ApplicationIn):
         return respond(_application_out(row))
     raise _conflict()
 
@@ -105,8 +104,7 @@ async def put_application(request: Request) -> HttpResponse:
 @router.describe(responses.ApplicationOut, body=ApplicationPatch)
 async def patch_application(request: Request) -> HttpResponse:
     await request.application()
-    change = await request.json(ApplicationPatch)
-    return respond(_application_out(_found(await _change(request, change.given()))))
+    return respond(_application_out(_found(await _change(request, ApplicationPatch))))
 
 
 @router.operation("DELETE /app/{app}")
@@ -143,7 +141,11 @@ async def _get_or_create(client: Client, given: ApplicationIn) -> tuple[TenantRo
         raise _conflict() from None
 
 
-async def _change(request: Request, settings: dict[str, Any]) -> TenantRow | None:
+async def _change(request: Request, model: type[ApplicationPatch]) -> TenantRow | None:
+    found = await applications.find_application(request.client, request.path["app"])
+    shown = {} if found is None else _application_out(found)
+    settings = parse_changes(model, await request.body(), shown, replace=model is ApplicationIn)
+    settings.pop("imported_id", None)
     try:
         return await applications.change_application(request.client, request.path["app"], settings)
     except ApplicationExists:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from operator import countOf
-from typing import Annotated
+from typing import Annotated, Any
 
 from pydantic import BeforeValidator, Field, SecretStr
 
@@ -41,7 +41,10 @@ class _RotationIn(Body):
 
 
 class _HeadersIn(Body):
+    """All headers. Those in `sensitive`, whose values a GET hides, are kept."""
+
     headers: CustomHeaders
+    sensitive: Any = None
 
 
 def _check_count(headers: object) -> object:
@@ -96,7 +99,13 @@ async def get_headers(request: Request) -> HttpResponse:
 @router.describe(body=_HeadersIn)
 async def put_headers(request: Request) -> HttpResponse:
     given = await request.json(_HeadersIn)
-    return await _set_headers(request, lambda _: patch_headers({}, given.headers))
+    listed = given.sensitive if isinstance(given.sensitive, list) else []
+
+    def decide(current: dict[str, str]) -> dict[str, str]:
+        kept = {name: current[name] for name in split_headers(current)[1] if name in listed}
+        return patch_headers(kept, given.headers)
+
+    return await _set_headers(request, decide)
 
 
 @router.operation(f"PATCH {ENDPOINT}/headers", portal=True)
@@ -112,7 +121,7 @@ async def _set_headers(request: Request, decide: Callable[[dict[str, str]], dict
 
     def options(config: EndpointConfig) -> dict[str, object]:
         custom = decide(custom_headers(config))
-        return header_options(custom, url_authorization(config))
+        return {} if custom == custom_headers(config) else header_options(custom, url_authorization(config))
 
     await change_options(*await path_endpoint(request), options)
     return NO_CONTENT

@@ -28,7 +28,7 @@ from relay.services.request_model import could_fit_in
 from relay.services.svix import endpoints
 from relay.svix import responses
 from relay.svix.errors import error, invalid
-from relay.svix.models import Identifier, Metadata, ResourceBody, Text, ThrottleRate, an_id, not_an_id
+from relay.svix.models import Identifier, Metadata, ResourceBody, Text, ThrottleRate, an_id, not_an_id, parse_changes
 from relay.svix.paging import ListQuery
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.problems import ErrorCode, ProblemError
@@ -137,22 +137,25 @@ async def get_endpoint(request: Request) -> HttpResponse:
 @router.describe(responses.EndpointOut, 200, 201, body=EndpointUpdate)
 async def put_endpoint(request: Request) -> HttpResponse:
     client = await _owner(request)
-    given = dict(await request.json(EndpointUpdate))
     endpoint = await endpoints.find_endpoint(client, request.path["endpoint"])
     if endpoint is None:
-        return await _create(client, EndpointIn.model_construct(**given))
-    await _check_types(client, given["event_types"])
+        return await _create(client, EndpointIn.model_construct(**dict(await request.json(EndpointUpdate))))
+    given = parse_changes(EndpointUpdate, await request.body(), endpoint_out(endpoint), replace=True)
+    await _check_types(client, given.get("event_types"))
     return await apply_change(client, endpoint, given)
 
 
 @router.operation(f"PATCH {ENDPOINT}", portal=True)
 @router.describe(responses.EndpointOut, body=EndpointPatch)
 async def patch_endpoint(request: Request) -> HttpResponse:
-    given = (await request.json(EndpointPatch)).given()
-    client, endpoint = await path_endpoint(request)
+    try:
+        client, endpoint = await path_endpoint(request)
+    except ProblemError:
+        await request.json(EndpointPatch)  # As in Svix, an invalid body is reported first.
+        raise
+    given = parse_changes(EndpointPatch, await request.body(), endpoint_out(endpoint))
     await _check_types(client, given.get("event_types"))
-    # A paused endpoint is shown as disabled. A PUT only sends that value back, but a PATCH asks for it.
-    return await apply_change(client, endpoint, given, disable_paused=True)
+    return await apply_change(client, endpoint, given)
 
 
 @router.operation(f"DELETE {ENDPOINT}", portal=True)
@@ -181,7 +184,7 @@ def endpoint_out(endpoint: Endpoint) -> dict[str, Any]:
         "description": config.description or "",
         "disabled": endpoint.state is not EndpointState.ACTIVE,
         "eventTypes": event_types,
-        "channels": config.channels or None,
+        "channels": list(config.channels) or None,
         "throttleRate": rate,
         "metadata": config.metadata,
         "createdAt": endpoint.created_at,
@@ -231,9 +234,7 @@ async def _create(client: Client, given: EndpointIn) -> HttpResponse:
     return respond(endpoint_out(created), 201)
 
 
-async def apply_change(
-    client: Client, endpoint: Endpoint, given: Mapping[str, Any], *, disable_paused: bool = False
-) -> HttpResponse:
+async def apply_change(client: Client, endpoint: Endpoint, given: Mapping[str, Any]) -> HttpResponse:
     """Change an endpoint's fields and state, without looking up its event types in the catalog."""
     with _conflicts():
         options = await _options(client, given, endpoint.config, _type_prefix(client))
@@ -241,8 +242,6 @@ async def apply_change(
     was_disabled = endpoint.state is not EndpointState.ACTIVE
     if given.get("disabled", was_disabled) != was_disabled:
         await (service.resume_endpoint if was_disabled else service.disable_endpoint)(client, endpoint.id)
-    elif disable_paused and given.get("disabled") and endpoint.state is EndpointState.PAUSED:
-        await service.disable_endpoint(client, endpoint.id)
     return respond(endpoint_out(await find_required(client, ids.encode(ids.ENDPOINT, endpoint.id))))
 
 
@@ -266,10 +265,10 @@ async def change_options(
 
 def _url_options(text: str | None, current: EndpointConfig) -> dict[str, Any]:
     """Convert a new URL. Sending back the one that was shown keeps its credentials, even if they were hidden."""
-    if text is None or (text == PULL_URL and not current.url):
+    if text is None or text == (urls.join_url(current) or PULL_URL):
         return {}
     url, basic = urls.split_url(text)
-    if text == urls.join_url(current) or basic == urls.url_authorization(current):
+    if basic == urls.url_authorization(current):
         return {"url": url}
     return {"url": url, **urls.header_options(urls.custom_headers(current), basic)}
 

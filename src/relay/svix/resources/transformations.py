@@ -7,8 +7,9 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.transformations.script import MAX_CODE_LENGTH, PLACEHOLDER_CODE
+from relay.services.context import Client
 from relay.services.endpoints.transformation_models import TransformationShown, TransformationToTest, Variables
 from relay.services.endpoints.transformations import try_transformation
 from relay.services.parsing import parse_body
@@ -51,19 +52,25 @@ class _SimulationIn(Body):
 @router.operation(f"GET {ENDPOINT}/transformation", portal=True)
 @router.describe(responses.TransformationOut)
 async def get_transformation(request: Request) -> HttpResponse:
-    client, endpoint = await path_endpoint(request)
+    return respond(_transformation_out(*await path_endpoint(request)))
+
+
+def _transformation_out(client: Client, endpoint: Endpoint) -> dict[str, Any]:
     if (stored := endpoint.config.transformation) is None:
-        return respond({"code": None, "enabled": False, "variables": None, "updatedAt": endpoint.updated_at})
+        return {"code": None, "enabled": False, "variables": None, "updatedAt": endpoint.updated_at}
     shown = TransformationShown.of(stored, with_values=Scope.ADMIN in client.caller.scopes)
     code = None if shown.code == PLACEHOLDER_CODE else shown.code
-    return respond(shown.model_dump(exclude={"revision"}) | {"code": code, "updatedAt": endpoint.updated_at})
+    return shown.model_dump(exclude={"revision"}) | {"code": code, "updatedAt": endpoint.updated_at}
 
 
 @router.operation(f"PATCH {ENDPOINT}/transformation", portal=True)
 @router.describe(body=_TransformationPatch)
 async def patch_transformation(request: Request) -> HttpResponse:
     given = await request.json(_TransformationPatch)
-    await change_options(*await path_endpoint(request), given.options)
+    client, endpoint = await path_endpoint(request)
+    # A GET shows hidden code as null, which would otherwise remove the script.
+    is_sent_back = given.given() | {"updatedAt": endpoint.updated_at} == _transformation_out(client, endpoint)
+    await change_options(client, endpoint, lambda current: {} if is_sent_back else given.options(current))
     return NO_CONTENT
 
 
