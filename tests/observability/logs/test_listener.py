@@ -90,6 +90,13 @@ def test_attempt_batch_is_written_in_one_call(logger: logging.Logger, recorded: 
     assert (batches, recorded.records) == ([["delivery_acked", "delivery_retries", "delivery_dead"]], [])
 
 
+def test_a_cancellation_is_marked(logger: logging.Logger) -> None:
+    entries: list[LogEntry] = []
+    attempts = [ACKED, ACKED._replace(is_canceled=True)]
+    log_listener(logger, write_entries=entries.extend)(t.attempts_recorded(attempts, 0.01))
+    assert [values.get("canceled") for _, _, values in entries] == [None, True]
+
+
 def test_each_attempt_logs_its_outcome(logger: logging.Logger, recorded: RecordingHandler) -> None:
     log_listener(logger)(t.attempts_recorded([ACKED, RECEIVED, RETRIED, DEAD_LETTERED, HANDED_BACK], 0.01))
     assert recorded.events() == [

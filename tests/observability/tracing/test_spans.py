@@ -122,6 +122,11 @@ def test_failed_request_has_error_type(collector: Collector, status: int | None,
     assert (request.status.code, attributes(request)["error.type"]) == (Status.STATUS_CODE_ERROR, error)
 
 
+def test_a_cancellation_is_marked(collector: Collector) -> None:
+    delivery = of_kind(export(collector, recorded(TRACED._replace(is_canceled=True))), Span.SPAN_KIND_CONSUMER)
+    assert attributes(delivery)["relay.canceled"] is True
+
+
 def test_delivery_is_consumer_span_with_ids_and_outcome(collector: Collector) -> None:
     dead = TRACED._replace(
         outcome_class=OutcomeClass.PERMANENT,

@@ -265,6 +265,8 @@ def _attempt_entry(attempt: AttemptTelemetry) -> LogEntry:
     }
     if attempt.forwarded and (parent := attempt.forwarded[0])[0] == "traceparent":
         values["trace_id"] = parent[1][3:35]
+    if attempt.is_canceled:
+        values["canceled"] = True
     match attempt.verdict:
         case Acked():
             return LogEntry(INFO, "delivery_acked", values)

@@ -219,6 +219,8 @@ def _delivery_attributes(attempt: AttemptTelemetry) -> Attributes:
         "relay.persist_ms": round(attempt.persist_seconds * 1000, 3),
         "relay.total_ms": round(attempt.total_seconds * 1000, 3),
     }
+    if attempt.is_canceled:
+        attributes["relay.canceled"] = True
     attributes |= _event_attributes(attempt.event_type, attempt.event_id, attempt.forwarded)
     if attempt.outcome_class is not OutcomeClass.SUCCESS:
         attributes["error.type"] = _error_type(attempt) or attempt.outcome_class.value
