@@ -65,7 +65,7 @@ def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None
                 self.close_connection = True
                 return
             status, document = response
-            body = json.dumps(document).encode()
+            body = b"" if status == 204 else json.dumps(document).encode()
             self.send_response(status)
             self.send_header("content-type", "application/json")
             self.send_header("content-length", str(len(body)))

@@ -305,6 +305,19 @@ async def test_customer_downloads_an_export_inside_another_site(relay, browser, 
         assert receipt in row
 
 
+async def test_a_login_page_is_not_shown_as_the_portal(relay, browser):
+    portal = Portal.create(relay)
+    async with monitored(browser, relay.gateway.url) as monitor:
+        page = await monitor.context.new_page()
+        await page.goto(portal.link())
+        link = page.get_by_role("link", name="Deliveries")
+        await expect(link).to_be_visible()
+        await page.route("**/deliveries", lambda route: route.fulfill(body="<main><h1>Sign in</h1></main>"))
+        await link.click()
+        await expect(page.locator("#failure")).to_be_visible()
+        await expect(page.locator("main[data-customer]")).to_be_visible()
+
+
 async def test_phone_folds_the_filters_and_marks_a_reversed_export_period(relay, browser):
     portal = Portal.create(relay)
     async with monitored(browser, relay.gateway.url) as monitor:

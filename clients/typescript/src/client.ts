@@ -1,6 +1,6 @@
 import { type Bytes, toBase64, utf8 } from "./bytes.js";
 import { type ConsumeOptions, Consumer, type Message } from "./consumer.js";
-import { RelayError } from "./errors.js";
+import { APIError, RelayError } from "./errors.js";
 import { type Encoder, tagOf, toJson } from "./json.js";
 import { warnOfMisspellings } from "./misspellings.js";
 import type { BatchEvent, CallOptions, Nullable, RelayOptions, SendOptions } from "./options.js";
@@ -86,8 +86,11 @@ export class Relay {
   async sendBatch(events: readonly Nullable<BatchEvent>[], options?: CallOptions | null): Promise<BatchResult[]> {
     warnOfMisspellings(options, CALL_OPTIONS);
     events.forEach((event) => warnOfMisspellings(event, ["type", "payload", ...EVENT_OPTIONS]));
+    const count = events.length;
     const response = await this.#publish("/v1/events/batch", encodeBatch(events, this.#encoder), { ...options });
-    return (response as { data: BatchResult[] }).data;
+    const { data } = response as { data: BatchResult[] };
+    if (count && data?.length === 0) throw new APIError(202, { detail: "Unexpected response: it has no results." });
+    return data;
   }
 
   /** Call any route of the API. `route` is a template such as `/v1/receipts/{id}`, and `options.path` fills it. */
@@ -133,7 +136,8 @@ export class Relay {
   async #publish(target: string, body: Bytes, options: Nullable<CallOptions>, extra?: Call["headers"]): Promise<unknown> {
     const digest = toBase64(new Uint8Array(await crypto.subtle.digest("SHA-256", body)));
     const headers = { ...extra, "Relay-Content-Digest": `sha-256=:${digest}:` };
-    return this.#transport.call({ ...options, method: "POST", target, headers, body, repeatable: true });
+    const field = target === "/v1/events" ? "receipt_id" : "data";
+    return this.#transport.call({ ...options, method: "POST", target, headers, body, field, repeatable: true });
   }
 
   #call(method: Method, route: string, options: UntypedOptions): Promise<unknown> {

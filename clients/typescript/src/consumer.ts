@@ -170,7 +170,8 @@ export class Consumer {
 
   #post(action: Action | "receive", fields: object, settings: Settings): Promise<unknown> {
     const [target, body] = [`${this.#path}/${action}`, utf8(JSON.stringify(fields))];
-    return this.#transport.call({ ...settings, method: "POST", target, body, tenant: this.#options.tenant });
+    const field = action === "receive" ? "data" : "applied";
+    return this.#transport.call({ ...settings, method: "POST", target, body, field, tenant: this.#options.tenant });
   }
 }
 

@@ -2,6 +2,7 @@
 import { type Bytes, toLatin1, utf8 } from "./bytes.js";
 import { APIConnectionError, APIError, RelayError } from "./errors.js";
 import type { CallOptions, Nullable, RelayOptions } from "./options.js";
+import { type Field, hasField, PROBE_PATH, type Received, recognize, toError } from "./recognition.js";
 import type { Method } from "./routes.js";
 
 /** A call that is asked to wait longer than this throws its error instead. */
@@ -14,6 +15,8 @@ export interface Call extends Nullable<CallOptions> {
   body?: Bytes;
   /** Whether the request is safe to send again after it may have taken effect. */
   repeatable: boolean;
+  /** A field that a successful response must have. */
+  field?: Field;
   /** The length of a long poll, which is added to the timeout. */
   waitSeconds?: number;
 }
@@ -72,7 +75,27 @@ export class Transport {
     return headers;
   }
 
-  async #attempt({ method, target, body, signal, waitSeconds = 0 }: Call, headers: Headers): Promise<unknown> {
+  async #attempt(call: Call, headers: Headers): Promise<unknown> {
+    const received = await this.#send(call, headers);
+    const { response, body } = received;
+    if (response.ok && (recognize(call.method, call.target, received, call.field) ?? (await this.#passesProbe(call, headers)))) {
+      return response.status === 204 ? undefined : body;
+    }
+    throw toError(received, retryAfter(response.headers.get("Retry-After")));
+  }
+
+  /** Return false if the server accepts or redirects a request for a route that Relay does not have. */
+  async #passesProbe({ signal }: Call, headers: Headers): Promise<boolean> {
+    try {
+      const { response, body } = await this.#send({ method: "GET", target: PROBE_PATH, signal, repeatable: false }, headers);
+      return response.status >= 400 || hasField(body);
+    } catch (error) {
+      if (error instanceof APIConnectionError) return true; // This is no evidence against the first response.
+      throw error;
+    }
+  }
+
+  async #send({ method, target, body, signal, waitSeconds = 0 }: Call, headers: Headers): Promise<Received> {
     const timeout = AbortSignal.timeout(Math.ceil(((this.#options.timeoutSeconds ?? 30) + waitSeconds) * 1000));
     const either = signal ? AbortSignal.any([signal, timeout]) : timeout;
     const request = new Request(this.#url + target, { method, headers, body, redirect: "manual" });
@@ -84,11 +107,7 @@ export class Transport {
       signal?.throwIfAborted();
       throw new APIConnectionError(`No response from Relay: ${(cause as Error).cause ?? cause}`, { cause });
     }
-    if (response.status === 204) return undefined;
-    const parsed = decode(bytes);
-    const isJson = parsed !== bytes;
-    if (response.ok && (isJson || method !== "POST")) return parsed;
-    throw new APIError(response.status, (isJson && parsed) || {}, retryAfter(response.headers.get("Retry-After")));
+    return { response, bytes, body: decode(bytes) };
   }
 }
 

@@ -67,8 +67,11 @@ class Demo:
             relay.call("POST", f"{path}/resume")
             endpoint = relay.call("POST", f"{path}/rotate-secret")
         secret = str(endpoint["secret"])
-        with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
-            ApiClient(http).send("POST", f"{self._stack.receiver}/secret/{NAME}", content=secret.encode(), headers={})
+        try:
+            with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
+                http.post(f"{self._stack.receiver}/secret/{NAME}", content=secret.encode()).raise_for_status()
+        except httpx.HTTPError as error:
+            raise CommandFailed(f"Cannot give the test receiver its secret ({error}).") from error
 
     def _follow(self, relay: ApiClient, receipt_id: str) -> dict[str, Any]:
         """Print timeline entries as they appear, and return the final receipt."""

@@ -357,6 +357,9 @@ def test_port_is_reported_as_free_relay_or_taken() -> None:
     (free,) = machine.diagnose_port(BindAddress(LOOPBACK, free_port()), "RELAY_BIND")
     assert free.level is Level.OK
     with json_server({"status": "ok"}) as url:
+        (other,) = machine.diagnose_port(BindAddress(LOOPBACK, int(url.rpartition(":")[2])), "RELAY_BIND")
+    assert other.level is Level.FAULT
+    with json_server({"status": 405, "code": "method_not_allowed"}, 405) as url:
         (ours,) = machine.diagnose_port(
             BindAddress(LOOPBACK, int(url.rpartition(":")[2])), "RELAY_BIND", within=TIMEOUT_SECONDS
         )
@@ -371,7 +374,7 @@ def test_port_is_reported_as_free_relay_or_taken() -> None:
 @pytest.mark.isolated
 def test_port_in_use_reports_address_where_relay_responded() -> None:
     """The running Relay may be bound to fewer addresses than this shell's setting specifies."""
-    with json_server({"status": "ok"}) as url:
+    with json_server({"status": 404, "code": "not_found"}, 404) as url:
         port = int(url.rpartition(":")[2])
         (ours,) = machine.diagnose_port(BindAddress("0.0.0.0", port), "RELAY_METRICS_BIND", within=TIMEOUT_SECONDS)
     assert (ours.level, url in ours.text) == (Level.OK, True)

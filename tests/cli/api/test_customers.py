@@ -15,8 +15,8 @@ from tests.cli.scripted_api import scripted
 def test_omitted_customers_are_noted(command, customers, options, is_noted, tmp_path, monkeypatch):
     def respond(call):
         if call.path == "/v1/signals":
-            return 200, {"customers": customers}
-        return (404, {}) if "/rcp_" in call.path else (200, {"data": [], "next_cursor": None})
+            return 200, {"commit_latency": {}, "customers": customers}
+        return (404, {"code": "not_found"}) if "/rcp_" in call.path else (200, {"data": [], "next_cursor": None})
 
     monkeypatch.chdir(tmp_path)
     with scripted(respond) as api:

@@ -151,7 +151,7 @@ def test_error_midway_reports_progress(offline: Shell) -> None:
 def test_concurrent_redrive_does_not_cause_endless_loop(offline: Shell) -> None:
     def respond(call: Call) -> ScriptedResponse:
         count = 5 if call.body.get("dry_run") else 0
-        return 202, {"dry_run": False, "count": count, "more": True} if call.key else {"count": 5, "more": False}
+        return 202, {"dry_run": not call.key, "count": count if call.key else 5, "more": bool(call.key)}
 
     with scripted(respond) as api:
         offline.environment["RELAY_URL"] = api.url

@@ -13,7 +13,7 @@ from tests.support.installation import RELAY, START_SECONDS, Installation
 def test_settings_options_become_the_request_body(tmp_path):
     (tmp_path / "logo.png").write_bytes(b"png")
     options = ("--frame-ancestor", "https://a.test", "--logo", str(tmp_path / "logo.png"), "--reset", "color")
-    with scripted(lambda _: (200, {"portal": {}})) as api:
+    with scripted(lambda _: (200, {"id": "acct_1", "portal": {}})) as api:
         Shell(RELAY_URL=api.url).run_json("portal", "settings", "acct_acme", *options)
     portal = {"frame_ancestors": ["https://a.test"], "logo": "data:image/png;base64,cG5n", "color": None}
     assert api.calls[0].body == {"portal": portal}
@@ -21,13 +21,13 @@ def test_settings_options_become_the_request_body(tmp_path):
 
 @pytest.mark.parametrize(("flag", "value"), [("--transformations", True), ("--no-transformations", False)])
 def test_settings_allow_or_forbid_scripts(flag, value):
-    with scripted(lambda _: (200, {"portal": {}})) as api:
+    with scripted(lambda _: (200, {"id": "acct_1", "portal": {}})) as api:
         Shell(RELAY_URL=api.url).run_json("portal", "settings", "acct_acme", flag)
     assert api.calls[0].body == {"portal": {"transformations": value}}
 
 
 def test_session_sends_its_actor():
-    with scripted(lambda _: (201, {})) as api:
+    with scripted(lambda _: (201, {"token": "t"})) as api:
         Shell(RELAY_URL=api.url).run_json("portal", "session", "cus_42", "--actor", "user_17")
     assert api.calls[0].body["actor"] == "user_17"
 

@@ -68,8 +68,7 @@ def test_long_consumer_list_keeps_warnings_and_counts_the_rest() -> None:
 
 @pytest.mark.parametrize("payload", [None, [], {"ok": True}])
 def test_non_relay_response_suggests_relay_url(payload: object) -> None:
-    (line,) = lines(payload)
-    assert "RELAY_URL" in line
+    assert "RELAY_URL" in " ".join(lines(payload))
 
 
 @pytest.mark.parametrize(("status", "again"), [(401, False), (403, False), (503, True)])

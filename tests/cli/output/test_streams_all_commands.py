@@ -17,6 +17,7 @@ from typing import Any
 
 import pytest
 
+from relay.cli.api.recognition import PROBE_PATH
 from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.cli.output.test_streams import ASCII, UNUSUAL_TEXT
@@ -184,7 +185,7 @@ RESPONSES = {
     },
     f"DELETE /v1/tenants/{TENANT_ID}/portal-sessions": None,
     "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
-    "PUT /v1/schemas/invoice.paid/v3": SCHEMA,
+    "PUT /v1/schemas/invoice.paid/v3": {**SCHEMA, "sha256": "0" * 64},
     "DELETE /v1/schemas/invoice.paid/v3": None,
     "POST /v1/config/apply": {"tenant": "acct_default", "dry_run": False, "changes": [], "warnings": []},
     f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
@@ -314,7 +315,10 @@ def api(offline: Shell) -> Iterator[ScriptedApi]:
     """Provide a fake API whose text fields contain non-ASCII and control characters."""
 
     def respond(call: Call) -> ScriptedResponse:
-        return 200, RESPONSES[f"{call.method} {call.path.partition('?')[0]}"]
+        if call.path == PROBE_PATH:
+            return 404, {"code": "not_found"}
+        document = RESPONSES[f"{call.method} {call.path.partition('?')[0]}"]
+        return 204 if document is None else 200, document
 
     with scripted(respond) as server:
         offline.environment |= {**ASCII, "RELAY_URL": server.url}

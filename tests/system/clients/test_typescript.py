@@ -9,6 +9,7 @@ import re
 import shutil
 import subprocess
 import sys
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ import pytest
 from scripts import generate_typescript
 from tests.clients.signed import PROFILES, cases, ed25519_cases
 from tests.support.doc_blocks import block
+from tests.support.foreign_servers import RESPONSES, foreign_server
 from tests.support.installation import api, free_port
 from tests.support.nginx import proxy
 from tests.support.releases import RELEASES, ROOT, ReleasedCode
@@ -94,6 +96,12 @@ def test_guide_and_released_calls(project, running):
 @pytest.mark.parametrize("program", ["values.mjs", "resources.mjs", "pull.mjs"])
 def test_program(project, organization, program):
     run(project, node(), program, **organization)
+
+
+def test_foreign_responses(project, organization):
+    with ExitStack() as stack:
+        urls = {name: stack.enter_context(foreign_server(name)) for name in RESPONSES}
+        run(project, node(), "foreign.mjs", FOREIGN=json.dumps(urls), **organization)
 
 
 def test_sources(project, installation):

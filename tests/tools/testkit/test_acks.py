@@ -25,13 +25,14 @@ class FakeRelay:
     calls: list[bytes] = field(default_factory=list)
     changed: asyncio.Condition = field(default_factory=asyncio.Condition)
     url: str = ""
+    body: bytes = b'{"acked_at": "2026-12-01T09:05:00.120Z"}'
 
     async def handle(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         head = await reader.readuntil(b"\r\n\r\n")
         length = int(head.lower().partition(b"content-length: ")[2].split(b"\r\n")[0])
         body = await reader.readexactly(length)
         status = self.statuses.pop(0) if self.statuses else 200
-        writer.write(b"HTTP/1.1 %d X\r\nContent-Length: 2\r\nConnection: close\r\n\r\nno" % status)
+        writer.write(b"HTTP/1.1 %d X\r\nConnection: close\r\n\r\n%b" % (status, self.body if status == 200 else b"no"))
         writer.close()
         async with self.changed:
             self.calls.append(head + body)
@@ -68,6 +69,14 @@ async def settled(sender: Acknowledger) -> AckCounts:
         while sender._tasks:
             await asyncio.wait(sender._tasks)
     return sender.counts()
+
+
+async def test_a_login_page_is_a_failed_ack() -> None:
+    async with relay() as running, acknowledger(running.url) as sender:
+        running.body = b"<h1>Sign in</h1>"
+        sender.schedule(RECEIPT, DELIVERY, 0)
+        counts = await settled(sender)
+    assert (counts.sent, counts.failed) == (0, 1)
 
 
 async def test_ack_is_sent_after_2xx() -> None:

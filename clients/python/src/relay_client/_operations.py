@@ -25,6 +25,7 @@ from relay_client._errors import APIConnectionError, APIError, RelayError, api_e
 from relay_client._json import Encoder
 from relay_client._models import Accepted, Event, Message, new_key
 from relay_client._payload import encode, encode_payload, envelope_time
+from relay_client._recognition import PROBE_PATH, has_field, recognize, to_error
 
 T = TypeVar("T")
 Step: TypeAlias = httpx.Request | float | Callable[[], object]
@@ -97,7 +98,8 @@ class Operations:
             "Relay-Tenant": tenant,
         }
         try:
-            body, _ = yield from self._call(self._build("POST", "/v1/events", content, headers), repeatable=True)
+            request = self._build("POST", "/v1/events", content, headers)
+            body, _ = yield from self._call(request, "/v1/events", "receipt_id", repeatable=True)
         except RelayError as error:
             error.idempotency_key, error.timestamp = key, timestamp
             raise
@@ -110,7 +112,9 @@ class Operations:
             return []
         items = b",".join(_batch_item(event, self.encoder) for event in events)
         request = self._build("POST", "/v1/events/batch", b"[%b]" % items, {})
-        body, retry_after = yield from self._call(request, repeatable=True)
+        body, retry_after = yield from self._call(request, "/v1/events/batch", "data", repeatable=True)
+        if len(body["data"]) != len(events):
+            raise APIError(202, {"detail": "Unexpected response: it does not have one result for each event."})
         results: list[Accepted | APIError] = []
         for event, item in zip(events, body["data"], strict=True):
             if "error" in item:
@@ -138,7 +142,7 @@ class Operations:
             if value is not None
         }
         request.url = request.url.copy_merge_params(query)
-        body, _ = yield from self._call(request, repeatable=request.method in ("GET", "HEAD", "PUT"))
+        body, _ = yield from self._call(request, path, None, repeatable=request.method in ("GET", "HEAD", "PUT"))
         return body
 
     def receive(self, endpoint_id: str, limit: int, wait: float, visibility: float) -> Operation[list[Message]]:
@@ -156,8 +160,9 @@ class Operations:
         return int((body or {}).get("applied", len(leases)))  # An application's mock of Relay may omit the count.
 
     def _pull(self, endpoint_id: str, action: str, options: Mapping[str, object]) -> Operation[Any]:
-        request = self._build("POST", f"/v1/endpoints/{quote(endpoint_id, safe='')}/{action}", encode(options), {})
-        body, _ = yield from self._call(request, repeatable=True)
+        path = f"/v1/endpoints/{quote(endpoint_id, safe='')}/{action}"
+        request = self._build("POST", path, encode(options), {})
+        body, _ = yield from self._call(request, path, "data" if action == "receive" else "applied", repeatable=True)
         return body
 
     def _build(self, method: str, path: str, content: bytes | None, headers: Mapping[str, str | None]) -> httpx.Request:
@@ -176,10 +181,13 @@ class Operations:
         url = f"{self.url.rstrip('/')}/{path.lstrip('/')}"
         return self.build_request(method, url, content=content, headers=encoded, timeout=self.timeout)
 
-    def _call(self, request: httpx.Request, *, repeatable: bool) -> Operation[tuple[Any, float | None]]:
+    def _call(
+        self, request: httpx.Request, path: str, field: str | None, *, repeatable: bool
+    ) -> Operation[tuple[Any, float | None]]:
         """Send the same request until it succeeds, and return the response's body and `Retry-After`.
 
-        A request that is not `repeatable` is retried only if it cannot have taken effect.
+        A successful response must have `field`, if one is given. A request that is not `repeatable` is retried only if
+        it cannot have taken effect.
         """
         failures = 0
         while True:
@@ -192,12 +200,10 @@ class Operations:
                 had_no_effect = isinstance(cause, _NOT_SENT)
             else:
                 body, retry_after = _body(response), _retry_after(response.headers.get("Retry-After", ""))
-                if response.is_success and (request.method != "POST" or not isinstance(body, bytes)):
+                is_success = response.is_success and recognize(request.method, path, response, body, field)
+                if is_success or (is_success is None and (yield from self._passes_probe())):
                     return body, retry_after
-                problem = (
-                    body if isinstance(body, dict) else {"detail": f"Unexpected response: {response.text[:200]!r}"}
-                )
-                error = api_error(response.status_code, problem, retry_after)
+                error = to_error(response, body, retry_after)
                 had_no_effect = response.status_code == 429 or error.code == "digest_mismatch"
             delay = max(error.retry_after or 0.0, backoff(failures))
             may_retry = error.retryable and (repeatable or had_no_effect)
@@ -205,6 +211,15 @@ class Operations:
                 raise error
             failures += 1
             yield delay
+
+    def _passes_probe(self) -> Operation[bool]:
+        """Return False if the server accepts or redirects a request for a route that Relay does not have."""
+        try:
+            response: httpx.Response = yield self._build("GET", PROBE_PATH, None, {})
+        except httpx.RequestError as error:  # This is no evidence against the first response.
+            log.debug("Could not check that the server is Relay: %r", error)
+            return True
+        return response.is_error or has_field(_body(response))
 
 
 def _digest(content: bytes) -> str:

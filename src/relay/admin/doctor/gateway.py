@@ -52,7 +52,8 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
     received_at = datetime.now(UTC)
     checks = _parse_readiness(response)
     if checks is None:
-        return _failed(f"The server at {url} is not Relay (status {response.status_code}). Check RELAY_URL.")
+        redirect = f", a redirect to {response.headers['location']}" if response.has_redirect_location else ""
+        return _failed(f"The server at {url} is not Relay (status {response.status_code}{redirect}). Check RELAY_URL.")
     return GatewayDiagnosis((*_readiness_findings(url, checks), *_clock(response, sent_at, received_at)), is_relay=True)
 
 

@@ -131,17 +131,20 @@ def diagnose_port(
 def _port_in_use_finding(
     check: str, bind: BindAddress, text: str, scheme: str, *, required: bool, within: float
 ) -> Finding:
-    """Check that the process listening on the port is Relay, by requesting `/healthz`."""
+    """Check that the process listening on the port is Relay, by requesting a route without GET.
+
+    Many servers respond to `/healthz` as Relay does, but few have its problem documents.
+    """
     url = local_url(bind, scheme)
     try:
         response = httpx.get(
-            f"{url}/healthz",
+            f"{url}/v1/events",
             timeout=within,
             trust_env=False,
             verify=False,  # noqa: S501 - The request only identifies the listener and sends no secrets.
         )
-        is_relay = "status" in response.json()
-    except (httpx.HTTPError, ValueError, TypeError):
+        is_relay = response.json()["status"] == response.status_code and "code" in response.json()
+    except (httpx.HTTPError, KeyError, ValueError, TypeError):
         is_relay = False
     if is_relay:
         return ok(check, f"Relay is listening at {url}")  # Other addresses that `bind` covers are not checked.

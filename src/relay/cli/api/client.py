@@ -20,6 +20,7 @@ from urllib.parse import urlencode, urlsplit
 import httpx
 
 from relay import __version__
+from relay.cli.api.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.settings import Settings
@@ -51,12 +52,17 @@ class Unreachable(NoResponse):
 
 
 class ApiError(CommandFailed):
-    """Relay returned an error status."""
+    """An error response. `problem` is None if the response is not Relay's, whatever its status."""
 
     def __init__(self, text: str, status: int, problem: Mapping[str, Any] | None = None) -> None:
         super().__init__(text)
         self.status = status
         self.problem = problem
+
+    @property
+    def is_not_found(self) -> bool:
+        """Whether Relay itself returned 404. A proxy's 404 says nothing about the resource."""
+        return self.status == httpx.codes.NOT_FOUND and self.problem is not None
 
     def with_message(self, text: str) -> ApiError:
         return ApiError(text, self.status, self.problem)
@@ -80,7 +86,7 @@ class ApiClient:
         if key is not None:
             headers["idempotency-key"] = key
         response = self.send(method, path, content=content, headers=headers)
-        return _parse_json(response, self._decode) if response.content else None
+        return self._decode(response.content) if response.content else None
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
@@ -115,10 +121,12 @@ class ApiClient:
             raise NoResponse(f"{self._server} did not respond ({_cause(error)}). {hint}") from error
 
     def _require_success(self, response: httpx.Response) -> httpx.Response:
-        if response.is_success:
+        if response.request.method == "DELETE" and response.status_code == httpx.codes.NO_CONTENT:
+            if self._http.get(PROBE_PATH).is_error:
+                return response
+        elif response.is_success and is_relays_success(response):
             return response
-        response.read()
-        problem = _parse_problem(response)
+        problem = parse_problem(response) if response.is_error else None
         raise ApiError(_error_message(response, problem, self._server), response.status_code, problem)
 
     def pages(
@@ -239,22 +247,9 @@ def _root_cause(error: BaseException) -> BaseException:
     return error
 
 
-def _parse_json(response: httpx.Response, decode: Callable[[bytes], Any]) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
-    try:
-        return decode(response.content)
-    except ValueError as error:
-        kind = response.headers.get("content-type", "no content type")
-        raise CommandFailed(
-            f"{response.request.url} returned {response.status_code} with {kind} instead of JSON. Check that "
-            "RELAY_URL points to Relay."
-        ) from error
-
-
 def _error_message(response: httpx.Response, problem: dict[str, Any] | None, server: str) -> str:
     if problem is None:
-        return (
-            f"{server} returned {response.status_code} {response.reason_phrase}. Check that RELAY_URL points to Relay."
-        )
+        return f"{server} returned {describe(response)}, which is unexpected. Check that RELAY_URL points to Relay."
     reason = problem.get("reason")
     code = f"{problem['code']}: {reason}" if isinstance(reason, str) else problem["code"]
     text = f"{problem.get('detail') or problem.get('title')} ({code})"
@@ -276,11 +271,3 @@ def _error_message(response: httpx.Response, problem: dict[str, Any] | None, ser
 def _format_field_error(error: Mapping[str, Any]) -> str:
     pointer = error.get("pointer")
     return f"{pointer}: {error.get('detail')}" if pointer else str(error.get("detail"))
-
-
-def _parse_problem(response: httpx.Response) -> dict[str, Any] | None:
-    try:
-        document = response.json()
-    except ValueError:
-        return None
-    return document if isinstance(document, dict) and "code" in document else None

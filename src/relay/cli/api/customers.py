@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from http import HTTPStatus
 from typing import Any
 
 from relay.cli.api.client import ApiClient, ApiError
@@ -41,7 +40,7 @@ def _name(relay: ApiClient, tenant: str) -> str:
     try:
         found = relay.call("GET", f"/v1/tenants/{tenant}")
     except ApiError as error:
-        if error.status != HTTPStatus.NOT_FOUND:
+        if not error.is_not_found:
             raise
         return "(deleted)"
     return str(found["uid"] or found["name"])

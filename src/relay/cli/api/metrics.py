@@ -14,12 +14,15 @@ import httpx
 
 from relay import __version__
 from relay.cli.api.client import is_loopback_url, tls_verification
+from relay.cli.api.recognition import describe
 from relay.observability.metrics.parser import InvalidMetrics, MetricsSnapshot, parse_metrics
 
 STEP_TIMEOUT_SECONDS, TOTAL_TIMEOUT_SECONDS = 2.0, 5.0
 """The timeouts for one network operation and for a whole scrape."""
 
 MAX_BYTES = 32 * 1024 * 1024
+
+_NOT_METRICS = "the response does not contain Relay metrics"
 
 
 class ScrapeError(Exception):
@@ -45,7 +48,7 @@ def _scrape_one(client: httpx.Client) -> tuple[float, MetricsSnapshot] | ScrapeE
     except ScrapeError as error:
         return error
     except InvalidMetrics:
-        return ScrapeError("the response does not contain Relay metrics")
+        return ScrapeError(_NOT_METRICS)
     except httpx.TimeoutException:
         return ScrapeError("the request timed out")
     except httpx.HTTPError as error:
@@ -57,11 +60,13 @@ def _fetch(client: httpx.Client) -> str:
     body = bytearray()
     with client.stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
         if response.status_code != httpx.codes.OK:
-            raise ScrapeError(f"the server returned {response.status_code}")
+            raise ScrapeError(f"the server returned {describe(response)}")
         for chunk in response.iter_bytes():
             body += chunk
             if time.monotonic() > deadline or len(body) > MAX_BYTES:
                 raise ScrapeError("the response is too large or took too long")
+    if b"relay_" not in body:
+        raise ScrapeError(_NOT_METRICS)
     return body.decode(errors="replace")
 
 

@@ -38,7 +38,7 @@ FIRST_WAIT_SECONDS, MAX_WAIT_SECONDS = 0.25, 5.0
 POLL_INTERVAL_SECONDS = 1.0
 """Delay between polls when the server has too many waiting clients to accept a long poll."""
 
-NOT_FOUND, OVERLOADED = 404, 503
+OVERLOADED = 503
 
 _RECEIPT_ID = re.compile("rcp_[0-9a-f]{32}")
 _MAX_EVENT_ID = 256
@@ -109,7 +109,7 @@ def _find(relay: ApiClient, reference: str, streams: Streams, scope: dict[str, s
         if _RECEIPT_ID.fullmatch(reference):
             return dict(relay.call("GET", f"{PATH}/{reference}{suffix}"))
     except ApiError as error:
-        if error.status != NOT_FOUND:
+        if not error.is_not_found:
             raise
     is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
     query = {"event_id": reference, "limit": 2, "deliveries": 0, **scope}
@@ -163,7 +163,7 @@ def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
     try:
         found: list[dict[str, Any]] = relay.call("GET", f"/v1/deliveries/{quote(delivery_id, safe='')}")["attempts"]
     except ApiError as error:
-        if error.status != NOT_FOUND:
+        if not error.is_not_found:
             raise
         return []
     return found

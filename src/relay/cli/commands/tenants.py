@@ -80,7 +80,7 @@ def _inherited_retention(relay: ApiClient, organization: str) -> str | None:
     try:
         seconds = relay.call("GET", tenant_path(organization)).get(_RETENTION)
     except ApiError as error:
-        if error.status != 404:
+        if not error.is_not_found:
             raise
         return f"inherited from {organization}"  # A customer cannot read its organization.
     return None if seconds is None else f"{seconds} (inherited from {organization})"

@@ -30,7 +30,7 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
         for events in requests:
             body = b"[" + b",".join(events) + b"]"
             try:
-                results += relay.send("POST", PATH, content=body, headers=_HEADERS).json()["data"]
+                results += _post(relay, body, len(events))
             except CommandFailed as error:
                 if not results:
                     raise
@@ -39,6 +39,13 @@ def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> No
                 raise CommandFailed(message) from error
             progress.update(len(results))
     _print_results(results, streams)
+
+
+def _post(relay: ApiClient, body: bytes, count: int) -> list[dict[str, Any]]:
+    results: list[dict[str, Any]] = relay.send("POST", PATH, content=body, headers=_HEADERS).json().get("data") or []
+    if len(results) != count:
+        raise CommandFailed("The response does not have a result for each event. Check that RELAY_URL points to Relay.")
+    return results
 
 
 def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterator[list[bytes]]:

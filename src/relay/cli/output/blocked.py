@@ -23,7 +23,6 @@ MAX_ENDPOINTS = 5
 
 _UNBLOCKED_REASONS = (None, "retry", "ack")
 _HELD_STATES = {DiagnosisCode.PAUSED: PAUSED, DiagnosisCode.HELD_WHILE_DISABLED: DISABLED}
-_NOT_FOUND = 404
 
 
 def next_commands(receipt: Mapping[str, Any]) -> Iterator[str]:
@@ -80,7 +79,7 @@ def find_endpoint(relay: ApiClient, endpoint_id: str) -> dict[str, Any] | None:
     try:
         endpoint: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
     except ApiError as error:
-        if error.status != _NOT_FOUND:
+        if not error.is_not_found:
             raise
         return None
     return endpoint

@@ -15,6 +15,7 @@ import httpx
 
 from relay import __version__
 from relay.cli.api.client import TIMEOUT, is_loopback_url, tls_verification
+from relay.cli.api.recognition import describe, json_object
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.domain.delivery import retry_after
 from relay.domain.delivery.backoff import exponential_delay
@@ -33,6 +34,9 @@ Json = dict[str, Any]
 
 _ITEM_STATUSES = frozenset({400, 404, 409, 413, 422})
 _ABSENT_STATUSES = frozenset({404, 501})
+
+_FIELDS = frozenset({"data", "enabled", "headers", "id", "key", "matches", "name", "url"})
+"""Every response that an import reads has at least one of these. A proxy's or a login page's has none."""
 
 
 class Rejected(CommandFailed):
@@ -77,15 +81,17 @@ class SvixClient:
     def find(self, path: str) -> Json:
         """Get a resource. Return an empty object if the server lacks the resource or the operation."""
         response = self._send("GET", path, None, {})
-        return {} if response.status_code in _ABSENT_STATUSES else self._document(path, response)
+        is_absent = response.status_code in _ABSENT_STATUSES or (response.is_success and json_object(response) == {})
+        return {} if is_absent else self._document(path, response)
 
     def _document(self, path: str, response: httpx.Response) -> Json:
-        if not response.is_success:
+        document = json_object(response) or {}
+        if response.is_error and ("detail" in document or response.status_code not in (404, 409)):
             raise self._failure(response)
-        document = _json(response) if response.content else {}
-        if document is None:
-            raise self._unexpected(path)
-        return document
+        is_written = response.status_code == HTTPStatus.NO_CONTENT and response.request.method != "GET"
+        if is_written or (response.is_success and _FIELDS & document.keys()):
+            return document
+        raise self._unexpected(path, describe(response))
 
     def pages(self, path: str, **query: str | int) -> Iterator[list[Json]]:
         """Yield the pages of a list, oldest items first."""
@@ -93,7 +99,7 @@ class SvixClient:
         while True:
             page = self.call("GET", path, None, **query)
             if not isinstance(page.get("data"), list):
-                raise self._unexpected(path)
+                raise self._unexpected(path, "no list")
             yield page["data"]
             if page.get("done"):
                 return
@@ -128,7 +134,7 @@ class SvixClient:
         raise CommandFailed("The import was stopped.")
 
     def _failure(self, response: httpx.Response) -> CommandFailed:
-        detail = (_json(response) or {}).get("detail") or response.reason_phrase
+        detail = (json_object(response) or {}).get("detail") or response.reason_phrase
         if isinstance(detail, list):
             detail = "; ".join(f"{'.'.join(map(str, each['loc'][1:]))}: {each['msg']}" for each in detail)
         text = f"{self.server.name} returned {response.status_code}: {detail}"
@@ -138,8 +144,10 @@ class SvixClient:
             text += f"\nSet {self.server.variable} to a token that can manage the whole organization."
         return Forbidden(text) if response.status_code == HTTPStatus.FORBIDDEN else CommandFailed(text)
 
-    def _unexpected(self, path: str) -> CommandFailed:
-        return CommandFailed(f"{self.server.url} did not respond to {PREFIX}{path} as Svix's API does. Check the URL.")
+    def _unexpected(self, path: str, received: str) -> CommandFailed:
+        return CommandFailed(
+            f"{self.server.url} did not respond to {PREFIX}{path} as Svix's API does ({received}). Check the URL."
+        )
 
 
 @contextmanager
@@ -158,11 +166,3 @@ def connect(server: Server, note: Callable[[str], None]) -> Iterator[SvixClient]
         verify=tls_verification(server.url),
     ) as http:
         yield SvixClient(server, http, note)
-
-
-def _json(response: httpx.Response) -> Json | None:
-    try:
-        document = response.json()
-    except ValueError:
-        return None
-    return document if isinstance(document, dict) else None

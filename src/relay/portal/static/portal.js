@@ -140,7 +140,9 @@
     if (response?.status === 401) return expire(body ? { wasSubmitting: true } : { url });
     const content = parse(text ?? "");
     // If a click or a submission fails, keep the page and what the user entered. A 422 is the form with its errors.
-    if (!content.querySelector("main h1") || (isNew && !response.ok && response.status !== 422)) {
+    // Any other markup may be a proxy's login page.
+    const isPortalPage = content.querySelector(response?.ok ? "main[data-customer] h1" : "main:is([data-customer], .message) h1");
+    if (!isPortalPage || (isNew && !response.ok && response.status !== 422)) {
       fail(content.querySelector("[role=alert]")?.textContent ?? UNREACHABLE);
     } else {
       const address = addressOf(body && !response.redirected ? location.href : response.url);
@@ -192,13 +194,13 @@
     if (token) page.replaceChildren();
     keepToken(null);
     const result = await request(`${base}/sign-in`, new URLSearchParams({ code }));
+    const session = result?.response.ok && await new Response(result.text).json().catch(() => null);
     if (current !== navigation) return;
-    if (!result?.response.ok) {
+    if (!session?.token) {
       end("link");
       if (result?.response.status !== 401) fail(UNREACHABLE);
       return;
     }
-    const session = JSON.parse(result.text);
     const previous = interrupted?.customer === session.customer ? interrupted : null;
     interrupted = null;
     keepToken(session.token);

@@ -99,6 +99,6 @@ class Acknowledger:
             response = await self._client.post(url, json={"delivery_id": delivery_id})
         except httpx.HTTPError as error:
             return f"{type(error).__name__}: {error}", True
-        if response.is_success:
+        if response.is_success and b'"acked_at"' in response.content:  # A proxy's login page has no such field.
             return None, False
         return f"status {response.status_code}: {response.text[:200]}", response.status_code >= 500

@@ -38,7 +38,7 @@ const attempts: { request: string; at: number }[] = [];
 const flaky = createServer(async (request, response) => {
   attempts.push({ request: `${request.headers["idempotency-key"]} ${await text(request)}`, at: performance.now() });
   if (attempts.length === 1) request.socket.destroy();
-  else response.writeHead(attempts.length === 2 ? 503 : 202, { "Retry-After": "1", Connection: "close" }).end("{}");
+  else response.writeHead(attempts.length === 2 ? 503 : 202, { "Retry-After": "1", Connection: "close" }).end('{"receipt_id":"rcp_1"}');
 }).listen(0, "127.0.0.1");
 await once(flaky, "listening");
 await new Relay(`http://127.0.0.1:${(flaky.address() as AddressInfo).port}`).send("a", { toJSON: Math.random });

@@ -1,0 +1,63 @@
+"""Tell Relay's responses from those of a proxy, a login page or another server.
+
+No header identifies every release of Relay, so the body decides, as it does in the client libraries. A success is a
+JSON object with one of `FIELDS`, or a download of a known type. A deletion has no body, so the caller then requests
+`PROBE_PATH`, for which Relay returns an error.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import httpx
+
+FIELDS: Mapping[str, type] = {
+    "id": str,
+    "receipt_id": str,
+    "data": list,
+    "applied": int,
+    "canceled": bool,
+    "commit_latency": dict,
+    "dry_run": bool,
+    "event_types": dict,
+    "external_id": str,
+    "matched": int,
+    "sha256": str,
+    "token": str,
+    "versions": list,
+}
+"""Every JSON response under `/v1` has at least one of these."""
+
+PROBE_PATH = "/v1/no-such-route"
+
+_DOWNLOAD_TYPES = ("application/schema+json", "application/x-ndjson", "text/csv")
+
+
+def is_relays_success(response: httpx.Response) -> bool:
+    """Return whether a 2xx response has a body that Relay sends. A download's body is left unread."""
+    if response.request.method == "GET" and response.headers.get("content-type", "").startswith(_DOWNLOAD_TYPES):
+        return True
+    document = json_object(response) or {}
+    names = ["id"] if response.request.method == "DELETE" else FIELDS
+    return any(isinstance(document.get(name), FIELDS[name]) for name in names)
+
+
+def parse_problem(response: httpx.Response) -> dict[str, Any] | None:
+    document = json_object(response) or {}
+    return document if isinstance(code := document.get("code"), str) and code.islower() else None
+
+
+def json_object(response: httpx.Response) -> dict[str, Any] | None:
+    response.read()
+    try:
+        document = response.json()
+    except ValueError:
+        return None
+    return document if isinstance(document, dict) else None
+
+
+def describe(response: httpx.Response) -> str:
+    """Describe an unexpected response, such as "302 Found with a redirect to /login"."""
+    location, kind = response.headers.get("location"), response.headers.get("content-type", "no content type")
+    return f"{response.status_code} {response.reason_phrase} with {f'a redirect to {location}' if location else kind}"

@@ -1,0 +1,30 @@
+// Every call to a server that is not Relay fails. FOREIGN maps each server's name to its URL.
+import assert from "node:assert/strict";
+
+import { APIError, Relay } from "relay-webhooks-client";
+
+for (const [name, url] of Object.entries(JSON.parse(process.env.FOREIGN))) {
+  const relay = new Relay(url);
+  const calls = [
+    () => relay.customers.delete("ada"),
+    () => relay.customers.put("ada"),
+    () => relay.endpoints.list().next(),
+    () => relay.send("a", {}),
+    () => relay.sendBatch([{ type: "a", payload: {} }]),
+    () => relay.consume("ep_1", () => {}),
+    () => relay.request("GET", "/v1/receipts/{id}/payload", { path: { id: "rcp_1" } }),
+  ];
+  const isExpected = (error) =>
+    error instanceof APIError && error.status !== 404 && error.message.includes("/login") === (name === "redirect");
+  for (const call of calls) await assert.rejects(call, isExpected, `${name}: ${call}`);
+}
+
+const relay = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.RELAY_TENANT });
+const { receipt_id: id } = await relay.send("page", "<p>", { contentType: "text/html" });
+assert.equal(new TextDecoder().decode(await relay.request("GET", "/v1/receipts/{id}/payload", { path: { id } })), "<p>");
+
+// An application's mock needs no more than the one response.
+const responses = [new Response(null, { status: 204 }), Response.json({ uid: "ada" })];
+globalThis.fetch = async () => responses.shift();
+await relay.customers.delete("ada");
+assert.deepEqual(await relay.customers.put("ada"), { uid: "ada" });
