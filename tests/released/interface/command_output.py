@@ -139,6 +139,10 @@ def _credentials(cli: _Recorder) -> None:
     cli.run("sources create shop --auth bearer")
     cli.run("keys create till --scope ingest --source shop")
     cli.run("keys create local --local")
+    # A gateway stores the last use periodically. Until then, the field is null.
+    program.wait_for(
+        "a key's last use", lambda: any(key["last_used_at"] for key in cli.relay.call("GET", "/v1/keys")["data"])
+    )
     cli.run("keys list")
     cli.run("keys revoke till --yes")
     cli.run("sources change shop --auth hmac")
