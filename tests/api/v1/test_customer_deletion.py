@@ -43,7 +43,8 @@ async def test_customer_vanishes_and_its_data_follows(harness, organization):
         report = await run_verification(harness)
         assert report.ok, report
     await harness.queue.record([attempt_record(in_flight, DeliveryTransition.ACK, OutcomeClass.SUCCESS)])
-    assert await tables_containing(harness, ada) == {"tenants", "audit"}
+    # A gateway that has been idle still needs the log to learn of the revocations.
+    assert await tables_containing(harness, ada) == {"tenants", "audit", "cache_changes"}
     assert await tables_containing(harness, "Ada") == {"audit"}
     counts = [await harness.count(each) for each in ("journal", "endpoint_state", "secrets", "delivery_attempts")]
     assert counts == [1, 1, 2, 0]

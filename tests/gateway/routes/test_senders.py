@@ -598,10 +598,10 @@ async def test_flood_of_bad_keys_causes_few_queries(harness: Harness) -> None:
     cache = harness.gateway.credential_cache
     read = cache._load
 
-    async def counted(known: int | None) -> object:
+    async def counted() -> object:
         nonlocal reads
         reads += 1
-        return await read(known)
+        return await read()
 
     cache._load = counted  # type: ignore[assignment] # wraps the loader to count its calls
     replies = await asyncio.gather(*(harness.post(event(), bearer(f"forged-{n}")) for n in range(300)))
