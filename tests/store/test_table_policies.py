@@ -62,7 +62,6 @@ async def receipt(harness):
 async def test_retention_prunes_the_declared_tables_with_an_event(harness, receipt):
     (aged,) = await backdate(harness.database, [receipt], 100)
     await harness.sql("update event_subjects set receipt_id = $1", aged)
-    await harness.sql("update delivery_attempts set delivery_id = (select id from deliveries)")
     tables = await declared(harness, "retention", "event")
     async with changed_tables(harness) as changed:
         await run_retention(Retention(harness.database))

@@ -504,9 +504,23 @@ async def test_old_events_in_default_partition_are_pruned(harness: Harness, rete
     assert await verifies(harness)
 
 
-async def test_backfill_deletes_only_the_attempts_of_pruned_events(harness: Harness) -> None:
+async def test_attempts_that_outlive_their_event_lose_their_text(harness: Harness) -> None:
     await dead(harness, days=0)
-    kept = await harness.sql("select * from delivery_attempts")
+    await harness.sql(
+        "update delivery_attempts set snippet = 'a', reason = 'b', response_headers = 'c', display_url = 'd'"
+    )
+
+    await harness.sql("select delete_receipts(array(select id from receipts))")
+
+    texts = await harness.sql(
+        "select num_nonnulls(snippet, reason, response_headers, display_url) from delivery_attempts"
+    )
+    assert [tuple(row) for row in texts] == [(0,)]
+
+
+async def test_backfill_clears_only_the_attempts_of_pruned_events(harness: Harness) -> None:
+    await dead(harness, days=0)
+    await harness.sql("update delivery_attempts set snippet = 'kept'")
     await harness.sql(
         "insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, snippet)"
         " select id, now(), gen_random_uuid(), n, 0, 'permanent', 'personal data'"
@@ -516,7 +530,8 @@ async def test_backfill_deletes_only_the_attempts_of_pruned_events(harness: Harn
     cursor = None
     while cursor := (await harness.sql(backfill.read_text(), cursor))[0]["cursor"]:
         pass
-    assert await harness.sql("select * from delivery_attempts") == kept != []
+    counts = await harness.sql("select snippet, count(*) from delivery_attempts group by snippet")
+    assert dict(map(tuple, counts)) == {"kept": 1, None: 5100}
 
 
 async def test_old_attempts_in_default_partition_are_dropped(harness: Harness, retention: Retention) -> None:

@@ -41,7 +41,7 @@ language sql immutable as $$
         ('journal',               'event',  'clear',  'event',    'stay',    null),
         ('receipts',              'event',  'update', 'event',    'stay',    null),
         ('deliveries',            'event',  'clear',  'event',    'stay',    null),
-        ('delivery_attempts',     'event',  'clear',  'event',    'stay',    null),
+        ('delivery_attempts',     'age',    'clear',  'event',    'stay',    null),
         ('past_generations',      'event',  null,     'event',    'stay',    null),
         ('event_subjects',        'event',  'clear',  'event',    'stay',    null),
         ('idempotency_keys',      'age',    null,     'first',    'stay',    null),
