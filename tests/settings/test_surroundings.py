@@ -1,11 +1,16 @@
 """Variables that are meant for something else."""
 
+import json
+
 import pytest
 
+from relay.admin.doctor.findings import warning
+from relay.admin.doctor.machine import diagnose_settings
 from relay.cli.errors import CommandFailed
 from relay.cli.input.settings import CLIENT, DATABASE, read_settings
+from relay.cli.main import main
 from relay.settings import SettingsError, read
-from relay.settings.loader import without_unused
+from relay.settings.loader import unknown_variable_warnings, without_unused
 
 LINK = {
     "SERVICE_HOST": "10.0.0.1",
@@ -23,10 +28,34 @@ LINK = {
 
 @pytest.mark.parametrize("service", ["RELAY", "RELAY_GATEWAY", "RELAY_DB_1", "RELAY_ENV_A"])
 def test_service_links_are_ignored(service):
-    assert read({f"{service}_{name}": value for name, value in LINK.items()}) == read({})
+    environ = {f"{service}_{name}": value for name, value in LINK.items()}
+    assert read(environ) == read({})
+    assert unknown_variable_warnings(environ) == []
 
 
-@pytest.mark.parametrize("name", ["RELAY_PORTAL_ORIGN", "RELAY_GATEWAY_PORT", "RELAY_NAME", "RELAY_ENV_FILE"])
+@pytest.mark.parametrize("name", ["RELAY_PORTAL_URL", "RELAY_PORTS", "RELAY_PORTAL_ORIGN", "RELAY_PORTAL_ORIGIN_FILE"])
+def test_variable_that_older_releases_ignored_only_warns(name):
+    assert read({name: "x"}) == read({})
+    (text,) = unknown_variable_warnings({name: "x", "RELAY_PORTAL_ORIGIN": "https://relay.test"})
+    assert text.startswith(name)
+
+
+def test_command_warns_once_on_stderr(monkeypatch, capsys):
+    monkeypatch.setenv("RELAY_PORTAL_URL", "https://relay.test")
+    assert main(["config", "--json"]) == 0
+    out, err = capsys.readouterr()
+    assert json.loads(out)
+    assert err.count("RELAY_PORTAL_URL") == 1
+
+
+def test_doctor_reports_the_variable_as_a_warning(monkeypatch):
+    monkeypatch.setenv("RELAY_PORTS", "1")
+    (finding,) = diagnose_settings(read({}))
+    assert finding == warning("settings", finding.text)
+    assert "RELAY_PORTS" in finding.text
+
+
+@pytest.mark.parametrize("name", ["RELAY_GATEWAY_PORT", "RELAY_NAME", "RELAY_ENV_FILE"])
 def test_misspelled_setting_is_rejected_by_every_command(name):
     with pytest.raises(SettingsError, match=name):
         read(without_unused({name: "8080"}, CLIENT))

@@ -21,7 +21,7 @@ from relay.process.prefork import ForkedWorkers, forked_workers
 from relay.process.roles import Role
 from relay.process.signals import until_interrupted
 from relay.settings import LogLevel, Settings
-from relay.settings.loader import without_unused
+from relay.settings.loader import unknown_variable_warnings, without_unused
 
 
 def run(
@@ -39,11 +39,13 @@ def run(
 
 
 def configure_logging(settings: Settings) -> None:
-    """Configure this process's log format, and silence httpx's per-request logs unless the level is debug."""
+    """Configure this process's logs, and log unknown variables. httpx logs each request only at the debug level."""
     configure(settings.log_format, settings.log_level)
     install_exception_hooks()
     if settings.log_level is not LogLevel.DEBUG:
         logging.getLogger("httpx").setLevel(logging.WARNING)
+    for warning in unknown_variable_warnings(os.environ):
+        log_notice(warning)
 
 
 def log_notice(text: str) -> None:

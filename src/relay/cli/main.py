@@ -8,6 +8,7 @@ Expected errors never print a traceback. Only the module of the invoked command 
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Sequence
 from importlib import import_module
@@ -71,6 +72,9 @@ COMMANDS = {
     "loadtest": _CommandEntry("server.loadtest", "Measure Relay's performance on this machine."),
 }
 
+_WARN_THEMSELVES = ("up", "gateway", "dispatcher", "testkit", "doctor")
+"""The commands that report unknown variables in their logs or findings."""
+
 
 class _LazyGroup(click.Group):
     """A group that imports each command only when it is invoked."""
@@ -118,12 +122,17 @@ class _LazyGroup(click.Group):
     params=[tenant_option()],
 )
 @click.version_option(__version__, message="%(prog)s %(version)s")
-def relay() -> None:
+@click.pass_context
+def relay(ctx: click.Context) -> None:
     """Outbound webhook delivery with a receipt for every event.
 
     Commands print text on a terminal, and JSON when piped or with --json. Settings come from environment variables. Run
     `relay config` to see them.
     """
+    if ctx.invoked_subcommand not in _WARN_THEMSELVES:
+        # Import this lazily, so that `relay --help` loads no other package.
+        for warning in import_module("relay.settings.loader").unknown_variable_warnings(os.environ):
+            ctx.obj.note(f"Warning: {warning}")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:

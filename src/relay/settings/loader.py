@@ -36,6 +36,9 @@ _WIDEST_PREFIX = {4: 8, 6: 7}
 """Prefix length of the largest private network for each IP version: 10.0.0.0/8 and fc00::/7."""
 
 _PREFIX = "RELAY_"
+_TOLERATED = ("RELAY_SERVICE_", "RELAY_PORT")
+"""Unknown names with these prefixes only cause a warning, because releases up to 0.2.0 promised to ignore them."""
+
 _BY_NAME = {row.name: row for row in setting_definitions()}
 _BY_FILE = {f"{row.name}_FILE": row for row in setting_definitions() if row.kind.secret}
 
@@ -225,7 +228,7 @@ def read(
     texts = _non_blank(environ)
     files, problems = _read_secret_files(texts, read_text)
     layers = _Layers(_non_blank(command_line), texts, files, _non_blank(command_defaults))
-    problems += [_unknown(name) for name in sorted(environ) if _is_unknown(name, environ)]
+    problems += [_unknown(name) for name in _unknown_names(environ) if not name.startswith(_TOLERATED)]
     values: dict[str, Any] = {}
     origins: dict[str, Origin] = {}
     invalid: set[str] = set()
@@ -262,6 +265,11 @@ def check_database(settings: Settings) -> None:
     if settings.database_url is not None and settings.secret_keys is None:
         detail = "is required with DATABASE_URL: generate a key with `relay secret-key`"
         raise SettingsError((SettingProblem("RELAY_SECRET_KEYS", detail),))
+
+
+def unknown_variable_warnings(environ: Mapping[str, str]) -> list[str]:
+    """Return a warning for each unknown variable that `read` ignores, apart from service links."""
+    return [str(_unknown(name)) for name in _unknown_names(environ) if name.startswith(_TOLERATED)]
 
 
 def security_warnings(settings: Settings) -> tuple[str, ...]:
@@ -318,9 +326,9 @@ def _read_secret_files(
     return found, problems
 
 
-def _is_unknown(name: str, environ: Mapping[str, str]) -> bool:
-    known = name in _BY_NAME or name in _BY_FILE
-    return name.startswith(_PREFIX) and not known and not is_service_link(name, environ)
+def _unknown_names(environ: Mapping[str, str]) -> list[str]:
+    unknown = (name for name in environ if name.startswith(_PREFIX) and name not in _BY_NAME and name not in _BY_FILE)
+    return sorted(name for name in unknown if not is_service_link(name, environ))
 
 
 def _unknown(name: str) -> SettingProblem:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import os
 import shutil
 import ssl
 import time
@@ -18,6 +19,7 @@ from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun
 from relay.process.sockets import listen, local_url
 from relay.settings import BindAddress, Settings, SettingsError, security_warnings
+from relay.settings.loader import unknown_variable_warnings
 from relay.web.server.tls import tls_from_settings
 
 PORT_TIMEOUT_SECONDS = 2.0
@@ -37,7 +39,9 @@ def diagnose_settings(settings: Settings) -> Findings:
         broker_address(settings)
     except SettingsError as error:
         return tuple(failure("settings", line) for line in str(error).splitlines())
-    warnings = [warning("settings", each) for each in security_warnings(settings)]
+    warnings = [
+        warning("settings", each) for each in (*security_warnings(settings), *unknown_variable_warnings(os.environ))
+    ]
     return tuple(warnings) or (ok("settings", "All valid. See `relay config`."),)
 
 
