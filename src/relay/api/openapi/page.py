@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import re
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from html import escape
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -59,15 +59,26 @@ _END_TABLE = "</table></div>"
 @router.get("/openapi.json")
 async def openapi(request: Request) -> Response:
     document, url = await request.app.state.document.get(), public_url(request.scope)
-    return JSONResponse(document if url is None else {**document, "servers": [{"url": url}]})
+    shown = document if url is None else {**document, "servers": [{"url": url}]}
+    return Response(_render_once(request, "openapi_json", lambda: bytes(JSONResponse(shown).body)), media_type=_JSON)
 
 
 @router.get("/docs")
 async def docs(request: Request) -> Response:
     document: dict[str, Any] = await request.app.state.document.get()
     headers = {"content-security-policy": _POLICY, "x-content-type-options": "nosniff"}
-    page = "".join(_page(document, public_url(request.scope) or BASE))
+    page = _render_once(
+        request, "docs_page", lambda: "".join(_page(document, public_url(request.scope) or BASE)).encode()
+    )
     return Response(page, media_type="text/html", headers=headers)
+
+
+def _render_once(request: Request, name: str, render: Callable[[], bytes]) -> bytes:
+    """Keep a body in the application's state. Anyone can request it, and rendering takes many milliseconds."""
+    if not hasattr(request.app.state, name):
+        setattr(request.app.state, name, render())
+    body: bytes = getattr(request.app.state, name)
+    return body
 
 
 def _page(document: Mapping[str, Any], base: str) -> Iterator[str]:
