@@ -166,6 +166,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "connection_not_made": ("debug", "A client disconnected or failed the TLS handshake before its request."),
     "connections_cut_off": ("error", "The drain timeout passed with `count` connections still open."),
     "connections_not_accepted": ("error", "The system has no file descriptors or memory for new connections."),
+    "connections_shed": ("warning", "`count` anonymous connections were closed to stay within their limits."),
     "probe_request_failed": ("warning", "A test event was stored, but may wait for the circuit breaker's cooldown."),
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),
     "sender_met_bug": ("error", "A send raised an unexpected exception. The traceback ends with the delivery ID."),

@@ -137,7 +137,6 @@ class Harness:
                 max_waiting,
                 tuning=AppendTuning(**tuning),
                 traces=traces,
-                unverified_bytes=4 * MAX_PAYLOAD_BYTES,
             ),
         )
         try:

@@ -19,6 +19,7 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
+from relay.web.anonymous import mark_authenticated
 from relay.web.auth.authenticator import HEADERS, Authenticated
 from relay.web.auth.caller import Permission, require_permission
 from relay.web.auth.certificates import get_peer
@@ -94,6 +95,7 @@ class AuthMiddleware:
             authenticated = await self._deps.authenticator.authenticate_fresh(
                 get_peer(scope), _headers(scope), lambda: self._bodies.read(scope[ErrorMiddleware.REQUEST_BODY])
             )
+            mark_authenticated(scope)
             require_permission(authenticated.caller, required)
             if scope["method"] not in READ_METHODS:
                 await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))

@@ -75,6 +75,7 @@ from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
 from relay.transports.registry import prepare
+from relay.web.anonymous import AnonymousLimits
 from relay.web.server.server import serve
 
 NAME = "relay dispatcher"
@@ -173,8 +174,10 @@ def _max_timeout(settings: Settings) -> float:
 async def _run(dispatcher: Dispatcher, http: ASGIApp, work: WorkerContext) -> None:
     """Dispatch until asked to stop, and serve metrics until the dispatcher has finished."""
     closing = asyncio.Event()
+    # Only monitoring connects to this port, and deliveries need the file descriptors.
+    limits = AnonymousLimits(connections=128, memory=32 * 1024 * 1024)
     async with asyncio.TaskGroup() as group:
-        group.create_task(serve(http, work.listener, stop=closing, ready=work.ready, drain_seconds=1.0))
+        group.create_task(serve(http, work.listener, stop=closing, ready=work.ready, drain_seconds=1.0, limits=limits))
         await dispatcher.run(work.stop)
         closing.set()
 

@@ -96,6 +96,7 @@ from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.responses import ResponseStore
+from relay.web.anonymous import AnonymousLimits
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
@@ -103,7 +104,7 @@ from relay.web.lazy_app import LazyApp
 from relay.web.public_url import PublicUrlMiddleware
 from relay.web.server.connection import ConnectionTimeouts
 from relay.web.server.peers import PeerIdentifier
-from relay.web.server.server import serve
+from relay.web.server.server import DEFAULT_LIMITS, serve
 from relay.web.server.tls import tls_from_settings
 
 NAME = "relay gateway"
@@ -218,6 +219,11 @@ async def _serve(work: WorkerContext, gateway: Gateway, apis: LazyApp, deps: Ser
             tls=tls,
             peers=PeerIdentifier(work.settings.trusted_proxies),
             timeouts=ConnectionTimeouts(keep_alive=work.settings.keep_alive_secs),
+            # A signed batch is anonymous until all of it has arrived.
+            limits=AnonymousLimits(
+                memory=DEFAULT_LIMITS.memory + 2 * work.settings.max_batch_bytes,
+                has_valid_key=gateway.credential_cache.has_valid_key,
+            ),
         )
         await loading
     finally:

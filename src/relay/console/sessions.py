@@ -17,6 +17,7 @@ from starlette.responses import Response
 from relay.console.deps import ConsoleDeps
 from relay.domain.auth.credentials import Scope, User
 from relay.domain.auth.sso import UserSession
+from relay.web.anonymous import mark_authenticated
 from relay.web.auth.caller import ANONYMOUS, CROSS_SITE, Caller, read_bearer, require_scope
 from relay.web.auth.origin import is_local_host, is_same_origin
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -77,6 +78,7 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
     visitor = Visitor(token, submitted is None, caller)
     if visitor.is_anonymous and not is_local_host(request.headers.get("host", "")):
         raise ProblemError(CROSS_SITE)
+    mark_authenticated(request.scope)
     return visitor
 
 

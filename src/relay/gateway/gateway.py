@@ -21,7 +21,6 @@ from relay.gateway.routes.single import EventHandler
 from relay.gateway.validation import PayloadValidator
 from relay.gateway.vendors.activity import ActivityRecorder
 from relay.gateway.vendors.route import VendorHandler
-from relay.gateway.vendors.unverified import MAX_UNVERIFIED_BYTES
 from relay.sandbox.pool import ValidatorPool
 from relay.store.auth.credentials import CredentialStore
 from relay.store.catalog.schemas import SchemaStore
@@ -38,7 +37,7 @@ class IngestLimits:
     """The gateway's size limits and options.
 
     `payload_bytes` limits one event, `batch_bytes` one batch request, and `max_waiting` the number of queued events.
-    `traces` enables tracing of ingest requests. `unverified_bytes` limits the memory of vendors' unverified bodies.
+    `traces` enables tracing of ingest requests.
     """
 
     payload_bytes: int
@@ -46,7 +45,6 @@ class IngestLimits:
     max_waiting: int = MAX_WAITING
     traces: bool = False
     tuning: AppendTuning = DEFAULT_TUNING
-    unverified_bytes: int = MAX_UNVERIFIED_BYTES
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +137,7 @@ def create_gateway(
     }
     publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
     activity = ActivityRecorder(rules.sources, runtime)
-    vendors = VendorHandler(deps, activity, limits.unverified_bytes)
+    vendors = VendorHandler(deps, activity)
     return Gateway(
         routes, publisher, route_cache, senders.credential_cache, appender, notifier, runtime, vendors, activity
     )

@@ -61,6 +61,7 @@ class TcpOption(Enum):
     PROBE_INTERVAL_SECONDS = ("TCP_KEEPINTVL",)
     PROBE_COUNT = ("TCP_KEEPCNT",)
     UNACKNOWLEDGED_MS = ("TCP_USER_TIMEOUT",)
+    UNSENT_BYTES = ("TCP_NOTSENT_LOWAT",)
 
 
 def set_tcp_option(connection: socket.socket, option: TcpOption, value: int) -> None:

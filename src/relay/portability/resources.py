@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import ctypes
 import os
 import platform
 import resource
+import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -54,6 +56,17 @@ def limit_memory(size: int) -> None:
     """Limit this process's heap where possible. macOS rejects the limit, and a lower hard limit cannot be raised."""
     with suppress(ValueError, OSError):
         resource.setrlimit(resource.RLIMIT_DATA, (size, size))
+
+
+def return_free_memory() -> None:
+    """Make glibc return the gaps in the heap to the system. Other allocators have no such call."""
+    if (trim := getattr(ctypes.CDLL(None), "malloc_trim", None)) is not None:
+        trim(0)
+
+
+def open_file_limit() -> int:
+    soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return sys.maxsize if soft == resource.RLIM_INFINITY else soft
 
 
 def raise_open_file_limit(desired: int) -> None:

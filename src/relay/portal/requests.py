@@ -23,6 +23,7 @@ from relay.portal.rendering import PREFIX, html, security_headers, shell
 from relay.services.context import Client
 from relay.services.parsing import not_found, parse_id
 from relay.services.portal.sessions import load_portal, portal_client
+from relay.web.anonymous import mark_authenticated
 from relay.web.auth.caller import Permission, require_permission
 from relay.web.bodies import BodyReader, Disconnected
 from relay.web.middleware import ErrorMiddleware
@@ -105,6 +106,7 @@ def page(method: str, path: str, handler: Callable[[Visit], Awaitable[Response]]
             if is_shell:
                 return _shell_page(request, settings)
             client = await portal_client(request.app.state.deps, organization, token)
+            mark_authenticated(request.scope)
             if is_form or method == "POST":
                 require_permission(client.caller, _CHANGE)
             return await handler(Visit(request, settings, client, await read_form(request) if method == "POST" else {}))

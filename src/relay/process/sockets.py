@@ -18,6 +18,9 @@ BACKLOG = 2048
 UNREAD_TIMEOUT_SECONDS = 30.0
 """How long a client may leave a response unread before the kernel closes the connection."""
 
+UNSENT_BYTES = 32 * 1024
+"""How much the kernel queues for a client that is not reading. The default is megabytes, which Relay cannot count."""
+
 
 def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TIMEOUT_SECONDS) -> socket.socket:
     """Bind and listen. Port 0 selects a free port. Error messages tell the user to change `setting`.
@@ -34,8 +37,9 @@ def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TI
     try:
         # Allow binding while earlier connections are in TIME_WAIT.
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        # Accepted connections inherit this option.
+        # Accepted connections inherit these options.
         set_tcp_option(listener, TcpOption.UNACKNOWLEDGED_MS, int(unread_seconds * 1000))
+        set_tcp_option(listener, TcpOption.UNSENT_BYTES, UNSENT_BYTES)
         if family == socket.AF_INET6:
             # Make [::] mean IPv6 only, regardless of the system's default.
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)

@@ -20,6 +20,7 @@ from relay.svix.errors import SvixError, error, translate
 from relay.svix.hosted import reject_hosted_only
 from relay.svix.resources import ROUTES
 from relay.svix.routing import Request, Route
+from relay.web.anonymous import ACCOUNT, mark_authenticated
 from relay.web.auth import origin
 from relay.web.auth.authenticator import AUTHORIZATION, TENANT
 from relay.web.auth.caller import Caller, require_permission
@@ -55,7 +56,10 @@ class SvixApi:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         headers = dict(scope["headers"])
         body = RequestBody(
-            receive, content_length=headers.get(b"content-length"), chunked=b"transfer-encoding" in headers
+            receive,
+            content_length=headers.get(b"content-length"),
+            chunked=b"transfer-encoding" in headers,
+            account=scope.get(ACCOUNT),
         )
         try:
             response = await self._handle(scope, headers, body)
@@ -79,6 +83,8 @@ class SvixApi:
             return _preflight_response(headers)
         route, parameters = self._match("GET" if method == "HEAD" else method, path)
         caller = await self._authenticate(route, headers)
+        if caller is not _UNAUTHENTICATED:
+            mark_authenticated(scope)
         request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
         if method == "POST" and not route.ingests and headers.get(idempotency.HEADER):
             return await idempotency.run_once(route.handler, request)

@@ -1,19 +1,19 @@
 """Read request bodies within size and time limits, and send responses.
 
-The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies share
-`MAX_BUFFERED_BYTES` of memory. If a response is sent before the body has been read, the connection is
-closed.
+The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies of
+authenticated requests share `MAX_BUFFERED_BYTES` of memory, and `relay.web.anonymous` bounds the others. If a response
+is sent before the body has been read, the connection is closed.
 """
 
 from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable
 
 from starlette.types import Message, Receive, Scope, Send
 
 from relay.domain import fair_share
+from relay.web.anonymous import ACCOUNT, ConnectionAccount
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.responses import HttpResponse
 
@@ -79,14 +79,21 @@ class RequestBody:
     """An incoming request body. `ended` is true once there is nothing more to read.
 
     `tenant` is the tenant whose share of the memory budget the body uses. It is empty before authentication.
-    `arrived` is the whole body, if the server already has it.
+    `arrived` is the whole body, if the server already has it. `account` is that of the request's connection.
     """
 
-    __slots__ = ("_receive", "arrived", "content_length", "ended", "tenant")
+    __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "tenant")
 
     def __init__(
-        self, receive: Receive, *, content_length: bytes | None, chunked: bool, arrived: bytes | None = None
+        self,
+        receive: Receive,
+        *,
+        content_length: bytes | None,
+        chunked: bool,
+        arrived: bytes | None = None,
+        account: ConnectionAccount | None = None,
     ) -> None:
+        self.account = account
         self._receive = receive
         self.arrived = arrived
         self.tenant = ""
@@ -97,7 +104,14 @@ class RequestBody:
     @classmethod
     def from_scope(cls, scope: Scope, receive: Receive) -> RequestBody:
         headers = dict(scope["headers"])
-        return cls(receive, content_length=headers.get(b"content-length"), chunked=b"transfer-encoding" in headers)
+        length, chunked = headers.get(b"content-length"), b"transfer-encoding" in headers
+        return cls(receive, content_length=length, chunked=chunked, account=scope.get(ACCOUNT))
+
+    def authenticate(self, tenant: str) -> None:
+        """Record that the request has authenticated, and count its body toward the tenant's share."""
+        self.tenant = tenant
+        if self.account is not None:
+            self.account.authenticate()
 
     async def receive(self) -> Message:
         message = await self._receive()
@@ -110,15 +124,25 @@ class RequestBody:
 
         A `Content-Length` above `limit` is rejected before reading. `BodyReader` applies the time limit.
         """
-        reserved = 0
-
-        def reserve(size: int) -> None:
-            nonlocal reserved
-            budget.reserve(reserved, size, self.tenant)
-            reserved += size
-
+        if self.content_length > limit:
+            raise too_large(limit)
+        body, reserved = bytearray(), 0
         try:
-            return await self.read_chunks(limit, reserve)
+            while not self.ended:
+                message = await self._receive()
+                self.ended = not message.get("more_body", False)
+                if message["type"] == "http.disconnect":
+                    raise Disconnected
+                chunk: bytes = message.get("body", b"")
+                if len(body) + len(chunk) > limit:
+                    raise too_large(limit)
+                if self.ended and not body:
+                    return chunk
+                if self.account is None or not self.account.is_anonymous:
+                    budget.reserve(reserved, len(chunk), self.tenant)
+                    reserved += len(chunk)
+                body += chunk
+            return bytes(body)
         finally:
             if reserved:
                 budget.release(reserved, self.tenant)
@@ -129,26 +153,6 @@ class RequestBody:
             return None
         self.ended = True
         return self.arrived
-
-    async def read_chunks(self, limit: int, reserve: Callable[[int], None]) -> bytes:
-        """Read the whole body, and call `reserve` with the size of each chunk before buffering it."""
-        if self.content_length > limit:
-            raise too_large(limit)
-        body = bytearray()
-        while not self.ended:
-            message = await self._receive()
-            if message["type"] == "http.disconnect":
-                self.ended = True
-                raise Disconnected
-            self.ended = not message.get("more_body", False)
-            chunk: bytes = message.get("body", b"")
-            if len(body) + len(chunk) > limit:
-                raise too_large(limit)
-            if self.ended and not body:
-                return chunk
-            reserve(len(chunk))
-            body += chunk
-        return bytes(body)
 
     async def discard(self, timeout: float = DISCARD_SECONDS) -> None:
         """Read and drop the rest of the body, up to a time and size limit."""

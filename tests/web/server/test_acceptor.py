@@ -13,6 +13,7 @@ import pytest
 
 from relay.process.sockets import listen
 from relay.settings import BindAddress
+from relay.web.anonymous import AnonymousConnections, AnonymousLimits, ConnectionAccount
 from relay.web.server.acceptor import Acceptor
 
 TIMEOUT_SECONDS = 20.0
@@ -21,13 +22,17 @@ TIMEOUT_SECONDS = 20.0
 class NamedProtocol(asyncio.Protocol):
     """A protocol that sends its worker's name and closes the connection."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, _account) -> None:
         self._name = name
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.WriteTransport)
         transport.write(self._name.encode())
         transport.close()
+
+
+def anonymous():
+    return AnonymousConnections(AnonymousLimits())
 
 
 @pytest.fixture
@@ -48,7 +53,7 @@ async def accepting_worker(address: tuple[str, int]) -> bytes:
 async def test_connection_burst_is_spread_across_workers(listener: socket.socket) -> None:
     with listener.dup() as duplicate:
         workers = [
-            Acceptor(each, partial(NamedProtocol, name), None, 1.0)
+            Acceptor(each, partial(NamedProtocol, name), anonymous(), None, 1.0)
             for name, each in (("a", listener), ("b", duplicate))
         ]
         counts = Counter(await asyncio.gather(*(accepting_worker(listener.getsockname()) for _ in range(40))))
@@ -59,7 +64,7 @@ async def test_connection_burst_is_spread_across_workers(listener: socket.socket
 
 
 async def test_accept_on_empty_backlog_is_harmless(listener: socket.socket) -> None:
-    acceptor = Acceptor(listener, partial(NamedProtocol, "a"), None, 1.0)
+    acceptor = Acceptor(listener, partial(NamedProtocol, "a"), anonymous(), None, 1.0)
     acceptor._accept()
     assert await accepting_worker(listener.getsockname()) == b"a"
     acceptor.close()
@@ -87,7 +92,11 @@ class ExhaustedSocket:
 
 async def test_accept_retries_after_running_out_of_descriptors(listener: socket.socket) -> None:
     exhausted = ExhaustedSocket(listener)
-    acceptor = Acceptor(exhausted, partial(NamedProtocol, "a"), None, 1.0, pause_seconds=0.01)
+    connections, shed = anonymous(), []
+    for age in ("old", "new"):
+        ConnectionAccount(connections, partial(shed.append, age), is_tls=False)
+    acceptor = Acceptor(exhausted, partial(NamedProtocol, "a"), connections, None, 1.0, pause_seconds=0.01)
     assert await accepting_worker(listener.getsockname()) == b"a"
     assert exhausted.accept_calls == 2
+    assert shed == ["old"]
     acceptor.close()

@@ -6,8 +6,9 @@ from contextlib import closing
 import pytest
 
 from relay.web.bodies import ABORT_RESPONSE
+from relay.web.server.parser import MAX_HEADERS
 from tests.support.raw_http import RawConnection, request
-from tests.web.server.test_server import POST, TIMEOUT_SECONDS, host_and_port, served
+from tests.web.server.test_server import CHUNKED, POST, TIMEOUT_SECONDS, echo, hello, host_and_port, served
 
 
 async def stream_path(scope, receive, send):
@@ -46,3 +47,41 @@ async def test_unknown_transfer_coding_returns_501(coding):
     async with served(stream_path) as server, await RawConnection.connect(server.url) as wire:
         reply = await wire.exchange(POST + b"transfer-encoding: %b\r\n\r\n" % coding)
     assert (reply.status, reply.json()["status"], reply.json()["code"]) == (501, 501, "malformed")
+
+
+@pytest.mark.parametrize("hosts", [b"", b"host: a\r\nhost: b\r\n"], ids=["missing", "repeated"])
+async def test_only_probes_need_no_single_host(hosts):
+    expected = {
+        b"/healthz": 200,
+        b"/readyz?for=intake": 200,
+        b"/prefix/readyz": 200,
+        b"/metrics": 200,
+        b"/v1/keys": 400,
+    }
+    async with served(hello) as server, await RawConnection.connect(server.url) as wire:
+        for target, status in expected.items():
+            assert (await wire.exchange(b"GET %b HTTP/1.1\r\n%b\r\n" % (target, hosts))).status == status
+
+
+@pytest.mark.parametrize(("start", "used"), [(POST, 1), (CHUNKED + b"0\r\n", 2)], ids=["headers", "trailers"])
+async def test_number_of_headers_is_limited(start, used):
+    most = start + b"a:b\r\n" * (MAX_HEADERS - used)
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        for _ in range(2):
+            assert (await wire.exchange(most + b"\r\n")).status == 200
+        reply = await wire.exchange(most + b"a:b\r\n\r\n")
+    assert (reply.status, reply.json()["code"]) == (431, "malformed")
+
+
+async def test_deep_pipeline_is_served_in_order():
+    paths = [b"/%d" % number for number in range(1500)]
+    requests = b"".join(b"GET %b HTTP/1.1\r\nhost: a\r\n\r\n" % path for path in paths)
+    response = await read_to_end(requests + request("GET", "/last", headers={"connection": "close"}))
+    assert [line for line in response.split(b"\r\n") if line.startswith(b"/")] == [*paths, b"/last"]
+
+
+async def test_body_of_many_small_chunks_arrives_whole():
+    chunks = [b"%08d" % number for number in range(20_000)]
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        reply = await wire.exchange(CHUNKED + b"".join(b"8\r\n%b\r\n" % chunk for chunk in chunks) + b"0\r\n\r\n")
+    assert reply.body == b"".join(chunks)

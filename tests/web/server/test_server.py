@@ -56,12 +56,22 @@ async def served(
     tls: TlsConfig | None = None,
     timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
     unread_seconds: float = UNREAD_TIMEOUT_SECONDS,
+    **options,
 ) -> AsyncIterator[RunningServer]:
     stop, ready = asyncio.Event(), asyncio.Event()
     listener = listen(BindAddress("127.0.0.1", 0), "RELAY_BIND", unread_seconds=unread_seconds)
     url = f"http://{bound_address(listener)}"
     task = asyncio.create_task(
-        serve(app, listener, stop=stop, ready=ready.set, drain_seconds=drain_seconds, tls=tls, timeouts=timeouts)
+        serve(
+            app,
+            listener,
+            stop=stop,
+            ready=ready.set,
+            drain_seconds=drain_seconds,
+            tls=tls,
+            timeouts=timeouts,
+            **options,
+        )
     )
     async with asyncio.timeout(TIMEOUT_SECONDS):
         await ready.wait()
@@ -150,8 +160,9 @@ async def test_upgrade_offer_does_not_drop_request_body(offer: bytes, framed: by
                 await wire.write(request_bytes[position : position + step])
             assert (await wire.read_response()).body == b"hello"
         await wire.write(2 * (b"GET / HTTP/1.1\r\nhost: relay.test\r\n" + offer + b"\r\n"))
-        assert (await wire.read_response()).body == b""
-        assert (await wire.exchange(POST + b"content-length: 2\r\n\r\nok")).body == b"ok"
+        await wire.write(POST + b"connection: close\r\ncontent-length: 2\r\n\r\nok")
+        await wire.wait_closed()
+        assert (await wire.read_response()).body == b"ok"  # This joins the bodies of all three responses.
 
 
 @pytest.mark.parametrize("space", [b" ", b"\t", b" \t  "])

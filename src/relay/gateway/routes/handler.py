@@ -25,6 +25,7 @@ from relay.gateway.parsing.headers import (
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.validation import PayloadValidator
+from relay.web.anonymous import ACCOUNT
 from relay.web.bodies import ARRIVED_BODY, BodyReader, Disconnected, RequestBody, send_response
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem, ProblemError
 from relay.web.responses import HttpResponse
@@ -78,6 +79,7 @@ class IngestHandler(ABC):
             content_length=headers.get(CONTENT_LENGTH),
             chunked=TRANSFER_ENCODING in headers,
             arrived=scope.get(ARRIVED_BODY),
+            account=scope.get(ACCOUNT),
         )
         try:
             if is_post or self.accepts_any_method:

@@ -60,7 +60,7 @@ class IngestAuth:
         except StoreUnavailable as error:
             raise ProblemError(outage_problem(error, _SEND_AGAIN)) from None
         require_scope(authenticated.caller, Scope.INGEST)
-        request_body.tenant = authenticated.caller.tenant
+        request_body.authenticate(authenticated.caller.tenant)
         return authenticated
 
     async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:

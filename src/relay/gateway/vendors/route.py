@@ -36,8 +36,8 @@ from relay.gateway.routes.responses import receipt_of
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.vendors import responses
 from relay.gateway.vendors.activity import ActivityRecorder
-from relay.gateway.vendors.unverified import UnverifiedBodies
 from relay.store.db.errors import StoreUnavailable
+from relay.web.anonymous import mark_authenticated
 from relay.web.auth.caller import CUSTOMER_CHANGED, REVOKED
 from relay.web.bodies import RequestBody
 from relay.web.outages import outage_problem
@@ -68,11 +68,10 @@ class VendorHandler(IngestHandler):
     accepts_any_method = True
     masked_path = INGEST_PATH + "{token}"
 
-    def __init__(self, deps: IngestDeps, activity: ActivityRecorder, unverified_bytes: int) -> None:
+    def __init__(self, deps: IngestDeps, activity: ActivityRecorder) -> None:
         super().__init__(deps, deps.max_payload_bytes)
         self._cache = deps.senders.credential_cache
         self._activity = activity
-        self._bodies = UnverifiedBodies(deps.max_payload_bytes, unverified_bytes)
 
     async def accept(
         self,
@@ -87,9 +86,11 @@ class VendorHandler(IngestHandler):
             request = _Request(token, headers, arrived, trace, await self._cache.cached())
             request.source = request.credentials.vendor_source(token, arrived)
             source = request.source or self._find_source(request, await self._cache.latest_paced())
-            body = await self._bodies.read(source.id, request_body)
+            if request_body.account is not None:
+                request_body.account.assign(source.id)
+            body = await self._body_reader.read(request_body)
             sent = VendorRequest(scope["method"], _url(scope, source), scope["headers"], body)
-            return await self._respond(request, source, sent)
+            return await self._respond(scope, request, source, sent)
         except StoreUnavailable as error:
             problem = outage_problem(error, "Send the event again in a moment.")
         except ProblemError as error:
@@ -109,13 +110,16 @@ class VendorHandler(IngestHandler):
             raise ProblemError(responses.EXPIRED_URL)
         return request.source
 
-    async def _respond(self, request: _Request, source: VendorSource, sent: VendorRequest) -> HttpResponse:
+    async def _respond(
+        self, scope: Scope, request: _Request, source: VendorSource, sent: VendorRequest
+    ) -> HttpResponse:
         for _ in range(_MAX_VERIFICATIONS):
             source, outcome = await self._verify(request, source, sent)
             if isinstance(outcome, Rejection):
                 raise ProblemError(responses.rejection_problem(outcome))
             if isinstance(outcome, Reply):
                 return responses.reply_response(outcome)
+            mark_authenticated(scope)
             if await self._append(request, source, _posted_event(request, source, outcome, sent.body)):
                 return _SUCCESS[source.provider]
             source = self._find_source(request, await self._cache.latest())
@@ -126,9 +130,7 @@ class VendorHandler(IngestHandler):
     ) -> tuple[VendorSource, Outcome]:
         source, outcome = cached, self._receive(cached, sent)
         if not isinstance(outcome, VendorEvent):
-            async with self._bodies.hold(cached.id) as reserve:
-                reserve(len(sent.body))
-                source = self._find_source(request, await self._cache.latest_paced())
+            source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
                 outcome = self._receive(source, sent)
         if outcome is None:

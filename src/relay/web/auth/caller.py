@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
 from typing import NamedTuple, assert_never
 from uuid import UUID
@@ -35,7 +35,7 @@ from relay.domain.auth.tenants import Customer
 from relay.domain.auth.vendor_sources import VendorSource
 from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, Problem, reject
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 _BEARER = re.compile(rb"(?i:bearer) +([A-Za-z0-9._~+/-]+=*)")
 """The syntax of a bearer token in the Authorization header (RFC 6750, section 2.1)."""
@@ -201,6 +201,17 @@ class CredentialCache:
             return None
         self.used.add(bearer)
         return caller
+
+    def has_valid_key(self, headers: Iterable[tuple[bytes, bytes]]) -> bool:
+        """Return whether the cached credentials accept a request's bearer secret alone. This grants no access."""
+        try:
+            bearer = read_bearer(dict(headers).get(b"authorization"))
+        except ProblemError:
+            return False
+        if bearer is not None and self.by_key(bearer) is not None:
+            return True
+        cached = self._cached
+        return cached is not None and isinstance(self.identify(cached, PresentedCredentials(bearer)), Caller)
 
     def vendor_caller(self, credentials: CredentialSet, source: VendorSource) -> Caller:
         """Return the caller for a request that was verified against `source`."""

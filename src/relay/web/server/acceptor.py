@@ -11,8 +11,12 @@ import logging
 import socket
 import ssl
 from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
 
 from relay.process.sockets import BACKLOG
+from relay.web.anonymous import AnonymousConnections, ConnectionAccount
+from relay.web.server.tls import HANDSHAKE_ACCOUNT
 
 PAUSE_SECONDS = 1.0
 """How long to stop accepting after running out of file descriptors or memory."""
@@ -29,7 +33,8 @@ class Acceptor:
     def __init__(
         self,
         listener: socket.socket,
-        make_protocol: Callable[[], asyncio.Protocol],
+        make_protocol: Callable[[ConnectionAccount], asyncio.Protocol],
+        anonymous: AnonymousConnections,
         tls: ssl.SSLContext | None,
         handshake_seconds: float,
         *,
@@ -37,6 +42,7 @@ class Acceptor:
     ) -> None:
         self._listener = listener
         self._make_protocol = make_protocol
+        self._anonymous = anonymous
         self._tls = tls
         self._pause_seconds = pause_seconds
         self._handshake_seconds = handshake_seconds if tls is not None else None
@@ -92,7 +98,12 @@ class Acceptor:
         except OSError as error:
             _log_accept_error(error)
             self._stop_accepting()
-            self._pause = self._loop.call_later(self._pause_seconds, self._resume)
+            self._pause = self._loop.call_later(self._pause_seconds, self._recover)
+
+    def _recover(self) -> None:
+        """Shed connections only after the pause, which gave the newest ones time to authenticate."""
+        self._anonymous.shed_half()
+        self._resume()
 
     def _accept_one(self) -> bool:
         """Accept a connection, and return whether one was pending. Raises `OSError` if resources are exhausted."""
@@ -108,16 +119,29 @@ class Acceptor:
         return True
 
     async def _open(self, connection: socket.socket) -> None:
+        account = ConnectionAccount(self._anonymous, partial(_interrupt, connection), is_tls=self._tls is not None)
+        HANDSHAKE_ACCOUNT.set(account)
         try:
             await self._loop.connect_accepted_socket(
-                self._make_protocol, connection, ssl=self._tls, ssl_handshake_timeout=self._handshake_seconds
+                partial(self._make_protocol, account),
+                connection,
+                ssl=self._tls,
+                ssl_handshake_timeout=self._handshake_seconds,
             )
         except OSError as error:  # The client disconnected, did not use TLS, or sent an untrusted certificate.
             logger.debug("connection_not_made", extra={"fields": {"detail": str(error)}})
+            account.close()
             connection.close()
         except asyncio.CancelledError:
+            account.close()
             connection.close()
             raise
+
+
+def _interrupt(connection: socket.socket) -> None:
+    """Make a handshake fail. The event loop owns the socket, and closes it when it reads the end of the input."""
+    with suppress(OSError):  # The client has already disconnected.
+        connection.shutdown(socket.SHUT_RDWR)
 
 
 def _log_accept_error(error: OSError) -> None:

@@ -10,10 +10,11 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from dataclasses import dataclass
-from typing import cast
+from typing import Protocol, cast
 
 from starlette.types import ASGIApp, Scope
 
+from relay.web.anonymous import ACCOUNT, ConnectionAccount
 from relay.web.auth.certificates import PEER
 from relay.web.problems import ErrorCode, Problem
 from relay.web.server.exchange import Exchange, encode_closing
@@ -22,6 +23,10 @@ from relay.web.server.peers import PeerIdentifier
 
 LINGER_SECONDS = 0.4
 """How long to discard input before closing a connection. Closing with unread data would send a TCP reset."""
+
+_HOLD_SECONDS = 0.01
+
+_SHED = Problem(ErrorCode.BODY_TIMEOUT, "Too many requests are waiting to authenticate. Send the request again.")
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +45,10 @@ class ConnectionTimeouts:
     """
 
 
+class _TlsTransport(Protocol):
+    def set_read_buffer_limits(self, high: int | None) -> None: ...
+
+
 class HttpConnection(asyncio.Protocol):
     """A client's connection. Its tasks are in `active` until it is closed and all its requests have returned."""
 
@@ -53,6 +62,7 @@ class HttpConnection(asyncio.Protocol):
         peers: PeerIdentifier,
         timeouts: ConnectionTimeouts,
         active: dict[asyncio.Task[None], HttpConnection],
+        account: ConnectionAccount,
     ) -> None:
         self.writable = asyncio.Event()
         self.writable.set()
@@ -60,6 +70,7 @@ class HttpConnection(asyncio.Protocol):
         self._peers = peers
         self._timeouts = timeouts
         self._active = active
+        self._account = account
         self._loop = asyncio.get_running_loop()
         self._parser = RequestParser(self._start_request)
         # The request being served, followed by any pipelined ones.
@@ -69,6 +80,7 @@ class HttpConnection(asyncio.Protocol):
         self._idle_timer: asyncio.TimerHandle | None = None
         self._idle_since = 0.0
         self._is_paused = self._ignores_input = self._is_shutting_down = self._is_lost = False
+        self._awaits_turn = self._is_held = False
 
     # Transport callbacks.
 
@@ -83,10 +95,17 @@ class HttpConnection(asyncio.Protocol):
             "client": client,
             "scheme": "http" if transport.get_extra_info("sslcontext") is None else "https",
             "root_path": "",
+            ACCOUNT: self._account,
             PEER: self._peers.identify(self.transport, None if client is None else client[0]),
         }
         self._start_head_timer()
         self._start_task()
+        if self._account.is_closed:
+            self._shed()
+        else:
+            self._account.on_shed = self._shed
+            if self._scope["scheme"] == "https":
+                self._account.on_overflow = self._hold_tls_input
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
         self._is_lost = True
@@ -98,10 +117,16 @@ class HttpConnection(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         if self._ignores_input:
             return
-        error = self._parser.feed(data)
+        error = self._parser.feed(self._parser.unparsed + data)
+        self._account.add(len(data) + self._parser.allocated)
         if error is not None:
+            self._parser.close()
+            self._ignores_input = True
             self._reject(error)
-        elif self._head_timer is None and self._parser.in_head:
+        elif self._parser.unparsed:
+            self.pause_reading()
+            self.resume_reading()
+        elif self._head_timer is None and self._parser.in_head and not self._ignores_input:
             self._start_head_timer()
 
     def eof_received(self) -> bool:
@@ -138,10 +163,18 @@ class HttpConnection(asyncio.Protocol):
         elif self._exchanges:
             # The previous request has background work after its response. It keeps the old task.
             self._exchanges.clear()
+            if not self._account.is_anonymous:
+                self._account.end_request(has_more=False, unsent=0)
             self._start_task()
+        if not self._exchanges:
+            self._account.headers = request["headers"]
         self._exchanges.append(exchange)
         self._wake()
         return exchange
+
+    def write(self, data: bytes) -> None:
+        self.transport.write(data)
+        self._account.add(len(data))
 
     def pause_reading(self) -> None:
         if not self._is_paused:
@@ -149,10 +182,23 @@ class HttpConnection(asyncio.Protocol):
             self.transport.pause_reading()
 
     def resume_reading(self) -> None:
-        """Resume reading, unless a pipelined request is waiting."""
-        if self._is_paused and len(self._exchanges) <= 1 and not self.transport.is_closing():
+        """Resume reading, unless a pipelined request or an unread body is waiting. Parse leftover data first."""
+        if not self._is_paused or len(self._exchanges) > 1 or self.transport.is_closing():
+            return
+        if not self._ignores_input and self._exchanges and self._exchanges[0].is_full:
+            return
+        if self._ignores_input or not self._parser.unparsed:
             self._is_paused = False
             self.transport.resume_reading()
+        elif not self._awaits_turn:
+            self._awaits_turn = True
+            self._account.take_turn(self._parse_next_slice)
+
+    def _parse_next_slice(self) -> None:
+        self._awaits_turn = False
+        if not self.transport.is_closing():
+            self.data_received(b"")
+            self.resume_reading()
 
     def _start_task(self) -> None:
         self._task = self._loop.create_task(self._serve(), name="connection")
@@ -173,19 +219,33 @@ class HttpConnection(asyncio.Protocol):
                 while task.uncancel():
                     pass  # A cancellation that this request absorbed would break the next one's timeouts.
                 self._exchanges.popleft()
+                self._end_request()
                 self.resume_reading()
                 self._idle_since = self._loop.time()
                 if self._idle_timer is None:
                     self._check_idle()
                 if self._exchanges:
-                    await asyncio.sleep(0)  # Let other connections run between pipelined requests.
+                    # Let other connections run between pipelined requests.
+                    turn = asyncio.Event()
+                    self._account.take_turn(turn.set)
+                    await turn.wait()
+        except asyncio.CancelledError:
+            # A canceled task would keep its frames, and the body in them, until the next garbage collection.
+            if not self._account.is_closed:
+                raise
         finally:
             del self._active[task]
             if task is self._task:
                 self._release()
 
+    def _end_request(self) -> None:
+        has_more = bool(self._exchanges or self._parser.unparsed) or self._parser.in_head
+        unsent = self.transport.get_write_buffer_size() if self._account.is_anonymous and not self._is_lost else 0
+        self._account.end_request(has_more=has_more, unsent=unsent)
+
     def _release(self) -> None:
         self._ignores_input = True
+        self._account.close()
         self._parser.close()
         self._exchanges.clear()
         self._cancel_head_timer()
@@ -215,6 +275,41 @@ class HttpConnection(asyncio.Protocol):
             self._loop.call_later(self._timeouts.grace, self._close_gracefully)
         else:
             exchange.keep_alive = False
+
+    def _shed(self) -> None:
+        """Close an anonymous connection, and free its memory before the event loop reads from the next one.
+
+        A request in progress is canceled, so that it cannot take effect after its 408.
+        """
+        current = self._exchanges[0] if self._exchanges else None
+        awaits_response = self._parser.in_head if current is None else not current.response_started
+        self._ignores_input = True
+        self._parser.close()
+        self._exchanges.clear()
+        if current is not None and current.has_started:
+            self._exchanges.append(current)
+            current.disconnect()
+            self._task.cancel()
+        if not self.transport.is_closing():
+            if awaits_response:
+                self.transport.write(encode_closing(_SHED))
+            self.transport.close()
+        self._loop.call_soon(self._abort)  # The event loop sends the response first.
+
+    def _hold_tls_input(self) -> None:
+        """Stop reading for a moment. `pause_reading` would not, because the TLS layer reads ahead."""
+        if not self._is_held:
+            self._set_held(True)
+            self._loop.call_later(_HOLD_SECONDS, self._set_held, False)
+
+    def _set_held(self, is_held: bool) -> None:
+        self._is_held = is_held
+        if not self._is_lost and not self.transport.is_closing():
+            cast("_TlsTransport", self.transport).set_read_buffer_limits(0 if is_held else None)
+
+    def _abort(self) -> None:
+        if not self._is_lost:
+            self.transport.abort()
 
     def _check_idle(self) -> None:
         """Close the connection if it has been idle for too long. This is cheaper than a new timer for each request."""
@@ -268,7 +363,6 @@ class HttpConnection(asyncio.Protocol):
         if exchange is not None:
             exchange.keep_alive = False
             if not exchange.more_body:
-                self._ignores_input = True
                 self.resume_reading()  # Discard what has arrived. Unread data turns a close into a reset.
                 return
             exchange.disconnect()

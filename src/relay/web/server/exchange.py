@@ -37,6 +37,8 @@ class Channel(Protocol):
     transport: asyncio.Transport
     writable: asyncio.Event
 
+    def write(self, data: bytes) -> None: ...
+
     def pause_reading(self) -> None: ...
 
     def resume_reading(self) -> None: ...
@@ -57,6 +59,7 @@ class Exchange:
         self.scope = scope
         self.keep_alive = keep_alive
         self.more_body = True
+        self.has_started = False
         self.response_started = False
         self.response_complete = False
         self._channel = channel
@@ -69,11 +72,15 @@ class Exchange:
         self._unsent_head = b""
         self._remaining: int | None = None
 
+    @property
+    def is_full(self) -> bool:
+        return len(self._body) > UNREAD_BODY_BYTES
+
     def add_body(self, chunk: bytes) -> None:
         if self.response_complete:
             return
         self._body += chunk
-        if len(self._body) > UNREAD_BODY_BYTES:
+        if self.is_full:
             self._channel.pause_reading()
         self._notify()
 
@@ -87,11 +94,12 @@ class Exchange:
         self._notify()
 
     def disconnect(self) -> None:
-        self._disconnected = True
+        self._disconnected, self._body = True, b""
         self._notify()
 
     async def run(self, app: ASGIApp) -> None:
         """Call the application. If it fails or is canceled, return 500 if possible, and close the connection."""
+        self.has_started = True
         if not self.more_body:
             self._body = self.scope[ARRIVED_BODY] = bytes(self._body)
         try:
@@ -111,6 +119,7 @@ class Exchange:
                 if not self.response_started and not self._is_end_reported:
                     self._channel.transport.write(encode_closing(INTERNAL_ERROR))
                 self._channel.transport.close()
+            self.scope = {}  # An application may have stored `receive` there, and that cycle would hold the body.
 
     async def receive(self) -> Message:
         if self._expects_continue and not self._channel.transport.is_closing():
@@ -184,7 +193,7 @@ class Exchange:
             if self._remaining < 0 or (self._remaining and not more_body):
                 raise RuntimeError("the response body does not match its Content-Length")
             data, self._unsent_head = self._unsent_head + body, b""
-        self._channel.transport.write(data)
+        self._channel.write(data)
         if not more_body:
             self.response_complete = True
             self._notify()

@@ -17,9 +17,24 @@ HEAD_BYTES = 64 * 1024
 It bounds memory, and is checked after each read. A larger head is accepted if the read that exceeds the limit ends it.
 """
 
+MAX_HEADERS = 1000
+"""The limit on a request's headers and trailers together."""
+
+_SLICE_BYTES = 8 * 1024
+_MAX_PIECES = 64
+"""`feed` stops after the slice in which it exceeds this many requests and chunks. One read can hold 40,000 of them."""
+
+_REQUEST_BYTES = 2048
+_HEADER_BYTES = 160
+"""The memory of the objects that represent a request and a header, apart from their text."""
+
+_PROBES = (b"/healthz", b"/readyz", b"/metrics")
+"""The paths that need no `Host`, with any prefix. Handwritten health checks often omit or repeat it."""
+
 _FRAMING = (b"content-length", b"transfer-encoding")
 _NOT_HTTP = Problem(ErrorCode.MALFORMED, "The request is not valid HTTP.")
 _UNKNOWN_CODING = Problem(ErrorCode.MALFORMED, "Only the chunked transfer coding is supported.", status=501)
+_TOO_MANY_HEADERS = Problem(ErrorCode.MALFORMED, f"Send at most {MAX_HEADERS} headers and trailers.", status=431)
 
 StartRequest = Callable[[Scope, bool, bool], Exchange]
 """A function that takes a request's part of the ASGI scope, whether to keep the connection alive, and whether the
@@ -28,42 +43,48 @@ client waits for `100 Continue`. It returns the exchange that receives the body.
 
 
 class RequestParser:
-    """The parser of one connection. `in_head` is true until the headers of the latest request are complete."""
+    """The parser of one connection. `in_head` is true until the headers of the latest request are complete.
+
+    After `feed`, `unparsed` is the data to feed next, and `allocated` is the memory used beyond the data itself.
+    """
 
     _exchange: Exchange
 
     def __init__(self, start_request: StartRequest) -> None:
         self.in_head = True
+        self.unparsed = b""
+        self.allocated = 0
         self._start_request = start_request
         self._parser = self._new_parser()
         self._target = b""
         self._headers: list[tuple[bytes, bytes]] = []
         self._expects_continue = False
-        self._overhead_bytes = self._hosts = 0
-        self._has_advanced = self._is_resuming = False
+        self._overhead_bytes = self._hosts = self._fields = self._pieces = 0
+        self._is_resuming = False
 
     def feed(self, data: bytes) -> Problem | None:
-        """Parse more data. Return a problem if it is not valid HTTP or exceeds the size limit.
+        """Parse more data. Return a problem if it is not valid HTTP or exceeds a limit.
 
         An `Upgrade` header stops the parser, and Java's HTTP client sends one in every request. Relay ignores the
         header (RFC 9110, section 7.8) and resumes parsing.
         """
-        self._has_advanced = False
+        self._pieces = self.allocated = position = 0
         self._overhead_bytes += len(data)
-        while data:
+        while position < len(data) and self._pieces <= _MAX_PIECES:
             try:
-                self._parser.feed_data(data)
+                self._parser.feed_data(data[position : position + _SLICE_BYTES])
             except httptools.HttpParserUpgrade as upgrade:
                 self._resume_after_upgrade()
-                data = data[upgrade.args[0] :]
+                position += upgrade.args[0]
             except httptools.HttpParserError as error:
                 cause = error.__context__  # httptools wraps a callback's exception.
                 return cause.problem if isinstance(cause, ProblemError) else _NOT_HTTP
             else:
-                break
+                position += _SLICE_BYTES
+        self.unparsed = data[position:]
         # Headers, trailers and chunk extensions share one size limit. The count restarts after each body chunk and each
         # completed request.
-        if self._has_advanced:
+        if self._pieces:
             self._overhead_bytes = 0
         elif self._overhead_bytes > HEAD_BYTES:
             subject = "The request line and headers" if self.in_head else "Trailers and chunk extensions"
@@ -72,21 +93,28 @@ class RequestParser:
         return None
 
     def close(self) -> None:
-        """Break the reference cycles, so that the connection's memory is freed without a garbage collection."""
-        del self._parser, self._start_request
+        """Free the connection's memory without a garbage collection. Feed no more data after this."""
+        if hasattr(self, "_parser"):
+            del self._parser, self._start_request
+        vars(self).pop("_exchange", None)
+        self._target, self._headers, self.unparsed = b"", [], b""
 
     def on_message_begin(self) -> None:
         if not self._is_resuming:
             self.in_head = True
-            self._target, self._headers, self._expects_continue, self._hosts = b"", [], False, 0
+            self._expects_continue, self._hosts, self._fields = False, 0, 0
 
     def on_url(self, part: bytes) -> None:
         self._target += part
 
     def on_header(self, name: bytes, value: bytes) -> None:
         """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
+        self._fields += 1
+        if self._fields > MAX_HEADERS and not self._is_resuming:
+            raise ProblemError(_TOO_MANY_HEADERS)
         if not self.in_head:
             return
+        self.allocated += _HEADER_BYTES
         name = name.lower()
         value = value.rstrip(b" \t")
         if name == b"host":
@@ -103,8 +131,9 @@ class RequestParser:
         self.in_head = False
         parser, url = self._parser, httptools.parse_url(self._target)
         version, raw_path = parser.get_http_version(), url.path or b"/"
-        if self._hosts != 1 and (self._hosts or version == "1.1"):
+        if self._hosts != 1 and (self._hosts or version == "1.1") and not raw_path.endswith(_PROBES):
             raise reject(ErrorCode.MALFORMED, "Send exactly one Host header.")
+        self.allocated += _REQUEST_BYTES + 2 * len(self._target)
         path = raw_path.decode("ascii")
         request = {
             "http_version": version,
@@ -118,7 +147,7 @@ class RequestParser:
         self._exchange = self._start_request(request, keep_alive, self._expects_continue and version != "1.0")
 
     def on_body(self, body: bytes) -> None:
-        self._has_advanced = True
+        self._pieces += 1
         self._exchange.add_body(body)
 
     def on_message_complete(self) -> None:
@@ -128,7 +157,8 @@ class RequestParser:
         """
         if self._parser.should_upgrade() and self._framing():
             return
-        self._has_advanced = True
+        self._pieces += 1
+        self._target, self._headers = b"", []
         self._exchange.end_body()
         del self._exchange
 

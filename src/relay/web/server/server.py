@@ -7,10 +7,13 @@ import logging
 import socket
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from starlette.types import ASGIApp
 
+from relay.portability.resources import open_file_limit
+from relay.web.anonymous import AnonymousConnections, AnonymousLimits
 from relay.web.server.acceptor import Acceptor
 from relay.web.server.connection import ConnectionTimeouts, HttpConnection
 from relay.web.server.peers import PeerIdentifier
@@ -21,12 +24,14 @@ NO_PROXIES = PeerIdentifier()
 
 DEFAULT_TIMEOUTS = ConnectionTimeouts()
 
+DEFAULT_LIMITS = AnonymousLimits()
+
 MIN_DRAIN_SECONDS = 1.0
 
 logger = logging.getLogger(__name__)
 
 
-async def serve(
+async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
     app: ASGIApp,
     listener: socket.socket,
     *,
@@ -36,6 +41,7 @@ async def serve(
     tls: TlsConfig | None = None,
     peers: PeerIdentifier = NO_PROXIES,
     timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
+    limits: AnonymousLimits = DEFAULT_LIMITS,
 ) -> None:
     """Serve until `stop` is set, then close the socket and give active requests `drain_seconds` to finish.
 
@@ -43,7 +49,10 @@ async def serve(
     """
     active: dict[asyncio.Task[None], HttpConnection] = {}
     make_connection = partial(HttpConnection, app, peers, timeouts, active)
-    acceptor = Acceptor(listener, make_connection, None if tls is None else tls.context(), timeouts.head)
+    # The other half of the file descriptors is for authenticated clients and for outgoing connections.
+    limits = replace(limits, connections=min(limits.connections, open_file_limit() // 2))
+    anonymous = AnonymousConnections(limits)
+    acceptor = Acceptor(listener, make_connection, anonymous, None if tls is None else tls.context(), timeouts.head)
     try:
         ready()
         await stop.wait()

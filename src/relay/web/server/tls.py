@@ -7,12 +7,58 @@ is untrusted, outside its validity period, or not issued for client authenticati
 from __future__ import annotations
 
 import ssl
+from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
+from relay.web.anonymous import ConnectionAccount
+
+HANDSHAKE_ACCOUNT: ContextVar[ConnectionAccount] = ContextVar("handshake_account")
+"""The account of the connection that is being opened. The event loop offers no other way to pass it to a handshake."""
+
+_MAX_MESSAGE_BYTES = 128 * 1024
+"""OpenSSL allocates up to this much for a handshake message as soon as it has read the message's length."""
+
+
+class _MeteredSession(ssl.SSLObject):
+    """A TLS session that counts the memory of its handshake, which the HTTP protocol never sees."""
+
+    account: ConnectionAccount
+    incoming: ssl.MemoryBIO
+    outgoing: ssl.MemoryBIO
+    _reserved = 0
+
+    def do_handshake(self) -> None:
+        size = self.incoming.pending
+        try:
+            super().do_handshake()
+        except ssl.SSLWantReadError:
+            # A client that has sent something and gets no reply is in the middle of a message.
+            reserved = _MAX_MESSAGE_BYTES if size and not self.outgoing.pending else 0
+            self.account.add(size + reserved - self._reserved)
+            self._reserved = reserved
+            raise
+        self.account.add(-self._reserved)
+
+
+class _MeteredContext(ssl.SSLContext):
+    sslobject_class = _MeteredSession
+
+    def wrap_bio(
+        self,
+        incoming: ssl.MemoryBIO,
+        outgoing: ssl.MemoryBIO,
+        server_side: bool = False,
+        server_hostname: str | bytes | None = None,
+        session: ssl.SSLSession | None = None,
+    ) -> ssl.SSLObject:
+        metered = super().wrap_bio(incoming, outgoing, server_side, server_hostname, session)
+        assert isinstance(metered, _MeteredSession), "sslobject_class selects the class"
+        metered.account, metered.incoming, metered.outgoing = HANDSHAKE_ACCOUNT.get(), incoming, outgoing
+        return metered
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +71,7 @@ class TlsConfig:
 
     def context(self) -> ssl.SSLContext:
         """Build the SSL context. Raises `CannotRun` if a file is unusable."""
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context = _MeteredContext(ssl.PROTOCOL_TLS_SERVER)
         context.options |= ssl.OP_NO_RENEGOTIATION  # Renegotiation would let a client change its identity.
         try:
             with normalized_pem(self.certificate) as certificate, normalized_pem(self.key) as key:

@@ -1,0 +1,231 @@
+"""Bound the number and the memory of connections whose current request has not authenticated.
+
+Refusing new connections at a limit would let stalled ones lock real senders out. Instead, connections are grouped, and
+the group that holds the most loses its oldest connection. A flood therefore displaces only its own kind. The groups:
+
+- the requests to one vendor source;
+- connections that authenticated an earlier request, such as a proxy's;
+- other connections that hold little memory, as every new one does;
+- the rest.
+
+A connection is never shed while it serves an authenticated request. After that, it counts again only while it holds
+more than `SMALL_BYTES`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import OrderedDict, deque
+from collections.abc import Callable, Hashable, Sequence
+from dataclasses import dataclass, field
+from operator import attrgetter
+from uuid import UUID
+
+from starlette.types import Scope
+
+from relay.portability.resources import return_free_memory
+
+ACCOUNT = "relay.account"
+"""The key of the `ConnectionAccount` in an ASGI scope."""
+
+SMALL_BYTES = 32 * 1024
+
+_TLS_BUFFER_BYTES = 256 * 1024
+"""The size up to which each of a TLS connection's two buffers grows with its traffic. They never shrink."""
+
+REPORT_SECONDS = 10.0
+"""Minimum interval between log lines about shed connections."""
+
+RawHeaders = Sequence[tuple[bytes, bytes]]
+
+logger = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True, slots=True)
+class AnonymousLimits:
+    """How many anonymous connections one worker keeps, and how many bytes of requests and responses they may hold.
+
+    `has_valid_key` recognizes a sender before the application runs. Without it, a burst of large authenticated requests
+    that is read in one pass of the event loop would exceed the limit.
+    """
+
+    connections: int = 4096
+    memory: int = 64 * 1024 * 1024
+    has_valid_key: Callable[[RawHeaders], bool] = lambda _: False
+
+
+@dataclass(slots=True)
+class _Group:
+    sizes: OrderedDict[ConnectionAccount, int] = field(default_factory=OrderedDict)
+    """The memory of each connection, oldest first."""
+    memory: int = 0
+
+
+class AnonymousConnections:
+    """The anonymous connections of one server."""
+
+    def __init__(self, limits: AnonymousLimits) -> None:
+        self.has_valid_key = limits.has_valid_key
+        self._limits = limits
+        self._memory = self._unreported = self._shed_memory = 0
+        self._groups: dict[Hashable, _Group] = {}
+        self._group_names: dict[ConnectionAccount, Hashable] = {}
+        self._turns: deque[Callable[[], None]] = deque()
+
+    def update(self, account: ConnectionAccount, name: Hashable, size: int) -> None:
+        """Record a connection's group and memory, and shed connections until the rest are within the limits."""
+        if self._group_names.get(account, name) != name:
+            self.remove(account)
+        self._group_names[account] = name
+        group = self._groups.get(name) or self._groups.setdefault(name, _Group())
+        growth = size - group.sizes.get(account, 0)
+        group.sizes[account] = size
+        group.memory += growth
+        self._memory += growth
+        while self._memory > self._limits.memory:
+            self._shed_oldest(max(self._groups.values(), key=attrgetter("memory")))
+        self._keep(self._limits.connections)
+
+    def remove(self, account: ConnectionAccount) -> None:
+        if (name := self._group_names.pop(account, None)) is None:
+            return
+        group = self._groups[name]
+        size = group.sizes.pop(account)
+        group.memory -= size
+        self._memory -= size
+        if not group.sizes:
+            del self._groups[name]
+
+    def shed_half(self) -> None:
+        """Free file descriptors, after the process has run out of them."""
+        self._keep(len(self._group_names) // 2)
+
+    def take_turn(self, callback: Callable[[], None]) -> None:
+        """Run one callback per pass of the event loop. A long pass would delay every sender, and new ones most."""
+        if not self._turns:
+            asyncio.get_running_loop().call_soon(self._next_turn)
+        self._turns.append(callback)
+
+    def _next_turn(self) -> None:
+        callback = self._turns.popleft()
+        if self._turns:
+            asyncio.get_running_loop().call_soon(self._next_turn)
+        callback()
+
+    def _keep(self, count: int) -> None:
+        while len(self._group_names) > count:
+            self._shed_oldest(max(self._groups.values(), key=lambda group: len(group.sizes)))
+
+    def _shed_oldest(self, group: _Group) -> None:
+        account = next(iter(group.sizes))
+        on_shed = account.on_shed
+        self._shed_memory += group.sizes[account]
+        account.close()
+        on_shed()
+        if not self._unreported:
+            asyncio.get_running_loop().call_later(REPORT_SECONDS, self._report)
+        self._unreported += 1
+        if self._shed_memory > self._limits.memory // 8:
+            # TLS buffers are freed in a later pass of the event loop, and this pass could fill thousands more.
+            self._shed_memory = 0
+            for each in self._group_names:
+                each.on_overflow()
+            return_free_memory()  # Each connection fills buffers of its own, so the freed ones are not reused.
+
+    def _report(self) -> None:
+        logger.warning("connections_shed", extra={"fields": {"count": self._unreported}})
+        self._unreported = 0
+
+
+class ConnectionAccount:
+    """The memory that one connection holds for requests that have not authenticated.
+
+    `on_shed` closes the connection, and `on_overflow` makes it stop reading for a moment.
+    `headers` are those of the current request, until they are checked for a key.
+    """
+
+    def __init__(self, connections: AnonymousConnections, on_shed: Callable[[], None], *, is_tls: bool) -> None:
+        self.on_shed = on_shed
+        self.on_overflow: Callable[[], None] = _ignore
+        self.headers: RawHeaders | None = None
+        self.is_anonymous = True
+        self.is_closed = False
+        self._connections = connections
+        self._is_tls = is_tls
+        self._is_known = self._is_counted = False
+        self._source: UUID | None = None
+        self._size = self._peak = 0
+        self._update()
+
+    def add(self, size: int) -> None:
+        """Count bytes that were received or sent. This can shed any anonymous connection, including this one."""
+        if not self.is_anonymous:
+            return
+        self._size += size
+        if self._is_known and self._size <= SMALL_BYTES:
+            return
+        headers, self.headers = self.headers, None
+        if headers is not None and self._connections.has_valid_key(headers):
+            self.authenticate()
+        else:
+            self._update()
+
+    def assign(self, source: UUID) -> None:
+        """Count the current request as one to a vendor source."""
+        self._source = source
+        self.add(0)
+
+    def authenticate(self) -> None:
+        """Stop counting the connection until its current request ends."""
+        self.is_anonymous, self._is_known = False, True
+        if self._is_counted:
+            self._stop_counting()
+
+    def end_request(self, *, has_more: bool, unsent: int) -> None:
+        """Prepare for the next request. `has_more` means that some of it has arrived."""
+        self.headers = self._source = None
+        if not self.is_anonymous:
+            self.is_anonymous, self._size = True, 0
+            return
+        # The buffers that the last response passed through may still hold it.
+        self._peak = 0 if self._is_known else max(self._peak, self._size)
+        self._size = self._size if has_more else unsent
+        self._stop_counting()  # A connection that makes progress becomes the newest.
+        self.add(0)
+
+    def take_turn(self, callback: Callable[[], None]) -> None:
+        """Schedule work on data that has already arrived. Connections that never authenticated share one turn."""
+        if self._is_known:
+            asyncio.get_running_loop().call_soon(callback)
+        else:
+            self._connections.take_turn(callback)
+
+    def close(self) -> None:
+        self.is_closed = True
+        self.on_shed = self.on_overflow = _ignore  # This breaks the reference cycle with the connection.
+        self._stop_counting()
+
+    def _stop_counting(self) -> None:
+        self._is_counted = False
+        self._connections.remove(self)
+
+    def _update(self) -> None:
+        if self.is_closed:
+            return
+        size = self._size if self._is_known else max(self._size, self._peak)
+        kind = "known" if self._is_known else "small" if size <= SMALL_BYTES else "large"
+        if self._is_tls:
+            size += 2 * min(size, _TLS_BUFFER_BYTES)
+        self._is_counted = True
+        self._connections.update(self, self._source or kind, size)
+
+
+def mark_authenticated(scope: Scope) -> None:
+    """Protect the request's connection from being shed. Every route that authenticates must do this."""
+    if (account := scope.get(ACCOUNT)) is not None:
+        account.authenticate()
+
+
+def _ignore() -> None:
+    pass
