@@ -160,7 +160,12 @@ SEEDS ?= 50
 
 .PHONY: chaos
 chaos: $(DEV)  ## Check random combinations of features against a model; SEEDS=N runs N seeds, and SEED=N repeats one
-	@RELAY_CHAOS_SEEDS=$(SEEDS) RELAY_CHAOS_SEED=$(SEED) $(PYTEST) $(if $(SEED),-n 0) -v --tb short tests/system/chaos
+	@RELAY_CHAOS_SEEDS=$(SEEDS) RELAY_CHAOS_SEED=$(SEED) $(PYTEST) $(if $(SEED),-n 0) -v --tb short \
+		tests/system/chaos/test_combinations.py
+
+.PHONY: chaos-mutants
+chaos-mutants: $(DEV)  ## Plant each known bug in a copy, and require `make chaos` to find it; ONLY=name selects one
+	@$(BIN)/python -m scripts.chaos_mutants $(ONLY)
 
 # Patroni has its own environment and lock, so that its dependencies do not constrain Relay's.
 $(HA_VENV)/.installed: ops/patroni/requirements.lock

@@ -1,113 +1,81 @@
-"""Push and pull consumers. They record each arrival in the model, and respond as its payload asks."""
+"""The consumers that the test runs between operations: pull loops, explicit acks, and the readers of real brokers."""
 
 import base64
-import json
-import threading
-from contextlib import contextmanager, suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from functools import partial
 
-from tests.support.installation import LOOPBACK
-from tests.system.chaos.model import OK, REJECTED, RETRY, TEST_TYPE, Arrival, now
+from tests.system.chaos.receiver import record_arrival, record_response
+from tests.system.chaos.responses import OK, RETRY, SUCCESS
+from tests.system.chaos.timeline import NEVER, now
+from tests.system.chaos.violation import expect
 
-_SQS_RESPONSES = {
-    OK: b'{"MessageId": "m1"}',
-    RETRY: b'{"__type": "InternalFailure"}',
-    REJECTED: b'{"__type": "InvalidMessageContents"}',
+LONG_LEASE_SECONDS = 900
+
+_HEADERS_OF_FIELDS = {
+    "event_id": "relay-event-id",
+    "type": "relay-event-type",
+    "receipt_id": "relay-receipt-id",
+    "delivery_id": "relay-delivery-id",
+    "ordering_key": "relay-ordering-key",
+    "attempt": "relay-attempt",
+    "content_type": "content-type",
 }
 
-_lock = threading.Lock()
+
+def run(world, endpoint):
+    """Give the endpoint's consumer one turn."""
+    if endpoint.consumer == "pull":
+        _pull(world, endpoint)
+    elif endpoint.ack == "explicit":
+        _acknowledge(world, endpoint)
 
 
-def record_arrival(endpoint, event_id, event_type, body):
-    """Record an arrival, and return the consumer's response status."""
-    payload = json.loads(body)
-    statuses = [endpoint.test_status] if event_type == TEST_TYPE else payload["statuses"]
-    with _lock:
-        arrivals = endpoint.arrivals.setdefault(event_id, [])
-        status = statuses[min(len(arrivals), len(statuses) - 1)]
-        if endpoint.consumer == "sqs":
-            status = status if status in _SQS_RESPONSES else OK  # A queue cannot disable its endpoint.
-        elif endpoint.consumer in ("kafka", "rabbitmq"):
-            status = OK  # The broker has already confirmed the message.
-        elif endpoint.consumer != "push" and status != RETRY:
-            status = OK  # A pull consumer cannot reject an event permanently.
-        arrivals.append(Arrival(now(), payload, status))
-    return status
+def receive(world, endpoint, **options):
+    options = {"max": 100, "visibility_seconds": LONG_LEASE_SECONDS} | options
+    return world.call_endpoint(endpoint, "POST", "/receive", options)["data"]
 
 
-@contextmanager
-def push_receiver(endpoints):
-    """Serve each endpoint at `/<name>`, and yield the base URL. Responses echo the payload, for erasures to remove."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def handle(self):
-            with suppress(ConnectionError):  # The dispatcher was killed or timed out.
-                super().handle()
-
-        def do_POST(self):
-            length = int(self.headers["content-length"])
-            body = self.rfile.read(length)
-            if len(body) < length:
-                return
-            if "x-amz-target" in self.headers:
-                status = _record_sqs_message(endpoints, json.loads(body))
-                body = _SQS_RESPONSES[status]
-            else:
-                endpoint = endpoints[self.path.removeprefix("/")]
-                status = record_arrival(
-                    endpoint, self.headers["relay-event-id"], self.headers["relay-event-type"], body
-                )
-            self.wfile.write(b"HTTP/1.0 %d Echo\r\ncontent-length: %d\r\n\r\n%b" % (status, len(body), body))
-
-    class Server(ThreadingHTTPServer):
-        request_queue_size = 512
-
-    with Server((LOOPBACK, 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        try:
-            yield f"http://{LOOPBACK}:{server.server_port}"
-        finally:
-            server.shutdown()
+def record_pulled(endpoint, item):
+    headers = {name: str(item[field]) for field, name in _HEADERS_OF_FIELDS.items() if item[field] is not None}
+    return _record(endpoint, headers | (item.get("headers") or {}), base64.b64decode(item["payload_base64"]))
 
 
-def _record_sqs_message(endpoints, message):
-    event_id, event_type = (
-        message["MessageAttributes"][f"Relay-Event-{name}"]["StringValue"] for name in ("Id", "Type")
-    )
-    return record_arrival(
-        endpoints[message["QueueUrl"].rpartition("/")[2]], event_id, event_type, message["MessageBody"]
-    )
+def read_broker(world, endpoint):
+    if endpoint.is_seen_late:
+        for headers, body in world.queues[endpoint].read_new():
+            record_response(_record(endpoint, headers, body))
 
 
-def pull(world, endpoint):
-    """Take the due deliveries, and acknowledge or reject them at once."""
-    received = _receive(world, endpoint, max=100, visibility_seconds=600)
-    for action, wanted in (("ack", OK), ("nack", RETRY)):
-        if leases := [item["lease"] for item, status in received if status == wanted]:
-            world.call_endpoint(endpoint, "POST", f"/{action}", {"leases": leases})
+def _record(endpoint, headers, body):
+    """Record a message that names no generation. It is of the latest, because a re-drive waits for the earlier ones."""
+    counts = [len(each) for event, each in endpoint.deliveries.items() if event.id == headers["relay-event-id"]]
+    return record_arrival(endpoint, headers, body, max(counts, default=1) - 1)
 
 
-def pull_late(world, endpoint):
-    """Hold one lease at a time, and acknowledge it once Relay has ended it."""
-    if held := world.leases.get(endpoint):
-        if world.call(endpoint.customer, "GET", f"deliveries/{held['delivery_id']}")["status"] == "in_flight":
-            return
-        world.call_endpoint(endpoint, "POST", "/ack", {"leases": [world.leases.pop(endpoint)["lease"]]})
-    for item, _ in _receive(world, endpoint, max=1, visibility_seconds=1):
-        world.leases[endpoint] = item
+def _pull(world, endpoint):
+    taken = []
+    for item in receive(world, endpoint):
+        arrival = record_pulled(endpoint, item)
+        if not world.receiver.hold.takes(endpoint, arrival, partial(_end_leases, world, endpoint, [(item, arrival)])):
+            taken.append((item, arrival))
+    _end_leases(world, endpoint, taken)
 
 
-def pull_or_crash(world, endpoint, poison):
-    """Acknowledge a batch, or let all of its leases expire if it contains the event `poison`."""
-    items = world.call_endpoint(endpoint, "POST", "/receive", {"visibility_seconds": 0.1})["data"]
-    if all(item["event_id"] != poison.id for item in items):
-        for item in items:
-            record_arrival(endpoint, item["event_id"], item["type"], base64.b64decode(item["payload_base64"]))
-        world.call_endpoint(endpoint, "POST", "/ack", {"leases": [item["lease"] for item in items]})
+def _end_leases(world, endpoint, taken):
+    erased = {event.id for event in endpoint.deliveries if event.is_erased}
+    for _, arrival in taken:
+        record_response(arrival)
+    for action, status in (("ack", OK), ("nack", RETRY)):
+        if items := [item for item, arrival in taken if arrival.status == status]:
+            result = world.call_endpoint(endpoint, "POST", f"/{action}", {"leases": [each["lease"] for each in items]})
+            stale = sum(each["event_id"] in erased for each in items)
+            expect("leases_hold", (result["applied"], result["stale"]), (len(items) - stale, stale), f"an {action}")
 
 
-def _receive(world, endpoint, **options):
-    return [
-        (item, record_arrival(endpoint, item["event_id"], item["type"], base64.b64decode(item["payload_base64"])))
-        for item in world.call_endpoint(endpoint, "POST", "/receive", options)["data"]
-    ]
+def _acknowledge(world, endpoint):
+    for event in endpoint.deliveries:
+        latest = endpoint.latest(event)
+        has_accepted = latest.last_class == SUCCESS and latest.arrivals[-1].responded_at != NEVER
+        if has_accepted and latest.acked_at == NEVER and latest.outcome is None and not latest.excuses.get("erased"):
+            latest.acked_at = now()
+            body = {"delivery_id": latest.arrivals[-1].headers["relay-delivery-id"]}
+            world.call(endpoint.customer, "POST", f"receipts/{event.receipt}/acks", body)

@@ -1,58 +1,131 @@
-"""The deliveries that Relay should make, given the operations so far. This module does no I/O.
+"""What the operations asked for, and what the consumers saw. This module does no I/O.
 
-Operations race with deliveries, so the model does not predict each outcome. It records which deliveries must exist, and
-the reasons for which Relay may give each one up. Times come from one counter, so no rule depends on speed.
+Operations race with deliveries, so the model does not predict each attempt. It records which deliveries and generations
+must exist, which settings they may use, and why Relay may give each one up. The checks apply the guides' rules to that.
 """
 
 from __future__ import annotations
 
-import itertools
-import math
+import json
+from contextlib import contextmanager
 from dataclasses import dataclass, field
+from datetime import datetime
 from fnmatch import fnmatchcase
 
-TEST_TYPE = "relay.test"
-OK, REJECTED, GONE, RETRY = 200, 400, 410, 500
+from tests.system.chaos import responses
+from tests.system.chaos.responses import OK
+from tests.system.chaos.timeline import NEVER, Timeline, now
 
-now = itertools.count().__next__
+TEST_TYPE = "relay.test"
+MAX_ATTEMPTS, RETRY_BASE_SECONDS, RETRY_JITTER, BREAKER_THRESHOLD = 3, 0.1, 0.2, 5
+
+UNFINISHED = ("pending", "in_flight")
+SUCCEEDED = ("delivered", "canceled")
+BLOCKING_REASONS = ("permanent_failure", "exhausted", "transformation_failed")
 
 
 @dataclass(eq=False)
 class Event:
     id: str
     type: str
-    amount: int = 0
+    private: str
+    """Text that is in no other event, and that an erasure must remove everywhere."""
+    amount: int = 99
     key: str | None = None
     subject: str | None = None
+    channel: str | None = None
     statuses: tuple[int, ...] = (OK,)
     """Each consumer's responses to this event. The last one repeats."""
-    receipt: str | None = None
-    is_erased: bool = False
-    skipped: list[Endpoint] = field(default_factory=list, repr=False)
-    """The subscribers that were disabled when the event was routed."""
+    script: str | None = None
+    """What the event asks a script to do, other than to reshape it."""
+    forwarded: dict[str, str] = field(default_factory=dict, repr=False)
+    body: bytes = field(default=b"", repr=False)
+    receipt: str | None = field(default=None, repr=False)
+    received_at: datetime | None = field(default=None, repr=False)
+    erased_at: float = field(default=NEVER, repr=False)
+
+    def __post_init__(self):
+        """Write the payload in a way that parsing and serializing would change."""
+        fields = json.dumps({"amount": self.amount, "statuses": self.statuses, "script": self.script})[1:-1]
+        self.body = self.body or f'{{ "private":"{self.private}",\t{fields}, "note": "é\\u00e9", "n": 1.50 }}'.encode()
 
     @property
-    def payload(self):
-        return {"amount": self.amount, "statuses": list(self.statuses), "private": f"private-{self.id}."}
+    def is_erased(self):
+        return self.erased_at != NEVER
 
 
-@dataclass(frozen=True)
+@dataclass(eq=False)
 class Arrival:
-    at: int
-    payload: dict
+    """A request or a pulled message. `generation` counts from 0, and a header's name is lowercase."""
+
+    event_id: str
+    generation: int
+    headers: dict[str, str] = field(repr=False)
+    body: bytes = field(repr=False)
     status: int
+    method: str | None = field(repr=False)
+    at: int
+    seconds: float = field(repr=False)
+    responded_at: float = NEVER
+    responded_seconds: float = field(default=NEVER, repr=False)
+    may_be_lost: bool = False
+    """Whether the dispatcher was killed before it recorded the delivery's latest attempt."""
 
 
-@dataclass
-class Delivery:
+@dataclass(eq=False)
+class Generation:
+    """A delivery from its creation or a re-drive until the next re-drive."""
+
+    endpoint: Endpoint = field(repr=False)
+    event: Event = field(repr=False)
+    number: int
     queued_at: int
     sequence: str | None
-    """Deliveries to one endpoint that share a sequence arrive in order."""
-    held_until: float
-    holds_up_later: bool = True
-    min_arrivals: int = 1
-    reasons: set[str] = field(default_factory=set)
-    """The dead-letter reasons that operations have made true."""
+    """An endpoint sends the generations that share a sequence in order."""
+    ordered_at: int
+    """When it joined its sequence."""
+    waiting_since: int
+    """The same, or earlier if it took over the place of an unfinished generation."""
+    confirmed_at: float = NEVER
+    """When its re-drive was known to have happened."""
+    unordered_at: float = NEVER
+    superseded_at: float = NEVER
+    acked_at: float = NEVER
+    discarded_at: float = NEVER
+    lost_attempts: int = 0
+    excuses: dict[str, int] = field(default_factory=dict)
+    """The dead-letter reasons that operations have made possible, and since when."""
+    outcome: str | None = None
+    """The dead-letter reason or kind of success that Relay last showed, once a check has accepted it."""
+    blocks_key: bool = False
+    is_given_up_by_user: bool = False
+
+    def __str__(self):
+        return f"{self.event.id} (generation {self.number}) at {self.endpoint}"
+
+    @property
+    def arrivals(self):
+        return [each for each in self.endpoint.arrivals_of(self.event) if each.generation == self.number]
+
+    @property
+    def attempts(self):
+        """An upper bound, because a lost attempt may also have arrived."""
+        return len(self.arrivals) + self.lost_attempts
+
+    @property
+    def last_class(self):
+        arrivals = self.arrivals
+        return responses.classify(self.endpoint, arrivals[-1].status) if arrivals else None
+
+    def excuse(self, reason):
+        if self.outcome is None or (reason == "erased" and self.outcome not in SUCCEEDED):
+            self.excuses.setdefault(reason, now())
+
+    def finish(self, outcome):
+        if self.outcome is None:
+            self.blocks_key = self.endpoint.on_dead_letter == "block" and outcome in BLOCKING_REASONS
+            self.is_given_up_by_user = outcome == "endpoint_disabled" and self.endpoint.disabled_by == "user"
+        self.outcome = outcome
 
 
 @dataclass(eq=False)
@@ -60,16 +133,35 @@ class Endpoint:
     name: str
     customer: Customer = field(repr=False)
     consumer: str
-    """`push`, a queue, `pull`, or a pull consumer that is `late` with every ack or `fragile` enough to crash."""
+    """`push`, `pull`, the stub `sqs`, or the name of a real broker."""
     types: list[str]
     min_amount: int = 0
+    channel: str | None = None
     ordering: str = "none"
+    on_dead_letter: str = "skip"
     when_disabled: str = "skip"
+    signature: str = "relay"
+    method: str = "POST"
+    ack: str = "response"
+    retry_on: str = "transient"
+    success_statuses: tuple[int, ...] = ()
+    max_attempts: int = MAX_ATTEMPTS
+    max_in_flight: int = 64
     test_status: int = OK
-    is_transformed: bool = False
-    state: str = field(default="active", repr=False)
     id: str | None = field(default=None, repr=False)
-    deliveries: dict[Event, Delivery] = field(default_factory=dict, repr=False)
+    state: Timeline = field(default_factory=lambda: Timeline("active"), repr=False)
+    disabled_by: str | None = field(default=None, repr=False)
+    """`user`, `gone` or `failing`."""
+    secrets: Timeline = field(default_factory=lambda: Timeline(()), repr=False)
+    header: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    script: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    revision: Timeline = field(default_factory=lambda: Timeline(None), repr=False)
+    """It changes with every edit."""
+    deliveries: dict[Event, list[Generation]] = field(default_factory=dict, repr=False)
+    replayed: set[Event] = field(default_factory=set, repr=False)
+    """The events that got their delivery after they were accepted."""
+    skipped: dict[Event, str] = field(default_factory=dict, repr=False)
+    """The events that matched while the endpoint was disabled, and who had disabled it."""
     arrivals: dict[str, list[Arrival]] = field(default_factory=dict, repr=False)
 
     def __str__(self):
@@ -80,92 +172,104 @@ class Endpoint:
         return {"data": {"amount": {"$gte": self.min_amount}}} if self.min_amount else None
 
     @property
+    def has_script(self):
+        return self.script.current is not None
+
+    @property
+    def is_ordered(self):
+        return self.ordering != "none"
+
+    @property
     def is_skipping(self):
-        return self.state == "disabled" and self.when_disabled == "skip"
+        return self.state.current == "disabled" and self.when_disabled == "skip"
 
-    def payload_for(self, event):
-        return event.payload | {"shaped": event.type} if self.is_transformed else event.payload
+    @property
+    def is_seen_late(self):
+        """Whether the test reads the arrivals from a real broker, some time after Relay has sent them."""
+        return self.consumer not in ("push", "pull", "sqs")
 
-    def subscribes_to(self, event):
-        has_type = any(fnmatchcase(event.type, pattern) for pattern in self.types)
-        return has_type and event.amount >= self.min_amount and self.state != "removed"
+    @property
+    def generations(self):
+        return [each for generations in self.deliveries.values() for each in generations]
 
-    def wants(self, event):
-        return self.subscribes_to(event) and not self.is_skipping
+    @property
+    def all_arrivals(self):
+        return [each for arrivals in list(self.arrivals.values()) for each in arrivals]
 
     def arrivals_of(self, event):
-        return self.arrivals.get(event.id, [])
+        return list(self.arrivals.get(event.id, ()))
 
-    def finished_at(self, event):
-        """Return when the consumer first accepted or rejected the event, or infinity."""
-        return next((each.at for each in self.arrivals_of(event) if each.status != RETRY), math.inf)
+    def latest(self, event):
+        return self.deliveries[event][-1]
+
+    def breaker_may_have_opened(self, before=NEVER):
+        failures = sum(each.at < before and responses.counts_toward_breaker(each.status) for each in self.all_arrivals)
+        return self.consumer != "pull" and failures >= BREAKER_THRESHOLD
+
+    def subscribes_to(self, event):
+        has_type = event.type != TEST_TYPE and any(fnmatchcase(event.type, pattern) for pattern in self.types)
+        return has_type and event.amount >= self.min_amount and self.channel in (None, event.channel)
+
+    def sequence_of(self, event):
+        return None if event.type == TEST_TYPE else {"none": None, "key": event.key, "endpoint": "all"}[self.ordering]
 
     def queue(self, event, at):
-        sequence = {"none": None, "key": event.key, "endpoint": "all"}[self.ordering]
-        self.deliveries[event] = Delivery(
-            queued_at=at,
-            sequence=None if event.type == TEST_TYPE else sequence,
-            held_until=at if self.state == "active" else math.inf,
-        )
+        """Create the event's delivery, or re-drive it."""
+        generations = self.deliveries.setdefault(event, [])
+        added = Generation(self, event, len(generations), at, self.sequence_of(event), ordered_at=at, waiting_since=at)
+        if generations:
+            generations[-1].superseded_at = at
+            if generations[-1].outcome is None:
+                added.waiting_since = generations[-1].waiting_since
         if self.is_skipping:
-            self.allow_dead_letter(event, "endpoint_disabled")
+            added.excuse("endpoint_disabled")
+        generations.append(added)
+        return added
 
-    def requeue(self, event, at, shown, arrivals):
-        """Expect another arrival. `shown` is the API's delivery and `arrivals` the count, both before the re-drive."""
-        delivery = self.deliveries[event]
-        delivery.min_arrivals = arrivals + 1
-        if shown["status"] in ("dead", "delivered") and not self.is_skipping:
-            delivery.reasons.clear()
-            if shown["attempts"] == arrivals == 0:
-                self.queue(event, at)
-
-    def allow_dead_letter(self, event, reason):
-        self.deliveries[event].reasons.add(reason)
-        self._allow_overtaking(event)
-
-    def set_ordering(self, ordering):
-        self.ordering = ordering
+    def reorder(self, at):
+        """Apply the current ordering to the backlog. The guide promises no order for deliveries already attempted."""
         for event in self.deliveries:
-            self._allow_overtaking(event)
+            latest = self.latest(event)
+            if latest.outcome is not None or latest.attempts:
+                latest.unordered_at = min(latest.unordered_at, at)
+            else:
+                latest.sequence, latest.ordered_at, latest.waiting_since = self.sequence_of(event), at, at
 
-    def set_state(self, state):
-        self.state = state
-        for event, delivery in self.deliveries.items():
-            if state == "active" and not event.is_erased:
-                delivery.held_until = min(delivery.held_until, now())
-            elif state == "removed" or self.is_skipping:
-                self.allow_dead_letter(event, f"endpoint_{state}")
-
-    def _allow_overtaking(self, event):
-        if self.finished_at(event) == math.inf:
-            self.deliveries[event].holds_up_later = False
+    @contextmanager
+    def changing_state(self, state, by=None):
+        with self.state.changing(state), self.revision.changing(None):
+            self.disabled_by = by
+            if state == "removed" or self.is_skipping:
+                for event in self.deliveries:
+                    self.latest(event).excuse(f"endpoint_{state}")
+            yield
 
 
 @dataclass(eq=False)
 class Customer:
     uid: str
-    endpoints: list[Endpoint] = field(default_factory=list)
+    all_endpoints: list[Endpoint] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
     """In the order of their acceptance."""
     is_deleted: bool = False
 
+    @property
+    def endpoints(self):
+        return [each for each in self.all_endpoints if each.state.current != "removed"]
+
     def accept(self, event):
         self.events.append(event)
         for endpoint in self.endpoints:
-            if endpoint.wants(event):
-                endpoint.queue(event, now())
+            if endpoint.subscribes_to(event) and endpoint.is_skipping:
+                endpoint.skipped[event] = endpoint.disabled_by
             elif endpoint.subscribes_to(event):
-                event.skipped.append(endpoint)
+                endpoint.queue(event, now())
 
-    def erase(self, event):
-        event.is_erased = True
-        for endpoint in self.endpoints:
-            if event in endpoint.deliveries:
-                endpoint.allow_dead_letter(event, "erased")
-
-    def delete(self):
-        self.is_deleted = True
-        for endpoint in self.endpoints:
-            endpoint.set_state("removed")
-        for event in self.events:
-            self.erase(event)
+    @contextmanager
+    def erasing(self, events):
+        for endpoint in self.all_endpoints:
+            for event in endpoint.deliveries.keys() & events:
+                endpoint.latest(event).excuse("erased")
+        yield
+        for event in events:
+            event.erased_at = min(event.erased_at, now())

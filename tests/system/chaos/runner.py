@@ -1,23 +1,58 @@
 """Run one seed's operations and checks."""
 
-from tests.system.chaos import checks, operations
+from tests.system.chaos import checks, operations, settling
+from tests.system.chaos.model import UNFINISHED
+from tests.system.chaos.operations import steps
 
 
 def run(world, *, repeat_with):
     try:
         with world.connected():
-            for operation in operations.plan(world.rng):
-                world.begin(operation.__name__)
+            for name, operation in operations.plan(world.rng):
+                world.begin(name)
                 operation(world)
-                world.read_queues()
                 checks.run(world, *checks.AFTER_EACH_OPERATION)
             world.begin("resume and drain every endpoint")
-            for endpoint in world.endpoints:
-                operations.resume(world, endpoint)
-            for endpoint in world.endpoints:
-                checks.wait_until_drained(world, endpoint)
+            _finish_all_work(world)
             world.begin("check")
+            for endpoint in world.all_endpoints.values():
+                checks.run(endpoint, *checks.OF_AN_ENDPOINT)
             checks.run(world, *checks.AT_THE_END)
     except BaseException as error:  # pytest's timeout is no `Exception`.
         error.add_note("\n".join(["\nOperations:", *world.log, f"Repeat it with: {repeat_with}"]))
         raise
+
+
+def _finish_all_work(world):
+    """Drain the endpoints, and stop the dispatcher, so that it has recorded every attempt and can send no more."""
+    for endpoint in world.endpoints:
+        steps.resume(world, endpoint)
+    for endpoint in world.endpoints:
+        steps.drain(world, endpoint)
+    for customer in world.customers:
+        _wait_for_removed_endpoints(world, customer)
+    to_delete = "select r.id from receipts r join customer_deletions using (tenant)"
+    world.wait_for_no("events of deleted customers", lambda: world.fetch(to_delete))
+    assert world.dispatcher.stop() == 0
+    world.receiver.flush()
+
+
+def _wait_for_removed_endpoints(world, customer):
+    """Only receipts still show the deliveries to a removed endpoint."""
+    removed = {each.id: each for each in customer.all_endpoints if each not in customer.endpoints}
+    rows = {endpoint_id: {} for endpoint_id in removed}
+    receipts = list(world.rows(customer, "receipts")) if removed else []
+
+    def unfinished():
+        stale = [each for each in receipts if any(row["status"] in UNFINISHED for row in each["deliveries"])]
+        for receipt in stale:
+            receipt.update(world.call(customer, "GET", f"receipts/{receipt['receipt_id']}"))
+        return stale
+
+    world.wait_for_no("unfinished deliveries to removed endpoints", unfinished)
+    for receipt in receipts:
+        for row in receipt["deliveries"]:
+            if row["endpoint_id"] in removed:
+                rows[row["endpoint_id"]][receipt["event_id"]] = row
+    for endpoint_id, endpoint in removed.items():
+        settling.observe(world, endpoint, rows[endpoint_id])

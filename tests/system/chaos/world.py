@@ -1,16 +1,34 @@
 """One seed's installation, API client, random choices and model."""
 
+import asyncio
 import itertools
 import random
 import time
 from contextlib import contextmanager
 
-from tests.support.installation import SHORT_LEASE, api
-from tests.system.chaos import consumers
+from tests.support.installation import api
+from tests.system.chaos import model
+from tests.system.chaos.receiver import Receiver
+from tests.system.chaos.violation import Violation
 
 DEADLINE = 180.0
-POLL_SECONDS = 0.2
-SETTINGS = SHORT_LEASE | {"breaker_cooldown_secs": "0.1", "breaker_max_cooldown_secs": "0.3"}
+MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.04, 0.4
+
+# No request times out and no lease expires, however slow the machine is. Every duplicate therefore has a known cause.
+SETTINGS = {
+    "connect_timeout_secs": "300",
+    "read_timeout_secs": "300",
+    "total_timeout_secs": "300",
+    "lease_secs": "900",
+    "receipt_deadline_secs": "900",
+    "poll_secs": "0.25",
+    "retry_max_attempts": str(model.MAX_ATTEMPTS),
+    "retry_base_secs": str(model.RETRY_BASE_SECONDS),
+    "retry_jitter": str(model.RETRY_JITTER),
+    "breaker_threshold": str(model.BREAKER_THRESHOLD),
+    "breaker_cooldown_secs": "0.1",
+    "breaker_max_cooldown_secs": "0.3",
+}
 
 
 class World:
@@ -22,20 +40,22 @@ class World:
         self.installation = installation
         self.gateway = installation.gateway(**SETTINGS)
         self.dispatcher = installation.dispatcher(**SETTINGS)
+        self.killed_at = -1
         self.rng = random.Random(seed)
         self.numbers = itertools.count(1)
         self.all_customers = []
         self.all_endpoints = {}
-        self.leases = {}
         self.log = []
+        self._decks = {}
         self._started = time.monotonic()
 
     @contextmanager
     def connected(self):
         """Start the receiver, create an organization, and use its admin key for later calls."""
-        with api(self.gateway) as self._client, consumers.push_receiver(self.all_endpoints) as self.receiver_url:
+        with api(self.gateway) as self._client, Receiver(self.all_endpoints) as self.receiver:
             self._use_new_key("operator")
-            self.call(None, "POST", "tenants", {"id": "acct_acme", "name": "Acme", "kind": "organization"})
+            organization = {"id": "acct_acme", "name": "Acme", "kind": "organization"}
+            self._client.post("/v1/tenants", json=organization, timeout=DEADLINE).raise_for_status()
             self._use_new_key("admin", tenant="acct_acme")
             assert self.dispatcher.started
             yield
@@ -46,7 +66,14 @@ class World:
 
     @property
     def endpoints(self):
-        return [each for each in self.all_endpoints.values() if each.state != "removed"]
+        return [endpoint for customer in self.customers for endpoint in customer.endpoints]
+
+    def deal(self, purpose, values):
+        """Choose at random, but use every value before repeating one, so that each seed covers them all."""
+        deck = self._decks.setdefault(purpose, [])
+        if not deck:
+            deck += self.rng.sample(values, len(values))
+        return deck.pop()
 
     def begin(self, operation):
         self.log.append(f"{time.monotonic() - self._started:5.1f} s {operation}")
@@ -55,11 +82,6 @@ class World:
         """Add a detail to the current operation's log entry."""
         self.log.append(f"          {text}")
 
-    def request(self, customer, method, path, body=None, *, headers=(), params=None):
-        """Send a request in a customer, or in the organization."""
-        headers = dict(headers) | ({"relay-tenant": customer.uid} if customer else {})
-        return self.send(method, f"/v1/{path}", json=body, headers=headers, params=params)
-
     def send(self, method, url, **options):
         """Send a request, and repeat it after a 503, as a client should."""
         deadline = time.monotonic() + DEADLINE
@@ -67,15 +89,25 @@ class World:
             response = self._client.request(method, url, timeout=DEADLINE, **options)
             if response.status_code != 503 or time.monotonic() > deadline:
                 return response
-            time.sleep(POLL_SECONDS)
+            time.sleep(MAX_POLL_SECONDS)
+
+    def request(self, customer, method, path, body=None, *, headers=(), params=None):
+        """Send a request in a customer, or in the organization. A body is JSON, as a value or as bytes."""
+        headers = dict(headers) | ({"relay-tenant": customer.uid} if customer else {})
+        return self.send(method, f"/v1/{path}", params=params, **_with_body(body, headers))
 
     def call(self, customer, method, path, body=None, **options):
-        response = self.request(customer, method, path, body, **options)
-        assert response.is_success, f"{method} {path} returned {response.status_code}: {response.text}"
-        return response.json() if response.content else None
+        return _result(self.request(customer, method, path, body, **options))
 
     def call_endpoint(self, endpoint, method, path="", body=None, **options):
         return self.call(endpoint.customer, method, f"endpoints/{endpoint.id}{path}", body, **options)
+
+    def call_svix(self, customer, method, path, body=None, *, headers=()):
+        return _result(self.send(method, f"/api/v1/app/{customer.uid}/{path}", **_with_body(body, dict(headers))))
+
+    def edit(self, endpoint, **fields):
+        with endpoint.revision.changing(None):
+            self.call_endpoint(endpoint, "PATCH", body=fields)
 
     def rows(self, customer, path, **params):
         """Yield the rows of every page of a list."""
@@ -86,34 +118,52 @@ class World:
                 return
             params["cursor"] = page["next_cursor"]
 
-    def run_consumers(self):
-        """Give each pull consumer one turn."""
-        for endpoint in self.endpoints:
-            if endpoint.consumer == "pull":
-                consumers.pull(self, endpoint)
-            elif endpoint.consumer == "late":
-                consumers.pull_late(self, endpoint)
+    def deliveries(self, endpoint):
+        """Return the API's view of an endpoint's deliveries, by event ID."""
+        return {row["event_id"]: row for row in self.rows(endpoint.customer, f"endpoints/{endpoint.id}/deliveries")}
 
-    def read_queues(self):
-        for endpoint, queue in self.queues.items():
-            for attributes, body in queue.read_new():
-                consumers.record_arrival(endpoint, attributes["relay-event-id"], attributes["relay-event-type"], body)
+    def fetch(self, sql, *arguments):
+        return asyncio.run(self.installation.fetch(sql, *arguments))
 
     def wait_for_no(self, description, find):
-        """Run the pull consumers until `find` returns an empty list."""
-        deadline = time.monotonic() + DEADLINE
+        """Poll until `find` returns an empty list."""
+        deadline, interval = time.monotonic() + DEADLINE, MIN_POLL_SECONDS
         while found := find():
-            assert time.monotonic() < deadline, f"{description} after {DEADLINE:g} s: {found[:5]}"
-            self.run_consumers()
-            time.sleep(POLL_SECONDS)
+            if time.monotonic() > deadline:
+                raise Violation("nothing_stalls", f"{description} after {DEADLINE:g} s: {found[:5]}")
+            time.sleep(interval)
+            interval = min(interval * 2, MAX_POLL_SECONDS)
 
     def wait_for_job(self, customer, path):
+        """Return a job once it is done."""
+        job = {}
+
         def unfinished():
-            job = self.call(customer, "GET", path)
+            job.update(self.call(customer, "GET", path))
             return [] if job["status"] == "done" else [job]
 
         self.wait_for_no("unfinished job", unfinished)
+        return job
+
+    def wait_for_state(self, endpoint, state):
+        def others():
+            return list({self.call_endpoint(endpoint, "GET")["state"]} - {state})
+
+        self.wait_for_no(f"{endpoint} is not {state}", others)
 
     def _use_new_key(self, scope, **fields):
-        key = self.call(None, "POST", "keys", {"name": scope, "scopes": [scope], **fields})
-        self._client.headers["authorization"] = f"Bearer {key['secret']}"
+        key = self.send("POST", "/v1/keys", json={"name": scope, "scopes": [scope], **fields}).raise_for_status()
+        self._client.headers["authorization"] = f"Bearer {key.json()['secret']}"
+
+
+def _with_body(body, headers):
+    if isinstance(body, bytes):
+        return {"content": body, "headers": headers | {"content-type": "application/json"}}
+    return {"json": body, "headers": headers}
+
+
+def _result(response):
+    if not response.is_success:
+        request = f"{response.request.method} {response.request.url.path}"
+        raise Violation("valid_requests_succeed", f"{request} returned {response.status_code}: {response.text}")
+    return response.json() if response.content else None

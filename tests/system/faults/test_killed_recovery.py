@@ -7,8 +7,9 @@ import signal
 import asyncpg
 
 from tests.support.installation import SHORT_LEASE, UNLIMITED, api, eventually, kill
-from tests.system.chaos.consumers import push_receiver
-from tests.system.chaos.model import GONE, OK, Customer, Endpoint
+from tests.system.chaos.model import Customer, Endpoint
+from tests.system.chaos.receiver import Receiver
+from tests.system.chaos.responses import GONE, OK
 
 DEADLINE = 120.0
 
@@ -38,9 +39,9 @@ async def test_killed_recovery_finishes_in_order(installation):
     async def until(sql, *arguments):
         await eventually(lambda: installation.value(sql, *arguments), DEADLINE, sql)
 
-    with api(gateway) as client, push_receiver({"shop": shop}) as url:
+    with api(gateway) as client, Receiver({"shop": shop}) as receiver:
         options = {"name": "shop", "event_types": shop.types, "ordering": "endpoint", "when_disabled": "skip"}
-        client.post("/v1/endpoints", json={"url": f"{url}/shop", **options, **UNLIMITED}).raise_for_status()
+        client.post("/v1/endpoints", json={"url": f"{receiver.url}/shop", **options, **UNLIMITED}).raise_for_status()
         post(1, statuses=(GONE, OK))
         post(3)
         await until("select status = 'disabled' from endpoints")

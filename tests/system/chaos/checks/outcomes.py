@@ -1,0 +1,76 @@
+"""Checks of the API's view of one endpoint's deliveries. Each takes the endpoint and its rows."""
+
+from tests.system.chaos.model import SUCCEEDED, UNFINISHED
+from tests.system.chaos.responses import PERMANENT, SUCCESS
+from tests.system.chaos.timeline import NEVER
+
+
+def events_are_routed_once(view):
+    endpoint, rows = view
+    expected = {event.id for event in endpoint.deliveries}
+    if missing := expected - rows.keys():
+        yield f"{endpoint} has no deliveries of {missing}"
+    if extra := rows.keys() - expected:
+        yield f"{endpoint} has deliveries of {extra}, which were not meant for it"
+
+
+def only_operations_redrive(view):
+    endpoint, shown = view
+    for event, row in shown.items():
+        if row["generation"] != endpoint.latest(event).number:
+            yield f"{endpoint.latest(event)} should be the latest generation, but Relay shows {row}"
+
+
+def outcomes_are_true(view):
+    endpoint, shown = view
+    for event, row in shown.items():
+        latest, outcome = endpoint.latest(event), outcome_of(row)
+        is_discarded = outcome == "erased" or latest.discarded_at != NEVER
+        has_same_id = all(each.headers["relay-delivery-id"] == row["id"] for each in endpoint.arrivals_of(event))
+        if not _is_true(latest, outcome) or bool(row["discarded_at"]) != is_discarded or not has_same_id:
+            yield f"{latest} is shown as {row}, despite {latest!r} and {latest.arrivals}"
+
+
+def outcome_of(row):
+    if row["status"] in UNFINISHED:
+        return None
+    return "canceled" if row.get("canceled") else row["reason"] or row["status"]
+
+
+def _is_true(generation, outcome):
+    """Return whether the operations and the consumer's responses explain a delivery's state."""
+    if "erased" in generation.excuses and outcome not in SUCCEEDED:
+        return outcome == "erased"
+    if generation.outcome is not None:
+        return outcome == generation.outcome
+    if outcome in generation.excuses:
+        is_acknowledged = _is_acknowledged(generation) and not generation.arrivals[-1].may_be_lost
+        return not is_acknowledged
+    return outcome is None or _has_earned(generation, outcome)
+
+
+def _is_acknowledged(generation):
+    if generation.endpoint.ack == "explicit":
+        return generation.acked_at != NEVER
+    return generation.last_class == SUCCESS and generation.arrivals[-1].responded_at != NEVER
+
+
+def _has_earned(generation, outcome):
+    endpoint, arrivals = generation.endpoint, generation.arrivals
+    if outcome == "delivered":
+        return _is_acknowledged(generation)
+    if outcome == "permanent_failure":
+        return generation.last_class == PERMANENT and not _must_be_retried(endpoint, arrivals[-1])
+    if outcome == "exhausted":
+        was_accepted = generation.last_class == SUCCESS and not arrivals[-1].may_be_lost
+        return generation.attempts >= endpoint.max_attempts and not was_accepted
+    was_sent_transformed = any(each.body != generation.event.body for each in arrivals)
+    scripts = filter(None, endpoint.script.values(generation.queued_at))
+    return not was_sent_transformed and any(script.outcome(generation.event) == outcome for script in scripts)
+
+
+def _must_be_retried(endpoint, rejection):
+    """A rejection does not count if the endpoint changed during the request, unless the endpoint is disabled."""
+    settings = (endpoint.secrets, endpoint.header, endpoint.script)
+    has_changed = any(each.changed_between(rejection.at, rejection.responded_at) for each in settings)
+    return has_changed and "disabled" not in endpoint.state.values(rejection.at)

@@ -1,0 +1,67 @@
+"""Checks of how often and how soon a delivery is sent."""
+
+from itertools import pairwise
+
+from tests.system.chaos.model import RETRY_BASE_SECONDS, RETRY_JITTER
+from tests.system.chaos.responses import PERMANENT, RETRY_AFTER_SECONDS, RETRYABLE, classify
+from tests.system.chaos.timeline import now
+
+CLOCK_TOLERANCE_SECONDS = 0.01
+"""The test measures with a monotonic clock, and Relay with the database's."""
+
+
+def duplicates_have_a_cause(endpoint):
+    """A final response ends its generation, unless a kill lost it or the endpoint changed before a rejection."""
+    for generation in endpoint.generations:
+        for earlier, later in pairwise(generation.arrivals):
+            kind = classify(endpoint, earlier.status)
+            was_edited = len(endpoint.revision.periods(generation.queued_at, later.at)) > 1
+            has_cause = kind == RETRYABLE or earlier.may_be_lost or (kind == PERMANENT and was_edited)
+            if not has_cause or later.at < earlier.responded_at:
+                yield f"{generation} arrived again: {earlier}, then {later}"
+
+
+def attempts_are_limited(endpoint):
+    """An attempt behind an open circuit breaker may not count, and a lost last attempt is repeated."""
+    for generation in endpoint.generations:
+        arrivals, limit = generation.arrivals, endpoint.max_attempts + generation.lost_attempts
+        if len(arrivals) > limit and not endpoint.breaker_may_have_opened(arrivals[-1].at):
+            yield f"{generation} had more than {limit} attempts: {arrivals}"
+
+
+def attempts_are_numbered(endpoint):
+    """The number keeps counting through re-drives, and skips only attempts that sent nothing."""
+    for event, generations in endpoint.deliveries.items():
+        numbers = [
+            int(each.headers["relay-attempt"])
+            for each in endpoint.arrivals_of(event)
+            if "relay-attempt" in each.headers
+        ]
+        unsent = sum(
+            each.lost_attempts + (event.script is not None or each.outcome == "exhausted") for each in generations
+        )
+        if numbers != sorted(set(numbers)) or (numbers and not len(numbers) <= numbers[-1] <= len(numbers) + unsent):
+            yield f"the attempts of {event.id} at {endpoint} have the numbers {numbers}"
+
+
+def retries_wait(endpoint):
+    """A retry waits for `Retry-After` and for its backoff. A slow machine only makes it wait longer."""
+    for generation in endpoint.generations:
+        for earlier, later in pairwise(generation.arrivals):
+            if classify(endpoint, earlier.status) != RETRYABLE or earlier.may_be_lost:
+                continue
+            if generation.unordered_at < later.at:  # Reordering a backlog ends the waits of its retries.
+                continue
+            backoff = 0 if endpoint.breaker_may_have_opened(later.at) else RETRY_BASE_SECONDS * (1 - RETRY_JITTER)
+            wanted, waited = RETRY_AFTER_SECONDS.get(earlier.status, backoff), later.seconds - earlier.responded_seconds
+            if waited + CLOCK_TOLERANCE_SECONDS < wanted:
+                yield f"{generation} was retried {waited:.3f} s after a {earlier.status}, instead of {wanted:g} s"
+
+
+def concurrency_is_limited(endpoint):
+    if endpoint.consumer in ("push", "sqs"):
+        horizon, open_requests = now(), []
+        for arrival in sorted((each for each in endpoint.all_arrivals if each.at < horizon), key=lambda each: each.at):
+            open_requests = [each for each in open_requests if each.responded_at > arrival.at] + [arrival]
+            if len(open_requests) > endpoint.max_in_flight:
+                yield f"{endpoint} had more than {endpoint.max_in_flight} requests at once: {open_requests}"

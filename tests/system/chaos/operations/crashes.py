@@ -1,0 +1,62 @@
+"""Operations that kill Relay's processes."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+
+import httpx
+
+from tests.system.chaos import consumers
+from tests.system.chaos.operations import events, steps
+from tests.system.chaos.operations.registry import endpoint_operation, operation
+from tests.system.chaos.responses import OK
+from tests.system.chaos.timeline import now
+
+_DISPATCHER_SESSIONS = """
+    select pid from pg_stat_activity where datname = current_database() and application_name like '%dispatcher%'
+"""
+_END_LEASES = """
+    with keys as (update order_marks set held_until = now() where held_until is not null),
+         probes as (update endpoint_state set probe_until = now() where probe_until is not null)
+    update deliveries d set lease_until = now() from endpoints e
+    where e.id = d.endpoint_id and d.lease_token is not null and not is_pulled(e.transport)
+    returning e.name, 'rcp_' || replace(d.receipt_id::text, '-', '')
+"""
+
+
+@endpoint_operation(times=0, races=[(OK, {"ordering": "key"})])
+def kill_dispatcher(world, *_):
+    """Kill the dispatcher while it has work. The next operations run while it starts.
+
+    Its leases would outlast the test, so end them in the database. That also names the only attempts that may repeat.
+    """
+    events.batch(world)
+    assert world.fetch(_DISPATCHER_SESSIONS), "the query must find a running dispatcher"
+    world.dispatcher.kill()
+    world.wait_for_no("sessions of the killed dispatcher", lambda: world.fetch(_DISPATCHER_SESSIONS))
+    world.receiver.flush()
+    world.receiver.hold.release()
+    world.killed_at = now()
+    for name, receipt in world.fetch(_END_LEASES):
+        endpoint = world.all_endpoints[name]
+        consumers.read_broker(world, endpoint)
+        for latest in (endpoint.latest(event) for event in endpoint.deliveries if event.receipt == receipt):
+            latest.lost_attempts += 1
+            for arrival in latest.arrivals[-1:]:
+                arrival.may_be_lost = True
+    world.dispatcher.start()
+
+
+@operation(times=1)
+def kill_gateway(world):
+    """Kill the gateway before, during or after an append, and then post the same batch again."""
+    items = events.random_batch(world)
+    with ThreadPoolExecutor(1) as pool:
+        posting = pool.submit(steps.send_batch, world, items)
+        time.sleep(world.rng.uniform(0, 0.01))
+        world.gateway.kill()
+        with suppress(httpx.TransportError):
+            posting.result()
+    world.gateway.start()
+    assert world.gateway.started
+    steps.send_batch(world, items)

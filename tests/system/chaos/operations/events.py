@@ -1,0 +1,124 @@
+"""Operations that publish events, through every way in."""
+
+import json
+
+from tests.support.vendor_requests import signed_request, source_fields
+from tests.system.chaos import consumers
+from tests.system.chaos.model import TEST_TYPE, Event
+from tests.system.chaos.operations import steps
+from tests.system.chaos.operations.registry import endpoint_operation, operation
+from tests.system.chaos.responses import OK, RETRY
+from tests.system.chaos.svix import native_id, svix_id
+from tests.system.chaos.timeline import now
+from tests.system.chaos.violation import expect
+
+
+@operation(times=6)
+def post(world):
+    customer, event = world.rng.choice(world.customers), steps.random_event(world)
+    steps.accept(world, customer, event)
+    steps.remember_receipt(event, world.call(customer, "POST", "events", event.body, headers=_headers(event)))
+
+
+@operation(times=4)
+def batch(world):
+    steps.send_batch(world, random_batch(world))
+
+
+def random_batch(world):
+    """Accept events of several customers in the model, and return them."""
+    items = [
+        (each, steps.random_event(world)) for each in world.rng.choices(world.customers, k=world.rng.randint(2, 12))
+    ]
+    for customer, event in items:
+        steps.accept(world, customer, event)
+    return items
+
+
+@operation(times=2)
+def repeat_idempotency_key(world):
+    """A key creates one event for each customer, even after an erasure, and cannot be reused for other bytes."""
+    customer, other = world.rng.sample(world.customers, 2)
+    (event,) = steps.post(world, customer, [steps.random_event(world)])
+    if world.deal("erases_before_repeat", (True, False)):
+        steps.erase(world, customer, event)
+    steps.remember_receipt(event, world.call(customer, "POST", "events", event.body, headers=_headers(event)))
+    steps.send_batch(world, [(customer, event)] * 2)
+    conflict = world.request(customer, "POST", "events", event.body + b" ", headers=_headers(event))
+    expect("idempotency_holds", conflict.status_code, 409, f"reusing the key of {event.id}")
+    steps.post(world, other, [steps.random_event(world, id=event.id)])
+
+
+@endpoint_operation(times=3)
+def send_test_event(world, endpoint, _):
+    at, customer = now(), endpoint.customer
+    accepted = world.call_endpoint(endpoint, "POST", "/test", {})
+    body = world.request(customer, "GET", f"receipts/{accepted['receipt_id']}/payload").content
+    event = Event(accepted["event_id"], TEST_TYPE, private="", body=body)
+    steps.remember_receipt(event, accepted)
+    customer.events.append(event)
+    endpoint.queue(event, at)
+
+
+@operation(times=3)
+def run_consumers(world):
+    for endpoint in world.endpoints:
+        consumers.run(world, endpoint)
+
+
+@operation(times=1)
+def receive_from_vendor(world):
+    """Send events to a new source. Forge each one first, and redeliver it with other bytes. Then erase one."""
+    customer = world.rng.choice(world.customers)
+    fields = {"name": f"shop{next(world.numbers)}", "type_prefix": "order", **source_fields("shopify")}
+    url = world.call(customer, "POST", "sources", fields)["ingest_url"]
+    for topic in ("created", "paid", "paid"):
+        event = steps.new_event(world, f"order.{topic}", statuses=world.deal("statuses", steps.STATUSES))
+        event.forwarded = {"x-shopify-shop-domain": event.private}
+        steps.accept(world, customer, event)
+        headers = {"x-shopify-topic": topic, **event.forwarded}
+        for body, secret, status in ((b"[]", "forged", 401), (event.body, None, 200), (b"{}", None, 200)):
+            signed = signed_request("shopify", url, body, secret=secret, event_id=event.id, headers=headers)
+            response = world.send("POST", url, headers=signed.headers, content=body)
+            expect("vendors_are_verified", response.status_code, status, f"the body {body}")
+        receipts = list(world.rows(customer, "receipts", event_id=event.id))
+        expect("idempotency_holds", len(receipts), 1, f"counting the receipts of {event.id}")
+        steps.remember_receipt(event, receipts[0])
+    steps.erase(world, customer, event)
+
+
+@operation(times=1)
+def use_svix_channels(world):
+    """Send Svix messages to an endpoint that wants one channel, and expunge the last."""
+    customer = world.rng.choice(world.customers)
+    options = {"consumer": "push", "types": ["order.*"], "signature": "svix", "channel": "eu", "ordering": "key"}
+    endpoint = steps.create_endpoint(world, customer, **options)
+    for channel, statuses in (("eu", (RETRY, OK)), ("us", (OK,)), (None, (OK,)), ("eu", (OK,)), ("eu", (OK,))):
+        event = steps.random_event(world, endpoint, channel=channel, key="a", statuses=statuses)
+        _post_message(world, customer, event)
+    steps.drain(world, endpoint)
+    with customer.erasing([event]):
+        world.call_svix(customer, "DELETE", f"msg/{svix_id(event.receipt)}/content")
+    steps.remove(world, endpoint)
+
+
+@operation(times=2)
+def post_svix_message(world):
+    _post_message(world, world.rng.choice(world.customers), steps.random_event(world))
+
+
+def _post_message(world, customer, event):
+    """Post a message twice with the same idempotency key."""
+    steps.accept(world, customer, event)
+    head = json.dumps({"eventType": event.type, "eventId": event.id, "channels": event.channel and [event.channel]})
+    for _ in range(2):
+        body = b'%b, "payload": %b}' % (head[:-1].encode(), event.body)
+        message = world.call_svix(customer, "POST", "msg", body, headers=_headers(event))
+        steps.remember_receipt(
+            event, {"receipt_id": native_id("rcp", message["id"]), "received_at": message["timestamp"]}
+        )
+
+
+def _headers(event):
+    headers = {"idempotency-key": event.id, "relay-event-type": event.type, "relay-subject": event.subject}
+    return headers | ({"relay-ordering-key": event.key} if event.key else {})

@@ -1,0 +1,139 @@
+"""Operations in which a receiver fails or slows Relay down. Each uses a new endpoint, whose history is known."""
+
+import time
+
+from tests.system.chaos.checks.retries import CLOCK_TOLERANCE_SECONDS
+from tests.system.chaos.operations import redrives, steps
+from tests.system.chaos.operations.registry import operation
+from tests.system.chaos.responses import (
+    GONE,
+    NOT_READY,
+    OK,
+    RETRY,
+    RETRY_AFTER_SECONDS,
+    RETRY_SOON,
+    RETRY_TOO_LATE,
+    SLOW_OK,
+    THROTTLED,
+)
+from tests.system.chaos.settling import settle
+from tests.system.chaos.violation import expect
+
+
+@operation(times=1)
+def recover_from_410(world):
+    """Only a recovery that names the endpoint enables it. Run two at once, and post live events meanwhile."""
+    endpoint = _create(world, ordering="key", on_dead_letter=world.rng.choice(("block", "skip")))
+    customer = endpoint.customer
+    redrives.add_history(world, endpoint)
+    settle(world, endpoint)
+    _post(world, endpoint, (GONE, OK), (OK,), (OK,))
+    with endpoint.changing_state("disabled", by="gone"):
+        world.wait_for_state(endpoint, "disabled")
+    steps.erase(world, customer, _post(world, endpoint, (OK,), (SLOW_OK,), (OK,))[0])
+    with redrives.recovering(world, customer.endpoints) as (body, jobs):
+        jobs.append(world.call(customer, "POST", "recoveries", body))
+    with redrives.recovering(world, [endpoint], enables=endpoint) as (body, jobs):
+        jobs += [world.call(customer, "POST", "recoveries", body | {"endpoint": endpoint.id}) for _ in range(2)]
+        world.wait_for_state(endpoint, "active")
+        _post(world, endpoint, (OK,), (OK,))
+    _finish(world, endpoint)
+
+
+@operation(times=1)
+def recover_from_failing(world):
+    """Let two failures that are a second apart disable the endpoint. Any recovery enables it."""
+    endpoint = _create(world, ordering="endpoint", when_disabled="hold")
+    world.edit(endpoint, disable_after_seconds=1)
+    _post(world, endpoint, (RETRY_SOON, RETRY_TOO_LATE, OK), (OK,))
+    with endpoint.changing_state("disabled", by="failing"):
+        world.wait_for_state(endpoint, "disabled")
+    _post(world, endpoint, (OK,))
+    with redrives.recovering(world, endpoint.customer.endpoints, enables=endpoint) as (body, jobs):
+        jobs.append(world.call(endpoint.customer, "POST", "recoveries", body))
+        world.wait_for_state(endpoint, "active")
+    _finish(world, endpoint)
+
+
+@operation(times=1)
+def exhaust_retries(world):
+    """A re-drive gets a whole new schedule. A 408 never opens the circuit breaker, so every attempt counts."""
+    endpoint = _create(world, ordering="key")
+    event, _ = _post(world, endpoint, (*[NOT_READY] * (2 * endpoint.max_attempts - 1), OK), (OK,))
+    steps.resend(world, endpoint, event, settle(world, endpoint)[event])
+    _finish(world, endpoint)
+
+
+@operation(times=1)
+def open_breaker(world):
+    endpoint = _create(world, max_in_flight=2)
+    _post(world, endpoint, *[(RETRY, SLOW_OK)] * 7, (OK,))
+    _finish(world, endpoint)
+
+
+@operation(times=1)
+def throttle(world):
+    """Once Relay has recorded a 429, other events wait for its `Retry-After` too."""
+    endpoint = _create(world)
+    (first,) = _post(world, endpoint, (THROTTLED, OK))
+    world.wait_for_no(
+        "unrecorded 429", lambda: [row for row in world.deliveries(endpoint).values() if _is_untried(row)]
+    )
+    (second,) = _post(world, endpoint, (OK,))
+    _finish(world, endpoint)
+    waited = endpoint.arrivals_of(second)[0].seconds - endpoint.arrivals_of(first)[0].responded_seconds
+    _expect_wait("throttling_holds_the_endpoint", waited, RETRY_AFTER_SECONDS[THROTTLED])
+
+
+@operation(times=1)
+def limit_rate(world):
+    endpoint, rate, burst, count = _create(world), 10, 2, 8
+    world.edit(endpoint, rate_per_second=rate, burst=burst)
+    started = time.monotonic()
+    _post(world, endpoint, *[(OK,)] * count)
+    _finish(world, endpoint)
+    _expect_wait(
+        "rate_limits_hold", max(each.seconds for each in endpoint.all_arrivals) - started, (count - burst) / rate
+    )
+
+
+@operation(times=1)
+def exceed_max_age(world):
+    """A delivery expires while its endpoint is paused, and does not block its key."""
+    endpoint = _create(world, ordering="key", on_dead_letter="block")
+    steps.pause(world, endpoint)
+    world.edit(endpoint, max_age_seconds=1)
+    (event,) = _post(world, endpoint, (OK,))
+    endpoint.latest(event).excuse("too_old")
+    world.wait_for_no(
+        "old deliveries", lambda: [row for row in world.deliveries(endpoint).values() if not row["reason"]]
+    )
+    world.edit(endpoint, max_age_seconds=None)
+    steps.resume(world, endpoint)
+    _post(world, endpoint, (OK,))
+    _finish(world, endpoint)
+
+
+def _create(world, **options):
+    event_type = f"stock{next(world.numbers)}.low"
+    return steps.create_endpoint(
+        world, world.rng.choice(world.customers), consumer="push", types=[event_type], **options
+    )
+
+
+def _post(world, endpoint, *statuses):
+    events = [steps.event_for(world, endpoint, key="a", statuses=each) for each in statuses]
+    return steps.post(world, endpoint.customer, events)
+
+
+def _finish(world, endpoint):
+    steps.drain(world, endpoint)
+    steps.remove(world, endpoint)
+
+
+def _is_untried(row):
+    return row["status"] != "delivered" and not row["last_error"]
+
+
+def _expect_wait(check, waited, wanted):
+    expect(check, waited + CLOCK_TOLERANCE_SECONDS >= wanted, True, f"waiting {waited:.3f} s of {wanted:g} s")

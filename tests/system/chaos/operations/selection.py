@@ -1,0 +1,75 @@
+"""Which deliveries a replay or a recovery must queue, according to the tables in their guides."""
+
+from dataclasses import dataclass, field
+
+from tests.system.chaos.model import SUCCEEDED, TEST_TYPE, Endpoint
+from tests.system.chaos.settling import observe
+from tests.system.chaos.timeline import NEVER, now
+
+
+@dataclass
+class Selection:
+    """The events that a job must queue for a settled endpoint, and those that it may."""
+
+    endpoint: Endpoint
+    required: list = field(default_factory=list)
+    optional: list = field(default_factory=list)
+
+    def add_if_waiting_for_retry(self, event, row):
+        """Attempts behind an open breaker may not count. A lost attempt counts, but may not have arrived."""
+        latest = self.endpoint.latest(event)
+        if row["status"] == "pending" and latest.attempts:
+            is_certain = (
+                latest.arrivals and row["waiting_for"] != "order" and not self.endpoint.breaker_may_have_opened()
+            )
+            (self.required if is_certain else self.optional).append(event)
+
+    def queue_required(self, at):
+        """Update the model for a job that starts at `at`."""
+        self.endpoint.replayed |= set(self.required) - self.endpoint.deliveries.keys()
+        for event in self.required:
+            self.endpoint.queue(event, at)
+
+    def confirm(self, world, at):
+        """Check the finished job's work, and return the number of deliveries that it queued."""
+        endpoint, rows = self.endpoint, world.deliveries(self.endpoint)
+        taken = [each for each in self.optional if rows[each.id]["generation"] > endpoint.latest(each).number]
+        for event in taken:
+            endpoint.queue(event, at)
+        observe(world, endpoint, rows)
+        for event in self.required + taken:
+            endpoint.latest(event).confirmed_at = now()
+        return len(self.required + taken)
+
+
+def for_replay(endpoint, shown, mode, since):
+    selection = Selection(endpoint)
+    for event in endpoint.customer.events:
+        is_failed_test = event.type == TEST_TYPE and mode == "failed"
+        if event.is_erased or event.received_at < since or not (endpoint.subscribes_to(event) or is_failed_test):
+            continue
+        status = shown[event]["status"] if event in shown else None
+        if status in {"missing": (None,), "failed": ("dead",), "all": (None, "dead", "delivered")}[mode]:
+            selection.required.append(event)
+        elif status and mode != "missing":
+            selection.add_if_waiting_for_retry(event, shown[event])
+    return selection
+
+
+def for_recovery(endpoint, shown, *, covers_the_past):
+    """The recovery's `since` is either before the whole run or after the endpoint settled."""
+    selection = Selection(endpoint)
+    for event in endpoint.customer.events:
+        if event.is_erased:
+            continue
+        if event not in shown:
+            was_skipped = endpoint.skipped.get(event, "user") != "user"
+            if covers_the_past and was_skipped and endpoint.subscribes_to(event):
+                selection.required.append(event)
+        elif not any(each.outcome in SUCCEEDED for each in endpoint.deliveries[event]):
+            latest = endpoint.latest(event)
+            is_wanted = latest.discarded_at == NEVER and not latest.is_given_up_by_user
+            if covers_the_past and shown[event]["status"] == "dead" and is_wanted:
+                selection.required.append(event)
+            selection.add_if_waiting_for_retry(event, shown[event])
+    return selection

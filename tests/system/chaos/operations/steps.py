@@ -1,0 +1,256 @@
+"""The steps that operations share."""
+
+import json
+from base64 import b64encode
+from datetime import datetime
+from fnmatch import fnmatchcase
+
+from tests.support.installation import UNLIMITED
+from tests.system.chaos.model import UNFINISHED, Customer, Endpoint, Event
+from tests.system.chaos.responses import (
+    GONE,
+    NOT_READY,
+    OK,
+    REDIRECTED,
+    REJECTED,
+    RESET,
+    RETRY,
+    RETRY_SOON,
+    RETRY_TOO_LATE,
+    SLOW_OK,
+)
+from tests.system.chaos.settling import is_postponed, settle
+from tests.system.chaos.svix import native_id, svix_id
+from tests.system.chaos.timeline import Timeline, now
+from tests.system.chaos.transformations import CANCELS, THROWS, Script
+from tests.system.chaos.violation import expect
+
+TYPES = ("order.created", "order.paid", "invoice.sent")
+SUBSCRIPTIONS = (["order.*"], ["order.*", "invoice.*"], ["*.paid", "invoice.sent"])
+MIN_AMOUNTS = (0, 0, 30, 60)
+ORDERINGS = (("none", "block"), ("key", "block"), ("key", "skip"), ("endpoint", "block"), ("endpoint", "skip"))
+SIGNATURES = ("relay", "standard", "svix", "stripe", "github", "ed25519")
+SUBJECTS = tuple(f"subject-{name}" for name in ("ada", "bob", "cyd", "dee", "eve", "fay", "gus", "hal"))
+STATUSES = (
+    *[(OK,)] * 12,
+    *[(SLOW_OK,)] * 3,
+    (RETRY, OK),
+    (RESET, OK),
+    (NOT_READY, SLOW_OK),
+    (RETRY_SOON, OK),
+    (RETRY_TOO_LATE, OK),
+    (NOT_READY, NOT_READY, NOT_READY, OK),
+    (REJECTED, OK),
+    (REDIRECTED, OK),
+    (OK, REJECTED, OK),
+)
+
+
+# Customers and endpoints
+
+
+def create_customer(world, **fields):
+    customer = Customer(f"customer{next(world.numbers)}")
+    world.all_customers.append(customer)
+    world.call(None, "PUT", f"tenants/{customer.uid}", fields)
+    return customer
+
+
+def choose_endpoint(world, needs=None):
+    candidates = list(filter(needs, world.endpoints))
+    endpoint = world.rng.choice(candidates) if candidates else create_random_endpoint(world, consumer="push")
+    world.note(endpoint)
+    return endpoint
+
+
+def find_or_create_endpoint(world, options):
+    def fits(endpoint):
+        return all(getattr(endpoint, name) == value for name, value in options.items())
+
+    return choose_endpoint(world, fits) if any(map(fits, world.endpoints)) else create_random_endpoint(world, **options)
+
+
+def create_random_endpoint(world, customer=None, **given):
+    deal = world.deal
+    consumer = given.get("consumer") or deal("consumer", ("push", "push", "push", "pull", *world.queue_consumers))
+    options = {
+        "consumer": consumer,
+        "types": deal("types", SUBSCRIPTIONS),
+        "min_amount": deal("min_amount", MIN_AMOUNTS),
+        "when_disabled": deal("when_disabled", ("hold", "skip")),
+        "test_status": deal("test_status", (OK, GONE)),
+    }
+    options["ordering"], options["on_dead_letter"] = deal("ordering", ORDERINGS)
+    if consumer != "pull":
+        options["has_script"] = deal(f"has_script {consumer}", (True, False))
+        options["max_in_flight"] = deal("max_in_flight", (1, 2, 64))
+    if consumer == "push":
+        options["signature"] = deal("signature", SIGNATURES)
+        options["method"] = deal("method", ("POST", "POST", "PUT"))
+        options["ack"] = deal("ack", ("response", "response", "response", "explicit"))
+        options["retry_on"] = deal("retry_on", ("transient", "transient", "transient", "any"))
+        options["success_statuses"] = deal("success_statuses", ((), (), (REDIRECTED,)))
+    customer = customer or min(world.customers, key=lambda each: len(each.endpoints))
+    return create_endpoint(world, customer, **options | given)
+
+
+def create_endpoint(world, customer, *, has_script=False, **options):
+    """Create an endpoint. One with Svix's signatures is created through Svix's API, and then given its options."""
+    endpoint = Endpoint(f"endpoint{next(world.numbers)}", customer, **options)
+    endpoint.secrets = Timeline((new_secret(world, endpoint),))
+    endpoint.script = Timeline(Script(next(world.numbers), is_strict=True) if has_script else None)
+    world.note(f"{customer.uid} {endpoint!r} {endpoint.script.current}")
+    world.all_endpoints[endpoint.name] = endpoint
+    fields, secret = _endpoint_fields(world, endpoint), {"secret": endpoint.secrets.current[0]}
+    if endpoint.signature == "svix":
+        endpoint.id = native_id(
+            "ep", world.call_svix(customer, "POST", "endpoint", {"url": fields["url"]} | secret)["id"]
+        )
+        world.call_endpoint(endpoint, "PATCH", body=fields)
+    else:
+        fields |= {"transport": "pull"} if endpoint.consumer == "pull" else secret
+        endpoint.id = world.call(customer, "POST", "endpoints", fields)["id"]
+    customer.all_endpoints.append(endpoint)
+    return endpoint
+
+
+def _endpoint_fields(world, endpoint):
+    fields = {
+        name: getattr(endpoint, name) for name in ("name", "filter", "ordering", "on_dead_letter", "when_disabled")
+    }
+    fields |= {"event_types": endpoint.types, "retry": None}  # Null selects the installation's fast retries.
+    if endpoint.channel:
+        fields["channels"] = [endpoint.channel]
+    if endpoint.consumer == "pull":
+        return fields
+    fields |= UNLIMITED | {"max_in_flight": endpoint.max_in_flight, "signature": endpoint.signature}
+    fields |= {"timeout_seconds": None, "adaptive_concurrency": len(world.all_endpoints) % 2 == 0}
+    if endpoint.has_script:
+        fields["transformation"] = endpoint.script.current.fields
+    if endpoint.consumer == "push":
+        fields |= {name: getattr(endpoint, name) for name in ("method", "ack", "retry_on", "success_statuses")}
+        return fields | {"url": f"{world.receiver.url}/{endpoint.name}"}
+    if endpoint.consumer == "sqs":
+        aws = {"access_key_id": "dummy", "secret_access_key": "dummy", "endpoint_url": world.receiver.url}
+        return fields | {"url": f"sqs://eu-west-1/123456789012/{endpoint.name}.fifo", "aws": aws}
+    world.queues[endpoint] = world.queue_factories[endpoint.consumer]()
+    return fields | world.queues[endpoint].fields
+
+
+def new_secret(world, endpoint):
+    return ("whsk_" if endpoint.signature == "ed25519" else "whsec_") + b64encode(world.rng.randbytes(32)).decode()
+
+
+def svix_path(endpoint):
+    return f"endpoint/{svix_id(endpoint.id)}"
+
+
+def pause(world, endpoint):
+    if endpoint.state.current == "active":
+        with endpoint.changing_state("paused"):
+            world.call_endpoint(endpoint, "POST", "/pause")
+
+
+def resume(world, endpoint):
+    if endpoint.is_skipping:
+        settle(world, endpoint)  # Its backlog must become dead letters.
+    if endpoint.state.current != "active":
+        with endpoint.changing_state("active"):
+            world.call_endpoint(endpoint, "POST", "/resume")
+
+
+def remove(world, endpoint):
+    with endpoint.changing_state("removed"):
+        world.call_endpoint(endpoint, "DELETE")
+
+
+def drain(world, endpoint):
+    """Finish an active endpoint's deliveries. Resend postponed ones, and discard dead letters that block others."""
+    while True:
+        shown = settle(world, endpoint)
+        waiting = {event: row for event, row in shown.items() if row["status"] in UNFINISHED}
+        if not waiting:
+            return
+        awaited = {(row["waiting_for_event"] or {}).get("event_id") for row in waiting.values()}
+        for event, row in shown.items():
+            if event in waiting and is_postponed(endpoint, event, row):
+                resend(world, endpoint, event, row)
+            elif event.id in awaited and row["status"] == "dead":
+                discard(world, endpoint, [event], receipt_id=event.receipt)
+
+
+# Events
+
+
+def new_event(world, event_type, **fields):
+    number = next(world.numbers)
+    return Event(**{"id": f"event{number}", "type": event_type, "private": f"private-{number}."} | fields)
+
+
+def event_for(world, endpoint, **fields):
+    """Return an event that the endpoint subscribes to."""
+    types = [each for each in TYPES if any(fnmatchcase(each, pattern) for pattern in endpoint.types)]
+    return new_event(world, world.rng.choice(types or endpoint.types), **fields)
+
+
+def random_event(world, endpoint=None, **given):
+    fields = {
+        "key": world.rng.choice(("a", "b", "c", None)),
+        "subject": world.rng.choice(SUBJECTS),
+        "statuses": world.deal("statuses", STATUSES),
+        "script": world.deal("script", (*[None] * 10, THROWS, THROWS, CANCELS)),
+    } | given
+    if endpoint:
+        return event_for(world, endpoint, **fields)
+    return new_event(world, world.rng.choice(TYPES), amount=world.rng.choice(range(0, 100, 10)), **fields)
+
+
+def accept(world, customer, event):
+    """Add an event to the model. Do this before posting it, because it can arrive before the response."""
+    customer.accept(event)
+    world.note(f"{customer.uid} {event}")
+
+
+def remember_receipt(event, accepted):
+    if event.receipt:
+        expect("idempotency_holds", accepted["receipt_id"], event.receipt, f"repeating {event.id}")
+    event.receipt, event.received_at = accepted["receipt_id"], datetime.fromisoformat(accepted["received_at"])
+
+
+def post(world, customer, events):
+    for event in events:
+        accept(world, customer, event)
+    send_batch(world, [(customer, event) for event in events])
+    return events
+
+
+def send_batch(world, items):
+    entries = []
+    for customer, event in items:
+        fields = {"tenant": customer.uid, "event_id": event.id, "type": event.type}
+        head = json.dumps(fields | {"ordering_key": event.key, "subject": event.subject})
+        entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
+    results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
+    for (_, event), result in zip(items, results, strict=True):
+        expect("valid_requests_succeed", result.get("error"), None, event.id)
+        remember_receipt(event, result)
+
+
+def erase(world, customer, event):
+    with customer.erasing([event]):
+        world.call(customer, "DELETE", f"receipts/{event.receipt}/payload")
+
+
+# Re-drives and discards. The endpoint must be settled.
+
+
+def resend(world, endpoint, event, row, **options):
+    generation = endpoint.queue(event, now())
+    world.call(endpoint.customer, "POST", f"deliveries/{row['id']}/redrive", **options)
+    generation.confirmed_at = now()
+
+
+def discard(world, endpoint, events, **filters):
+    for event in events:
+        endpoint.latest(event).discarded_at = now()
+    world.call(endpoint.customer, "POST", "dead-letters/discard", {"consumer": endpoint.name, **filters})

@@ -1,0 +1,68 @@
+"""Wait until an endpoint's deliveries stop moving, and check them.
+
+What a re-drive selects depends on the state of each delivery. On a settled endpoint, the model knows that exactly. A
+settled endpoint can still have a backlog, a blocked key, a postponed retry and a held request.
+"""
+
+from datetime import UTC, datetime, timedelta
+
+from tests.system.chaos import checks, consumers
+from tests.system.chaos.checks import outcomes
+from tests.system.chaos.model import BLOCKING_REASONS, UNFINISHED
+from tests.system.chaos.responses import RETRY_TOO_LATE
+
+
+def settle(world, endpoint):
+    """Return the API's view of each delivery, by event."""
+    shown = {}
+
+    def moving():
+        consumers.run(world, endpoint)
+        shown.update(observe(world, endpoint, world.deliveries(endpoint)))
+        return [row for event, row in shown.items() if not _is_at_rest(world, endpoint, event, shown)]
+
+    world.wait_for_no(f"unfinished deliveries at {endpoint}", moving)
+    checks.run(endpoint, *checks.OF_AN_ENDPOINT)
+    return shown
+
+
+def observe(world, endpoint, rows):
+    """Check the API's view of an endpoint's deliveries, and remember the outcomes. Return the rows by event."""
+    consumers.read_broker(world, endpoint)
+    checks.run((endpoint, rows), outcomes.events_are_routed_once)
+    shown = {event: rows[event.id] for event in endpoint.deliveries}
+    checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.outcomes_are_true)
+    for event, row in shown.items():
+        if row["status"] not in UNFINISHED:
+            endpoint.latest(event).finish(outcomes.outcome_of(row))
+    return shown
+
+
+def is_postponed(endpoint, event, row):
+    """Return whether a delivery waits for a `Retry-After` that outlasts the test."""
+    arrivals, due_at = endpoint.latest(event).arrivals, row["next_attempt_at"]
+    is_far = due_at is not None and datetime.fromisoformat(due_at) > datetime.now(UTC) + timedelta(minutes=30)
+    return is_far and bool(arrivals) and arrivals[-1].status == RETRY_TOO_LATE
+
+
+def _is_at_rest(world, endpoint, event, shown):
+    row, hold = shown[event], world.receiver.hold
+    if row["status"] != "pending":
+        is_held = hold.is_holding and (hold.endpoint, hold.event) == (endpoint, event)
+        return row["status"] != "in_flight" or is_held
+    if endpoint.state.current != "active":
+        return not endpoint.is_skipping
+    return is_postponed(endpoint, event, row) or _is_held_up(world, endpoint, event, shown)
+
+
+def _is_held_up(world, endpoint, event, shown):
+    """Return whether the event that Relay names as having the turn has a right to keep it."""
+    awaited = (shown[event].get("waiting_for_event") or {}).get("event_id")
+    ahead = next((each for each in shown if each.id == awaited and each is not event), None)
+    sequence = endpoint.sequence_of(event)
+    if ahead is None or sequence is None or endpoint.sequence_of(ahead) != sequence:
+        return False
+    row = shown[ahead]
+    if row["status"] == "dead":
+        return endpoint.on_dead_letter == "block" and row["reason"] in BLOCKING_REASONS and not row["discarded_at"]
+    return row["status"] in UNFINISHED and row["waiting_for"] != "order" and _is_at_rest(world, endpoint, ahead, shown)
