@@ -189,6 +189,16 @@ async def test_pull_consumer_gets_the_next_event_right_after_an_ack_or_erasure(h
     assert (await receive())["event_id"] == "c"
 
 
+async def test_erased_event_frees_its_key_when_released_unsent(harness):
+    await harness.create(ordering="key")
+    first, _ = await post(harness, "a", "b")
+    claimed = (await claim(harness))["a"]
+    await harness.send("DELETE", f"/v1/receipts/{first['receipt_id']}/payload")
+    assert await drain(harness) == []
+    await harness.queue.release([(claimed.id, claimed.lease_token)])
+    assert await drain(harness) == ["b"]
+
+
 async def test_order_continues_after_a_restore(harness):
     await harness.create(ordering="key")
     await post(harness, "a", "b")

@@ -102,6 +102,8 @@ class Queue:
                 reason,
                 was_sent,
             )
+            if len(rows) < len(leases):
+                await connection.execute(statements.text("end_erased_claims"), [delivery for delivery, _ in leases])
         return [row["consumer"] for row in rows]
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:

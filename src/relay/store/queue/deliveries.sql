@@ -65,6 +65,12 @@ from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
 returning (select e.name from endpoints e where e.id = d.endpoint_id) as consumer;
 
+-- name: end_erased_claims
+-- parameters: deliveries uuid[]
+-- index:
+-- An erasure ends a delivery's lease, but holds its ordering key until the dispatcher has finished with the delivery.
+select erase_late_attempts($1);
+
 -- name: lock_leased_deliveries
 -- parameters: deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey
