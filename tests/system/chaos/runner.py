@@ -11,7 +11,6 @@ def run(world, *, repeat_with):
             for name, operation in operations.plan(world.rng):
                 world.begin(name)
                 operation(world)
-                checks.run(world, *checks.AFTER_EACH_OPERATION)
             world.begin("resume and drain every endpoint")
             _finish_all_work(world)
             world.begin("check")

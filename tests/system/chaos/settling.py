@@ -29,7 +29,7 @@ def settle(world, endpoint):
 def observe(world, endpoint, rows):
     """Check the API's view of an endpoint's deliveries, and remember the outcomes. Return the rows by event."""
     consumers.read_broker(world, endpoint)
-    checks.run((endpoint, rows), outcomes.events_are_routed_once)
+    checks.run((endpoint, rows), outcomes.events_are_routed_once, outcomes.only_operations_stop_endpoints)
     shown = {event: rows[event.id] for event in endpoint.deliveries}
     checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.outcomes_are_true)
     for event, row in shown.items():

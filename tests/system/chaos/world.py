@@ -12,7 +12,7 @@ from tests.system.chaos.receiver import Receiver
 from tests.system.chaos.violation import Violation
 
 DEADLINE = 180.0
-MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.04, 0.4
+MIN_POLL_SECONDS, MAX_POLL_SECONDS = 0.08, 0.4
 
 # No request times out and no lease expires, however slow the machine is. Every duplicate therefore has a known cause.
 SETTINGS = {

@@ -23,9 +23,8 @@ OF_AN_ENDPOINT = (
 )
 """These need only the model, and run whenever an endpoint has settled."""
 
-AFTER_EACH_OPERATION = (records.only_operations_disable_endpoints,)
-
 AT_THE_END = (
+    records.endpoints_are_listed,
     records.receipts_are_true,
     records.diagnoses_are_true,
     records.dead_letters_are_listed,

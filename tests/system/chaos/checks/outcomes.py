@@ -14,6 +14,12 @@ def events_are_routed_once(view):
         yield f"{endpoint} has deliveries of {extra}, which were not meant for it"
 
 
+def only_operations_stop_endpoints(view):
+    endpoint, rows = view
+    for state in {row["endpoint_state"] for row in rows.values()} - {endpoint.state.current}:
+        yield f"{endpoint} should be {endpoint.state.current}, but is {state}"
+
+
 def only_operations_redrive(view):
     endpoint, shown = view
     for event, row in shown.items():

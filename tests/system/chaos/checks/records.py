@@ -9,7 +9,7 @@ from tests.system.chaos.responses import RESET, SUCCESS, classify
 from tests.system.chaos.timeline import NEVER
 
 
-def only_operations_disable_endpoints(world):
+def endpoints_are_listed(world):
     shown = {row["id"]: row["state"] for row in world.rows(None, "endpoints", tenant="*")}
     for endpoint in world.endpoints:
         if (state := shown.pop(endpoint.id, None)) != endpoint.state.current:

@@ -74,7 +74,8 @@ def _attempts(endpoint):
     for generation in endpoint.generations:
         due_at = generation.queued_at
         for arrival in generation.arrivals:
-            yield generation, arrival, due_at
+            # A pull consumer's own request makes the claim, so no operation comes between it and the arrival.
+            yield generation, arrival, arrival.at - 0.5 if endpoint.consumer == "pull" else due_at
             if not endpoint.is_seen_late:
                 due_at = arrival.responded_at
 

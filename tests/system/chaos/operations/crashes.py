@@ -26,7 +26,7 @@ _END_LEASES = """
 
 @endpoint_operation(times=0, races=[(OK, {"ordering": "key"})])
 def kill_dispatcher(world, *_):
-    """Kill the dispatcher while it has work. The next operations run while it starts.
+    """Kill the dispatcher while it has work.
 
     Its leases would outlast the test, so end them in the database. That also names the only attempts that may repeat.
     """

@@ -100,6 +100,7 @@ def _set_script(world, endpoint, script):
 @endpoint_operation(times=2, races=[(RETRY, {}), (OK, {"consumer": "pull"})])
 def pause(world, endpoint, _):
     steps.pause(world, endpoint)
+    steps.post(world, endpoint.customer, [steps.random_event(world, endpoint) for _ in range(2)])
 
 
 @endpoint_operation(times=2, races=[(RETRY, {"when_disabled": "skip"}), (OK, {})])
@@ -114,6 +115,11 @@ def disable(world, endpoint, _):
             world.call_endpoint(endpoint, "POST", "/disable")
 
 
-@endpoint_operation(times=3, needs=lambda each: each.state.current != "active")
-def resume(world, endpoint, _):
-    steps.resume(world, endpoint)
+@operation(times=3)
+def resume(world):
+    if stopped := [each for each in world.endpoints if each.state.current != "active"]:
+        endpoint = world.rng.choice(stopped)
+        world.note(endpoint)
+        steps.post(world, endpoint.customer, [steps.random_event(world, endpoint) for _ in range(2)])
+        settle(world, endpoint)
+        steps.resume(world, endpoint)

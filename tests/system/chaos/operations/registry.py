@@ -67,3 +67,5 @@ def _run_during_request(function, status, options, world):
     function(world, endpoint, held)
     hold.release()
     world.receiver.hold = Hold()
+    if endpoint in world.endpoints:
+        settle(world, endpoint)
