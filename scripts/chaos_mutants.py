@@ -21,7 +21,7 @@ ROOT = Path(__file__).resolve().parent.parent
 MUTANTS = ROOT / "tests/system/chaos/mutants"
 LOGS = ROOT / "build/chaos-mutants"
 
-_COPIED = ("src", "tests", "scripts", "clients/python/src")
+_NOT_COPIED = shutil.ignore_patterns(".git", ".venv*", ".tools", ".*_cache", "build", "node_modules")
 _TEST = "tests/system/chaos/test_combinations.py"
 _VIOLATION = re.compile(r"^E +\S*Violation: The check (\w+) failed", re.MULTILINE)
 
@@ -66,9 +66,7 @@ def read_verdict(status: int, output: str) -> str | None:
 
 def _copy_project(copy: Path) -> Path:
     """Copy the project, and return the Python of an environment that runs the copy with the installed packages."""
-    for name in _COPIED:
-        shutil.copytree(ROOT / name, copy / name)
-    shutil.copy2(ROOT / "pyproject.toml", copy)
+    shutil.copytree(ROOT, copy, symlinks=True, ignore=_NOT_COPIED, dirs_exist_ok=True)
     (copy / ".tools").symlink_to(ROOT / ".tools")
     environment = copy / ".venv"
     venv.create(environment, symlinks=True)
