@@ -75,7 +75,7 @@ def _acknowledge(world, endpoint):
     for event in endpoint.deliveries:
         latest = endpoint.latest(event)
         has_accepted = latest.last_class == SUCCESS and latest.arrivals[-1].responded_at != NEVER
-        if has_accepted and latest.acked_at == NEVER and latest.outcome is None and not latest.excuses.get("erased"):
+        if has_accepted and latest.acked_at == NEVER and latest.outcome is None and "erased" not in latest.excuses:
             latest.acked_at = now()
             body = {"delivery_id": latest.arrivals[-1].headers["relay-delivery-id"]}
             world.call(endpoint.customer, "POST", f"receipts/{event.receipt}/acks", body)

@@ -4,6 +4,12 @@ from tests.system.chaos import checks, operations, settling
 from tests.system.chaos.model import UNFINISHED
 from tests.system.chaos.operations import steps
 
+# A deletion ends only a minute after its last step, so look at the tables that hold private data.
+_NOT_YET_PURGED = """
+    select tenant from customer_deletions
+    where tenant in (select tenant from receipts union select tenant from request_keys)
+"""
+
 
 def run(world, *, repeat_with):
     try:
@@ -30,8 +36,7 @@ def _finish_all_work(world):
         steps.drain(world, endpoint)
     for customer in world.customers:
         _wait_for_removed_endpoints(world, customer)
-    to_delete = "select r.id from receipts r join customer_deletions using (tenant)"
-    world.wait_for_no("events of deleted customers", lambda: world.fetch(to_delete))
+    world.wait_for_no("data of deleted customers", lambda: world.fetch(_NOT_YET_PURGED))
     assert world.dispatcher.stop() == 0
     world.receiver.flush()
 

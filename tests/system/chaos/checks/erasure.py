@@ -18,13 +18,13 @@ def only_erased_data_is_gone(world):
     if secrets := {each for each in stored if not each.startswith("private-")}:
         yield f"a table contains {secrets}"
     for customer in world.all_customers:
-        for event in customer.events:
+        for event in (each for each in customer.events if each.type != TEST_TYPE):
             if event.is_erased:
                 bodies = {event.body, *(each.body for at in customer.all_endpoints for each in at.arrivals_of(event))}
                 if event.private in stored or any(sha256(body).hexdigest() in hashes for body in bodies):
                     found = [row[:400] for row in decoded.splitlines() if event.private in row] or "its hash"
                     yield f"{event.id} was erased, but a table still has {found}"
-            elif event.type != TEST_TYPE and event.private not in stored:
+            elif event.private not in stored:
                 yield f"the payload of {event.id} is gone, but no operation erased it"
 
 

@@ -23,7 +23,7 @@ from tests.system.chaos.violation import expect
 @operation(times=1)
 def recover_from_410(world):
     """Only a recovery that names the endpoint enables it. Run two at once, and post live events meanwhile."""
-    endpoint = _create(world, ordering="key", on_dead_letter=world.rng.choice(("block", "skip")))
+    endpoint = _create(world, ordering="key", on_dead_letter="skip")  # Only the recovery holds live events back.
     customer = endpoint.customer
     redrives.add_history(world, endpoint)
     settle(world, endpoint)
