@@ -57,15 +57,17 @@ def redrive_or_discard_dead_letters(world, endpoint, _):
 
 @operation(times=1)
 def block_and_unblock_keys(world):
-    """Block one key for each way to continue, and let another key pass."""
+    """Block one key for each way to continue, let a retry hold another, and post behind them all."""
     customer = world.rng.choice(world.customers)
     options = {"consumer": "push", "types": ["stock.low"], "ordering": "key", "on_dead_letter": "block"}
     endpoint = steps.create_endpoint(world, customer, **options)
     keys = ("redrive", "discard", "erase", "skip")
     dead = {key: steps.event_for(world, endpoint, key=key, statuses=(REJECTED, RETRY, OK)) for key in keys}
-    followers = [steps.event_for(world, endpoint, key=key) for key in (*keys, "free")]
-    steps.post(world, customer, [*dead.values(), *followers])
-    shown = settle(world, endpoint)
+    retried = steps.event_for(world, endpoint, key="retry", statuses=(RETRY_TOO_LATE, OK))
+    for heads in ([*dead.values(), retried], []):
+        followers = [steps.event_for(world, endpoint, key=key) for key in (*keys, "retry", "free")]
+        steps.post(world, customer, heads + followers)
+        shown = settle(world, endpoint)
     blocked = world.call_endpoint(endpoint, "GET", "/health")["blocked_keys"]
     expect("blocked_keys_are_listed", {each["ordering_key"] for each in blocked}, set(keys), "the endpoint's health")
     steps.resend(world, endpoint, dead["redrive"], shown[dead["redrive"]])
@@ -75,7 +77,7 @@ def block_and_unblock_keys(world):
     endpoint.on_dead_letter = "skip"
     endpoint.reorder(now())
     world.edit(endpoint, on_dead_letter="skip")
-    settle(world, endpoint)
+    steps.drain(world, endpoint)
     steps.remove(world, endpoint)
 
 
