@@ -93,6 +93,7 @@ nav:
       - decisions/authentication.md
       - decisions/broker.md
       - decisions/chat-transports.md
+      - decisions/upgrade-fence.md
       - decisions/console.md
       - decisions/customers.md
       - decisions/dependencies.md

@@ -34,7 +34,7 @@ def test_only_the_sql_capability_and_the_upgrade_gate_compare_names():
         and not {"transports", "migrations"} & set(path.relative_to(root).parts)
         and COMPARISON.search(path.read_text())
     }
-    assert found == {"is_pulled.sql", "endpoint_features.sql"}
+    assert found == {"is_pulled.sql", "gated_features.sql"}
 
 
 @pytest.mark.parametrize(

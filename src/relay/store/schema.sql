@@ -1185,6 +1185,10 @@ CREATE TABLE public.unannounced_schema (
     number integer NOT NULL
 );
 
+CREATE TABLE public.upgrade_fence (
+    oldest_schema integer NOT NULL
+);
+
 CREATE TABLE public.urgent_events (
     tenant text NOT NULL,
     since timestamp with time zone NOT NULL,
@@ -1426,6 +1430,24 @@ ALTER TABLE ONLY public.transformations
 ALTER TABLE ONLY public.unannounced_schema
     ADD CONSTRAINT unannounced_schema_pkey PRIMARY KEY (number);
 
+ALTER TABLE public.acks_counted
+    ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
+
+ALTER TABLE public.commit_minutes
+    ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
+
+ALTER TABLE public.heartbeats
+    ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
+
+ALTER TABLE public.recent_attempts
+    ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
+
+ALTER TABLE public.service_settings
+    ADD CONSTRAINT upgrade_fence CHECK (public.passes_upgrade_fence()) NOT VALID;
+
+ALTER TABLE ONLY public.upgrade_fence
+    ADD CONSTRAINT upgrade_fence_pkey PRIMARY KEY (oldest_schema);
+
 ALTER TABLE ONLY public.urgent_events
     ADD CONSTRAINT urgent_events_pkey PRIMARY KEY (tenant);
 
@@ -1640,6 +1662,201 @@ ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.jour
 
 ALTER INDEX public.journal_pkey ATTACH PARTITION public.journal_default_pkey;
 
+CREATE STATISTICS public.acks_counted_fence ON public.passes_upgrade_fence() FROM public.acks_counted;
+ALTER STATISTICS public.acks_counted_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.attempt_shards_fence ON public.passes_upgrade_fence() FROM public.attempt_shards;
+ALTER STATISTICS public.attempt_shards_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.attempt_stats_fence ON public.passes_upgrade_fence() FROM public.attempt_stats;
+ALTER STATISTICS public.attempt_stats_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.audit_fence ON public.passes_upgrade_fence() FROM public.audit;
+ALTER STATISTICS public.audit_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.commit_days_fence ON public.passes_upgrade_fence() FROM public.commit_days;
+ALTER STATISTICS public.commit_days_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.commit_minutes_fence ON public.passes_upgrade_fence() FROM public.commit_minutes;
+ALTER STATISTICS public.commit_minutes_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.console_sessions_fence ON public.passes_upgrade_fence() FROM public.console_sessions;
+ALTER STATISTICS public.console_sessions_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.customer_deletions_fence ON public.passes_upgrade_fence() FROM public.customer_deletions;
+ALTER STATISTICS public.customer_deletions_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.customer_totals_fence ON public.passes_upgrade_fence() FROM public.customer_totals;
+ALTER STATISTICS public.customer_totals_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.dead_letter_days_fence ON public.passes_upgrade_fence() FROM public.dead_letter_days;
+ALTER STATISTICS public.dead_letter_days_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.dead_letter_jobs_fence ON public.passes_upgrade_fence() FROM public.dead_letter_jobs;
+ALTER STATISTICS public.dead_letter_jobs_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.dead_letter_minutes_fence ON public.passes_upgrade_fence() FROM public.dead_letter_minutes;
+ALTER STATISTICS public.dead_letter_minutes_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.dead_letters_noted_fence ON public.passes_upgrade_fence() FROM public.dead_letters_noted;
+ALTER STATISTICS public.dead_letters_noted_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.deliveries_fence ON public.passes_upgrade_fence() FROM public.deliveries;
+ALTER STATISTICS public.deliveries_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.delivery_attempts_fence ON public.passes_upgrade_fence() FROM public.delivery_attempts;
+ALTER STATISTICS public.delivery_attempts_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.disabled_periods_fence ON public.passes_upgrade_fence() FROM public.disabled_periods;
+ALTER STATISTICS public.disabled_periods_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.email_holds_fence ON public.passes_upgrade_fence() FROM public.email_holds;
+ALTER STATISTICS public.email_holds_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.email_recipients_fence ON public.passes_upgrade_fence() FROM public.email_recipients;
+ALTER STATISTICS public.email_recipients_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.endpoint_state_fence ON public.passes_upgrade_fence() FROM public.endpoint_state;
+ALTER STATISTICS public.endpoint_state_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.endpoints_fence ON public.passes_upgrade_fence() FROM public.endpoints;
+ALTER STATISTICS public.endpoints_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.erasures_fence ON public.passes_upgrade_fence() FROM public.erasures;
+ALTER STATISTICS public.erasures_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.event_buckets_fence ON public.passes_upgrade_fence() FROM public.event_buckets;
+ALTER STATISTICS public.event_buckets_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.event_subjects_fence ON public.passes_upgrade_fence() FROM public.event_subjects;
+ALTER STATISTICS public.event_subjects_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.event_types_fence ON public.passes_upgrade_fence() FROM public.event_types;
+ALTER STATISTICS public.event_types_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.heartbeats_fence ON public.passes_upgrade_fence() FROM public.heartbeats;
+ALTER STATISTICS public.heartbeats_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.idempotency_keys_fence ON public.passes_upgrade_fence() FROM public.idempotency_keys;
+ALTER STATISTICS public.idempotency_keys_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.journal_fence ON public.passes_upgrade_fence() FROM public.journal;
+ALTER STATISTICS public.journal_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.journal_heads_fence ON public.passes_upgrade_fence() FROM public.journal_heads;
+ALTER STATISTICS public.journal_heads_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.key_marks_fence ON public.passes_upgrade_fence() FROM public.key_marks;
+ALTER STATISTICS public.key_marks_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.keys_fence ON public.passes_upgrade_fence() FROM public.keys;
+ALTER STATISTICS public.keys_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.last_verification_fence ON public.passes_upgrade_fence() FROM public.last_verification;
+ALTER STATISTICS public.last_verification_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.limited_backlogs_fence ON public.passes_upgrade_fence() FROM public.limited_backlogs;
+ALTER STATISTICS public.limited_backlogs_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.oauth2_tokens_fence ON public.passes_upgrade_fence() FROM public.oauth2_tokens;
+ALTER STATISTICS public.oauth2_tokens_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.old_days_fence ON public.passes_upgrade_fence() FROM public.old_days;
+ALTER STATISTICS public.old_days_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.open_receipt_days_fence ON public.passes_upgrade_fence() FROM public.open_receipt_days;
+ALTER STATISTICS public.open_receipt_days_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.order_changes_fence ON public.passes_upgrade_fence() FROM public.order_changes;
+ALTER STATISTICS public.order_changes_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.order_marks_fence ON public.passes_upgrade_fence() FROM public.order_marks;
+ALTER STATISTICS public.order_marks_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.past_generations_fence ON public.passes_upgrade_fence() FROM public.past_generations;
+ALTER STATISTICS public.past_generations_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.payload_cursors_fence ON public.passes_upgrade_fence() FROM public.payload_cursors;
+ALTER STATISTICS public.payload_cursors_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.payload_expiries_fence ON public.passes_upgrade_fence() FROM public.payload_expiries;
+ALTER STATISTICS public.payload_expiries_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.payload_scans_fence ON public.passes_upgrade_fence() FROM public.payload_scans;
+ALTER STATISTICS public.payload_scans_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.portal_tokens_fence ON public.passes_upgrade_fence() FROM public.portal_tokens;
+ALTER STATISTICS public.portal_tokens_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.portal_usage_fence ON public.passes_upgrade_fence() FROM public.portal_usage;
+ALTER STATISTICS public.portal_usage_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.pruned_ranges_fence ON public.passes_upgrade_fence() FROM public.pruned_ranges;
+ALTER STATISTICS public.pruned_ranges_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.receipts_fence ON public.passes_upgrade_fence() FROM public.receipts;
+ALTER STATISTICS public.receipts_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.recent_attempts_fence ON public.passes_upgrade_fence() FROM public.recent_attempts;
+ALTER STATISTICS public.recent_attempts_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.recoveries_fence ON public.passes_upgrade_fence() FROM public.recoveries;
+ALTER STATISTICS public.recoveries_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.recovery_tasks_fence ON public.passes_upgrade_fence() FROM public.recovery_tasks;
+ALTER STATISTICS public.recovery_tasks_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.replay_events_fence ON public.passes_upgrade_fence() FROM public.replay_events;
+ALTER STATISTICS public.replay_events_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.replays_fence ON public.passes_upgrade_fence() FROM public.replays;
+ALTER STATISTICS public.replays_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.request_keys_fence ON public.passes_upgrade_fence() FROM public.request_keys;
+ALTER STATISTICS public.request_keys_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.restores_fence ON public.passes_upgrade_fence() FROM public.restores;
+ALTER STATISTICS public.restores_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.rule_changes_fence ON public.passes_upgrade_fence() FROM public.rule_changes;
+ALTER STATISTICS public.rule_changes_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.schemas_fence ON public.passes_upgrade_fence() FROM public.schemas;
+ALTER STATISTICS public.schemas_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.secrets_fence ON public.passes_upgrade_fence() FROM public.secrets;
+ALTER STATISTICS public.secrets_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.service_settings_fence ON public.passes_upgrade_fence() FROM public.service_settings;
+ALTER STATISTICS public.service_settings_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.signed_requests_fence ON public.passes_upgrade_fence() FROM public.signed_requests;
+ALTER STATISTICS public.signed_requests_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.skipped_subscriptions_fence ON public.passes_upgrade_fence() FROM public.skipped_subscriptions;
+ALTER STATISTICS public.skipped_subscriptions_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.sources_fence ON public.passes_upgrade_fence() FROM public.sources;
+ALTER STATISTICS public.sources_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.subject_key_fence ON public.passes_upgrade_fence() FROM public.subject_key;
+ALTER STATISTICS public.subject_key_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.success_expiry_fence ON public.passes_upgrade_fence() FROM public.success_expiry;
+ALTER STATISTICS public.success_expiry_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.tenants_fence ON public.passes_upgrade_fence() FROM public.tenants;
+ALTER STATISTICS public.tenants_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.transformations_fence ON public.passes_upgrade_fence() FROM public.transformations;
+ALTER STATISTICS public.transformations_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.urgent_events_fence ON public.passes_upgrade_fence() FROM public.urgent_events;
+ALTER STATISTICS public.urgent_events_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.versions_fence ON public.passes_upgrade_fence() FROM public.versions;
+ALTER STATISTICS public.versions_fence SET STATISTICS 0;
+
 CREATE TRIGGER a_dead_letter_is_noted AFTER UPDATE OF status ON public.deliveries FOR EACH ROW WHEN (((new.status = 'dead'::public.delivery_status) AND (old.status <> 'dead'::public.delivery_status))) EXECUTE FUNCTION public.count_dead_letter();
 
 CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state FOR EACH ROW EXECUTE FUNCTION public.reject_duplicate_state();
@@ -1647,8 +1864,6 @@ CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state 
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.recount_unrouted_event();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.reject_audit_change();
-
-CREATE TRIGGER deliveries_upgrade_gate AFTER UPDATE OF claimed_at ON public.deliveries FOR EACH ROW WHEN (((new.status = 'in_flight'::public.delivery_status) AND public.is_outdated_session())) EXECUTE FUNCTION public.check_claim_version();
 
 CREATE CONSTRAINT TRIGGER endpoints_copied_disabled AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_disabled_period();
 
@@ -1660,7 +1875,17 @@ CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoi
 
 CREATE CONSTRAINT TRIGGER endpoints_skipped_subscriptions AFTER UPDATE ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((('disabled'::public.endpoint_status = old.status) OR ('disabled'::public.endpoint_status = new.status))) EXECUTE FUNCTION public.record_skipped_subscription();
 
-CREATE TRIGGER endpoints_upgrade_gate AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.check_endpoint_features();
+CREATE TRIGGER gated_features AFTER INSERT ON public.audit FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
+
+CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
+
+CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.keys FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
+
+CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.schemas FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
+
+CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.sources FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
+
+CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.tenants FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
 
 CREATE TRIGGER keys_logged AFTER INSERT OR DELETE OR UPDATE ON public.keys FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 
@@ -1683,8 +1908,6 @@ CREATE TRIGGER tenants_logged AFTER INSERT OR DELETE OR UPDATE ON public.tenants
 CREATE TRIGGER tenants_retention_changed AFTER UPDATE ON public.tenants FOR EACH ROW WHEN (((new.payload_retention_seconds IS DISTINCT FROM old.payload_retention_seconds) OR (new.svix_payload_retention AND (NOT old.svix_payload_retention)))) EXECUTE FUNCTION public.rescan_payloads();
 
 CREATE TRIGGER tenants_retention_set AFTER INSERT ON public.tenants FOR EACH ROW WHEN (((new.payload_retention_seconds IS NOT NULL) OR new.svix_payload_retention)) EXECUTE FUNCTION public.rescan_payloads();
-
-CREATE TRIGGER tenants_upgrade_gate AFTER INSERT OR UPDATE ON public.tenants FOR EACH ROW WHEN (new.restrict_customer_keys) EXECUTE FUNCTION public.check_tenant_features();
 
 CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON public.tenants DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.kind = 'customer'::text) AND (old.removed_at IS NULL))) EXECUTE FUNCTION public.wait_for_appends();
 

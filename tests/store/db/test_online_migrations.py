@@ -11,7 +11,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated, StoreUnavailable, WriteRejected
 from relay.store.db.migrate import Migration, check_migrated, migrate, migrations
 from relay.store.db.migrate.files import MigrationKind
-from relay.store.db.migrate.functions import function_sources, install_functions
+from relay.store.db.migrate.functions import declared_functions, function_sources, install_functions
 from relay.store.db.migrate.session import Pacing
 from tests.support.installation import eventually
 
@@ -194,7 +194,7 @@ async def large_tables_read(database, migration):
     async with database.connection() as connection:
         await connection.execute("begin")
         before = dict(await connection.fetch(scans, SMALL_TABLES))
-        await install_functions(connection, {name: function_sources()[name] for name in migration.functions})
+        await install_functions(connection, declared_functions(migration, function_sources()))
         await connection.execute(migration.sql)
         after = dict(await connection.fetch(scans, SMALL_TABLES))
         await connection.execute("rollback")
@@ -207,7 +207,7 @@ async def test_no_new_migration_holds_locks_for_longer_as_tables_grow(empty_data
     for migration in bundled[LAST_BLOCKING_MIGRATION:]:
         if migration.kind is MigrationKind.SCHEMA:
             assert await large_tables_read(empty_database, migration) == [], migration.name
-        functions = {name: function_sources()[name] for name in migration.functions}
+        functions = declared_functions(migration, function_sources())
         await migrate(empty_database, bundled=bundled[: migration.number], functions=functions)
 
 

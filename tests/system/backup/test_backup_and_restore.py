@@ -129,6 +129,8 @@ async def test_restored_backup_delivers_its_backlog_with_the_same_secret(install
 
     target = make(empty_dsn, keys_of(installation))
     assert run(target, "restore", file)["resumed_at"] > issued
+    fenced_tables = "select count(*) from pg_statistic_ext"
+    assert await target.value(fenced_tables) == await installation.value(fenced_tables) > 0
     assert target.dispatcher().started
     await target.wait_until_delivered(1, START_SECONDS)
     assert {(each.body, each.status) for each in receiver.received()} == {(EVENT, 200), (b'{"key":"value"}', 200)}

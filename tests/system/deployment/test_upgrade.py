@@ -2,11 +2,12 @@
 
 import asyncio
 import json
+import re
 import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import asynccontextmanager, contextmanager
 from uuid import uuid4
 
 import asyncpg
@@ -18,18 +19,30 @@ from relay.domain.auth.sso import UserSession, parse_role
 from relay.store.auth.sessions import Sessions
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from relay.store.encryption.vault import new_key
-from tests.support.credentials import bearer, signature_headers
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
-from tests.support.releases import RELEASES, ReleasedCode
+from tests.support.pgbouncer import PgBouncer
+from tests.support.releases import RELEASES, ROOT, ReleasedCode
 from tests.svix.harness import Server
 from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
-from tests.system.security.test_private_key_storage import DISCONNECT
 
 pytestmark = pytest.mark.requires_tool("git")
 
 TIMEOUT_SECONDS = 90.0
 PRODUCERS, PAUSE_SECONDS = 2, 0.05
+
+METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
+EXEMPT_ROUTES = re.compile(r"GET /(healthz|metrics|console(/(static|oidc)/.*)?|api/v1/(openapi.json|health(/ping)?))")
+"""The routes that need no database, and Svix's health check, which reports a failure with 500 as Svix does."""
+
+DISCONNECT = """
+select pg_terminate_backend(pid, 30000) from pg_stat_activity
+where datname = current_database() and pid <> pg_backend_pid() and backend_type = 'client backend'
+"""
+
+
+def from_release(*versions):
+    releases = [each for each in RELEASES if each.version in versions]
+    return pytest.mark.parametrize("old", releases, indirect=True, ids=lambda release: release.version)
 
 
 @pytest.fixture(scope="module", params=RELEASES, ids=lambda release: release.version)
@@ -81,6 +94,7 @@ def traffic(gateway, statuses):
             while not stopped.wait(PAUSE_SECONDS):
                 if (response := publish(client, statuses)).status_code == 202:
                     assert client.get(receipt_path(response)).status_code in (200, 503)
+                assert client.get("/v1/dead-letters").status_code in (200, 503)
 
     with ThreadPoolExecutor(PRODUCERS) as pool:
         producers = [pool.submit(produce) for _ in range(PRODUCERS)]
@@ -123,6 +137,7 @@ async def wait_for_open_receipts(installation):
 
 
 @pytest.mark.slow
+@from_release("0.1.0", "0.2.0")
 async def test_old_dispatcher_prunes_on_the_new_schema(old, installation, receiver):
     add_endpoint(installation.services[0], receiver.url())
     assert installation.run("migrate").returncode == 0
@@ -176,137 +191,199 @@ async def test_every_released_statement_is_valid_on_the_new_schema(old, database
     assert errors == {}
 
 
-@pytest.mark.parametrize("old", RELEASES[:1], indirect=True, ids=lambda release: release.version)
-async def test_gate_keeps_a_new_feature_from_an_old_dispatcher_even_if_it_reconnects(installation, receiver):
+async def test_fence_covers_every_table_that_a_release_queries(old, database, database_dsn):
+    words = set(re.findall(r"\w+", " ".join(old.statements().values())))
+    async with database.connection() as connection:
+        await connection.execute("update upgrade_fence set oldest_schema = $1", old.release.schema + 1)
+        tables = {row["name"] for row in await connection.fetch("select name from table_policies()")} & words
+    settings = {"application_name": "relay gateway api", "relay.schema": str(old.release.schema)}
+    connection = await asyncpg.connect(database_dsn, server_settings=settings)
+    try:
+        for table in tables - {"schema_migrations"}:
+            with pytest.raises(asyncpg.ObjectNotInPrerequisiteStateError):
+                await connection.execute(f"table {table}")
+    finally:
+        await connection.close()
+    assert len(tables) > 20
+
+
+@asynccontextmanager
+async def disconnected(installation, *services):
+    """Freeze the services and end all database sessions. The services reconnect after the block."""
+    for service in services:
+        kill(service.worker(), signal.SIGSTOP)
+    try:
+        await installation.fetch(DISCONNECT)
+        yield
+    finally:
+        for service in services:
+            kill(service.worker(), signal.SIGCONT)
+
+
+def released_routes(old, file):
+    """Return the methods and paths in one of a release's recordings, whose keys start with the two in either order."""
+    recording = ROOT / "tests/released" / old.release.version / "interface" / file
+    keys = json.loads(recording.read_text()) if recording.exists() else {}
+    pairs = {tuple(sorted(re.split(r"[ :]+", key)[:2], reverse=True)) for key in keys}
+    return sorted(pair for pair in pairs if pair[0] in METHODS and pair[-1].startswith("/"))
+
+
+def unfenced_routes(old, gateway, key, **ids):
+    """Call every route of a release's APIs and console. Return the statuses that are not 503."""
+    routes = [*released_routes(old, "openapi.json"), *released_routes(old, "console.json")]
+    routes += [(method, f"/api/v1{path}") for method, path in released_routes(old, "svix.json")]
+    routes = [(method, path) for method, path in routes if not EXEMPT_ROUTES.fullmatch(f"{method} {path}")]
+    assert len(routes) > 40
+    statuses = {}
+    with api(gateway) as client:
+        client.headers.update({"Authorization": f"Bearer {key}", "Cookie": "relay_console=token"})
+        for method, path in routes:
+            event = {"type": "a.b", "eventType": "a.b", "payload": {}}
+            body = None if method == "GET" else [{"type": "a.b", "payload": {}}] if path.endswith("/batch") else event
+            url = re.sub(r"\{(\w+)[^}]*\}", lambda name: ids.get(name[1], "x"), path)
+            statuses[method, path] = client.request(method, url, json=body).status_code
+    return {route: status for route, status in statuses.items() if status != 503}
+
+
+async def wait_until_fenced(old, gateway, dispatcher=None):
+    """Wait until the gateway is not ready, and the dispatcher has logged the reason."""
+    # The intake check of 0.1.0 uses nothing but PostgreSQL's own functions.
+    paths = ["/readyz"] if old.release.version == "0.1.0" else ["/readyz", "/readyz?for=intake"]
+
+    async def is_fenced():
+        with api(gateway) as client:
+            statuses = {client.get(path).status_code for path in paths}
+        return statuses == {503} and (dispatcher is None or "upgrade this process" in dispatcher.log.read_text())
+
+    await eventually(is_fenced, TIMEOUT_SECONDS, "the old processes are fenced")
+
+
+async def contents(installation):
+    """Return the rows of every table."""
+    tables = [name for (name,) in await installation.fetch("select name from table_policies()")]
+    queries = (f"select '{name}', t::text from {name} t" for name in tables)  # noqa: S608 - Relay's own tables
+    return set(map(tuple, await installation.fetch(" union all ".join(queries))))
+
+
+@from_release("0.2.0")
+async def test_processes_that_reconnect_after_a_new_feature_neither_read_nor_write(old, installation, receiver):
     old_gateway, old_dispatcher = installation.services
-    path = f"/v1/endpoints/{add_endpoint(old_gateway, receiver.url())['id']}"
     assert installation.run("migrate").returncode == 0
     gateway = installation.gateway()
-    assert old_gateway.stop() == 0
-    change = {"headers": {"X-Key": "sesame"}}  # Version 0.1.0 would send the masked value.
+    with Server.connect(installation, gateway) as server:
+        organization = server.create_organization()
+        organization.api.post("/app", json={"name": "Ada", "uid": "ada"}).raise_for_status()
+        portal = server.client(organization.portal_token("ada"), "")
 
-    async def claim_was_rejected():
-        return "upgrade this process" in old_dispatcher.log.read_text()
+        def add_ed25519_endpoint():
+            return organization.native.post("/endpoints", json={"url": receiver.url(), "signature": "ed25519"})
 
-    with api(gateway) as client:
-        rejected = client.patch(path, json=change)
-        assert (rejected.status_code, rejected.json()["code"]) == (409, "upgrade_in_progress")
+        assert add_ed25519_endpoint().json()["code"] == "upgrade_in_progress"
+        async with disconnected(installation, old_gateway, old_dispatcher):
+            endpoint = retry_503(add_ed25519_endpoint).json()["id"]
+            retry_503(lambda: organization.native.post("/events", json={"type": "order.paid"}))
+            assert gateway.stop() == 0
+            before = await contents(installation)
+        await wait_until_fenced(old, old_gateway, old_dispatcher)
 
-        kill(old_dispatcher.worker(), signal.SIGSTOP)
-        await installation.fetch(
-            "select pg_terminate_backend(pid, 30000) from pg_stat_activity"
-            " where datname = current_database() and application_name like 'relay dispatcher%'"
-        )
-        assert client.patch(path, json=change).status_code == 200
-        assert publish(client, {}).status_code == 202
-        kill(old_dispatcher.worker(), signal.SIGCONT)
-    await eventually(claim_was_rejected, TIMEOUT_SECONDS, "the old dispatcher tries to claim")
-    assert await installation.value("select attempts from deliveries") == 0
+        assert unfenced_routes(old, old_gateway, organization.key, id=endpoint, app="ada") == {}
+        for path in (f"/portal/{organization.id}/", f"/portal/{organization.id}/deliveries", "/v1/endpoints"):
+            assert portal.get(old_gateway.url + path).status_code == 503
+    assert await contents(installation) == before
 
     installation.dispatcher()
     await wait_for_open_receipts(installation)
-    (arrival,) = receiver.received()
-    assert dict(arrival.headers)["x-key"] == "sesame"
+    assert len(receiver.received()) == await installation.value("select attempts from deliveries") == 1
+    assert "loop_crashed" not in old_gateway.log.read_text() + old_dispatcher.log.read_text()
 
 
 @pytest.mark.slow
-async def test_old_processes_that_reconnect_leave_a_queue_endpoint_intact(installation, receiver):
-    old_gateway, old_dispatcher = installation.services
+@from_release("0.1.0", "0.3.0")
+async def test_fence_stops_the_other_releases(old, installation):
     assert installation.run("migrate").returncode == 0
-    aws = {"access_key_id": "AKIDEXAMPLE", "secret_access_key": "hunter", "endpoint_url": receiver.url("/")}
-    body = {"url": "s3://events/?region=eu-west-1", "aws": aws}
-    with api(installation.gateway()) as client:
-        assert client.post("/v1/endpoints", json=body).json()["code"] == "upgrade_in_progress"
-        for service in (old_gateway, old_dispatcher):
-            kill(service.worker(), signal.SIGSTOP)
-        await installation.fetch(DISCONNECT)
-        path = "/v1/endpoints/" + retry_503(lambda: client.post("/v1/endpoints", json=body)).json()["id"]
-        for service in (old_gateway, old_dispatcher):
-            kill(service.worker(), signal.SIGCONT)
-    stored = await installation.fetch("table endpoints")
+    key = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
+    old_gateway, old_dispatcher = installation.services
+    turn_on = "select require_release('0.4.0', 'a feature')"
+    with pytest.raises(asyncpg.PostgresError, match="a feature"):
+        await installation.fetch(turn_on)
+    async with disconnected(installation, old_gateway, old_dispatcher):
+        await installation.fetch(turn_on)
+        before = await contents(installation)
+    await wait_until_fenced(old, old_gateway, old_dispatcher)
+    assert unfenced_routes(old, old_gateway, key) == {}
+    assert await contents(installation) == before
+    assert "loop_crashed" not in old_gateway.log.read_text() + old_dispatcher.log.read_text()
 
-    async def claim_was_rejected():
-        return "upgrade this process" in old_dispatcher.log.read_text()
 
+@pytest.mark.slow
+@from_release("0.2.0")
+async def test_script_params_fence_out_a_gateway_behind_a_pooler(old, installation, pgbouncer_program, tmp_path):
+    assert [service.stop() for service in installation.services] == [0, 0]
+    message = {"eventType": "a.b", "payload": {}, "transformationsParams": {"a": "private"}}
+    stored = "select count(*) from journal where forwarded::text like '%private%'"
+    with PgBouncer(pgbouncer_program, tmp_path / "pgbouncer", installation.dsn) as pooler:
+        with old.running_in(installation):
+            old_gateway = installation.gateway(API_POOLER_URL=pooler.dsn)
+        assert old_gateway.started
+        assert installation.run("migrate").returncode == 0
+        with Server.connect(installation, installation.gateway()) as server:
+            organization = server.create_organization()
+            organization.api.post("/app", json={"name": "Ada", "uid": "ada"}).raise_for_status()
+            retry_503(lambda: organization.native.get(f"{old_gateway.url}/v1/endpoints"))
+            # Version 0.2.0 accepts such a message and ignores its parameters, so a new gateway does the same for now.
+            organization.api.post("/app/ada/msg", json=message).raise_for_status()
+            assert await installation.value(stored) == 0
+
+            # PgBouncer's sessions stay.
+            kill(old_gateway.worker(), signal.SIGSTOP)
+            await installation.fetch(f"{DISCONNECT} and application_name <> 'relay gateway api'")
+            retry_503(lambda: organization.api.post("/app/ada/msg", json=message))
+            kill(old_gateway.worker(), signal.SIGCONT)
+            assert await installation.value(stored) == 1
+            await wait_until_fenced(old, old_gateway)
+            assert unfenced_routes(old, old_gateway, organization.key, app="ada") == {}
+        assert old_gateway.stop() == 0
+
+
+@pytest.mark.slow
+@from_release("0.2.0")
+async def test_migration_fences_a_gateway_that_reconnected_under_the_previous_release(old, installation, tmp_path):
+    old_gateway, old_dispatcher = installation.services
+    assert old_dispatcher.stop() == 0
+    with ReleasedCode(RELEASES[2], tmp_path / "previous").running_in(installation):
+        async with disconnected(installation, old_gateway):
+            assert installation.run("migrate").returncode == 0
+            gateway = installation.gateway()
+            add_endpoint(gateway, "http://127.0.0.1:9000/", signature="ed25519")
     with api(old_gateway) as client:
-        client.headers["Connection"] = "close"  # The server can close a connection after a 500.
-        retry_503(lambda: publish(client, {}))
-        for response in (client.get(path), client.patch(path, json={"url": receiver.url()})):
-            assert (response.status_code, "hunter" in response.text) == (500, False)
-    await eventually(claim_was_rejected, TIMEOUT_SECONDS, "the old dispatcher tries to claim")
-    assert await installation.value("select attempts from deliveries") == 0
-    assert await installation.fetch("table endpoints") == stored
-    assert "hunter" not in old_gateway.log.read_text() + old_dispatcher.log.read_text()
+        retry_503(lambda: client.get("/v1/receipts"))
+    assert installation.run("migrate").returncode == 0
+    key = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
+    await wait_until_fenced(old, old_gateway)
+    assert unfenced_routes(old, old_gateway, key) == {}
+    with api(gateway) as client:
+        assert retry_503(lambda: client.get("/v1/endpoints", headers={"Authorization": f"Bearer {key}"})).json()["data"]
 
 
 @pytest.mark.slow
-async def test_vendor_sources_wait_for_old_processes_and_authenticate_nothing_on_them(old, installation):
-    old_gateway, old_dispatcher = installation.services
-    assert installation.run("migrate").returncode == 0
-    admin = [bearer(json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"])]
-    secret, event = "whsec_" + "A" * 32, b'{"type": "order.paid"}'
-    bodies = {"name": "payments", "provider": "stripe", "secret": secret}, {"name": "plain", "provider": "token"}
-    gateway = installation.gateway()
-    with api(gateway) as client:
-        client.headers.update(admin)
-        assert client.post("/v1/sources", json=bodies[0]).json()["code"] == "upgrade_in_progress"
-        assert old_dispatcher.stop() == 0
-        kill(old_gateway.worker(), signal.SIGSTOP)
-        await installation.fetch(DISCONNECT)
-        sources = [retry_503(lambda body=body: client.post("/v1/sources", json=body)).json() for body in bodies]
-        kill(old_gateway.worker(), signal.SIGCONT)
-    tokens = [each["ingest_url"].removeprefix(f"{gateway.url}/in/") for each in sources]
-
-    def check_old_gateway():
-        with api(old_gateway) as client:
-            assert retry_503(lambda: client.get("/v1/sources", headers=admin)).json()["data"] == []
-            for source, credential in zip(sources, (secret, tokens[1]), strict=True):
-                path = f"/v1/sources/{source['id']}"
-                assert client.post(f"{path}/rotate", headers=admin).status_code == 404
-                assert client.patch(path, json={"auth": ["hmac"]}, headers=admin).status_code == 404
-                for proof in ([bearer(credential)], signature_headers(source["name"], credential, event)):
-                    headers = [*proof, ("Content-Type", "application/json")]
-                    assert client.post("/v1/events", content=event, headers=headers).status_code == 401
-
-    check_old_gateway()
-    assert old_gateway.stop() == gateway.stop() == 0
-
-    # An old command or process starts only if it knows every recorded migration.
-    await installation.fetch("create table recorded as table schema_migrations")
-    await installation.fetch("delete from schema_migrations where number > $1", old.release.schema)
-    key = new_key().expose()
-    installation.environment["RELAY_SECRET_KEYS"] = f"{key},{installation.environment['RELAY_SECRET_KEYS']}"
-    with old.running_in(installation):
-        assert installation.run("keys", "reencrypt").returncode == 0
-        old_gateway = installation.gateway(SECRET_KEYS=key)
-    check_old_gateway()
-    await installation.fetch("insert into schema_migrations table recorded on conflict do nothing")
-    with api(installation.gateway(SECRET_KEYS=key, PUBLIC_URL="https://example.com/relay")) as client:
-        shown = [client.get(f"/v1/sources/{each['id']}", headers=admin).json() for each in sources]
-    assert [each["ingest_url"] for each in shown] == [f"https://example.com/relay/in/{each}" for each in tokens]
-    assert all(each["has_secret"] for each in shown)
-
-
-async def test_new_scopes_wait_for_old_gateways_and_cannot_break_one(installation):
+@from_release("0.1.0")
+async def test_first_release_lists_the_dead_letters_of_a_new_gateway(installation, receiver):
     old_gateway, _ = installation.services
     assert installation.run("migrate").returncode == 0
-    secret = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
-    refused = installation.run("keys", "create", "--local", "--scope", "support")
-    assert (refused.returncode, "Traceback" in refused.stderr) == (1, False)
-    assert await installation.value("select count(*) from keys") == 1
-
-    # The gate would admit this key while the old gateway is disconnected.
-    await installation.fetch(
-        "with changed as (update versions set credentials = credentials + 1)"
-        " insert into keys (id, tenant, name, scopes, secret_sha256)"
-        " values (gen_random_uuid(), 'acct_default', 'desk', '{support}', sha256('desk'))"
-    )
+    gateway = installation.gateway()
+    with api(gateway) as client:
+        client.post("/v1/events", json={"type": "unrouted"}).raise_for_status()
+        add_endpoint(gateway, receiver.url("/status/400"))
+        client.post("/v1/events", json={"type": "rejected"}).raise_for_status()
+    is_dead = "select status = 'dead' from deliveries"
+    await eventually(lambda: installation.value(is_dead), TIMEOUT_SECONDS, "the delivery fails")
     with api(old_gateway) as client:
-        for key, status in ((secret, 200), ("desk", 401)):
-            assert client.get("/v1/endpoints", headers={"Authorization": f"Bearer {key}"}).status_code == status
+        letters = retry_503(lambda: client.get("/v1/dead-letters")).json()["data"]
+    assert [each["event_id"][:4] for each in letters] == ["evt_", "evt_"]
 
 
 @pytest.mark.slow
+@from_release("0.1.0", "0.2.0")
 async def test_old_gateway_rejects_a_single_sign_on_session(installation):
     assert installation.run("migrate").returncode == 0
     secret = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
@@ -319,30 +396,3 @@ async def test_old_gateway_rejects_a_single_sign_on_session(installation):
                 assert client.get("/console/events", headers={"Cookie": f"relay_console={token}"}).status_code == status
     finally:
         await database.close()
-
-
-@pytest.mark.parametrize("old", RELEASES[1:2], indirect=True, ids=lambda release: release.version)
-async def test_old_processes_reveal_no_script_params(installation, receiver):
-    old_gateway, old_dispatcher = installation.services
-    assert installation.run("migrate").returncode == 0
-    message = {"eventType": "a.b", "payload": {}, "transformationsParams": {"a": "private-4f9a1c"}}
-    with Server.connect(installation, installation.gateway()) as server:
-        organization = server.create_organization()
-        svix = organization.api
-        svix.post("/app", json={"name": "Ada", "uid": "ada"}).raise_for_status()
-        svix.post("/app/ada/endpoint", json={"url": receiver.url()}).raise_for_status()
-
-        def listen(**body):
-            url, headers = f"{old_gateway.url}/v1/listen", {"relay-tenant": "ada"}
-            return retry_503(lambda: organization.native.post(url, json=body, headers=headers)).json()
-
-        cursor = listen()["next_after"]
-        svix.post("/app/ada/msg", json=message).raise_for_status()
-        assert b"private" not in receiver.wait_for(1, TIMEOUT_SECONDS)[0].header_lines
-        assert [each["headers"] for each in listen(after=cursor)["data"]] == [[]]
-
-        assert (old_gateway.stop(), old_dispatcher.stop()) == (0, 0)
-        is_upgraded = "select oldest_running_schema() > 66"
-        await eventually(lambda: installation.value(is_upgraded), TIMEOUT_SECONDS, "the old sessions end")
-        svix.post("/app/ada/msg", json=message).raise_for_status()
-    assert await installation.value("select count(*) from journal where forwarded::text like '%private%'") == 1

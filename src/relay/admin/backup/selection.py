@@ -23,6 +23,7 @@ _PARTS = (
     "sequence set",
     "sequence owned by",
     "row security",
+    "statistics",
 )
 """The kinds of entries that are restored together with the objects that they depend on."""
 

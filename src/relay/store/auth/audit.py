@@ -66,7 +66,10 @@ class AuditEntry:
 
 
 _STORED_AS = {AuditAction.ENDPOINT_TEST: AuditAction.ENDPOINT_CHANGE}
-"""Older gateways fail on an unknown action. These are stored as a known one, with the real one in `details.action`."""
+"""Actions that are stored as one that older gateways can list, with the real one in `details.action`.
+
+Store them under their own names when support for upgrades from 0.2.0 ends.
+"""
 
 _decode_changes = msgspec.json.Decoder(list[FieldChange]).decode
 _decode_details = msgspec.json.Decoder(dict[str, Any]).decode

@@ -133,7 +133,6 @@ class CredentialStore:
         async with self.change_transaction(tenant, credentials_version) as connection:
             if not ADMIN_SCOPES & set(scopes) and await _is_open(connection):
                 raise AdminKeyRequired
-            await connection.execute(statements.text("require_known_scopes"), list(scopes))
             if endpoint is not None:
                 found = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint)
                 if found is None or not DRIVERS[read_transport(found)].is_pulled:

@@ -22,12 +22,6 @@ select not exists (select from keys k where k.revoked_at is null)
 -- Return whether the installation has more than one tenant.
 select count(*) > 1 from (select from tenants t where t.removed_at is null limit 2) as seen;
 
--- name: require_known_scopes
--- parameters: scopes
--- index:
--- An older gateway would reject a key with one of these scopes, and fail to list it.
-select require_upgraded_processes(93, 'the support and portal scopes') where $1::text[] && array['support', 'portal'];
-
 -- name: insert_key
 -- parameters: id, tenant, name, scopes, source id, sha256, expires at, endpoint id
 -- index: keys_name

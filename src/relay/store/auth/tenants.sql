@@ -27,8 +27,7 @@ with inserted as (
            '[]', $details::text::jsonb
     from inserted i where $audit_id is not null
 )
-select i.created_at,
-       case when starts_with($uid, 'acct_') then require_upgraded_processes(104, 'a uid that starts with acct_') end
+select i.created_at
 from inserted i;
 
 -- name: update_tenant
@@ -45,8 +44,7 @@ set name = $name, kind = $kind, parent = $parent, uid = $uid, metadata = $metada
     notify_after_seconds = $notify_after_seconds, payload_retention_seconds = $payload_retention_seconds,
     svix_payload_retention = $svix_payload_retention, updated_at = now()
 where t.id = $tenant
-returning t.updated_at,
-          case when starts_with($uid, 'acct_') then require_upgraded_processes(104, 'a uid that starts with acct_') end;
+returning t.updated_at;
 
 -- name: get_tenant
 -- parameters: id or uid, organization

@@ -53,7 +53,6 @@ class VendorStore:
             # A vendor must be able to reach the gateway, which is unsafe while anonymous callers are operators.
             if await connection.fetchval(statements.text("is_open")):
                 raise AdminKeyRequired
-            await connection.execute(statements.text("require_vendor_sources"))
             if await connection.fetchval(statements.text("count_vendor_sources"), self._tenant) >= MAX_VENDOR_SOURCES:
                 raise TooManySources
             insert = statements.bind(

@@ -1,11 +1,5 @@
 -- Vendor sources. credentials.sql reads, rotates and removes both kinds of source.
 
--- name: require_vendor_sources
--- parameters:
--- index:
--- An older gateway would return 404 to the vendor, and an older dispatcher would drop the forwarded headers.
-select require_upgraded_processes(113, 'vendor sources');
-
 -- name: count_vendor_sources
 -- parameters: tenant
 -- index: sources_page

@@ -10,6 +10,7 @@ from importlib.resources import files
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.migrate.files import read_sql_files
+from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources
 
 _CREATED = re.compile(
     r"\bcreate (?:or replace |unique |constraint |unlogged )*(table|view|type|sequence|function|index|trigger)\s+"
@@ -36,7 +37,8 @@ def is_relay_object(kind: str, name: str) -> bool:
 @cache
 def _created() -> frozenset[tuple[str, str]]:
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
-    sql = "\n".join([schema, *read_sql_files("migrations").values(), *read_sql_files("functions").values()]).lower()
+    functions = PLACEHOLDERS | function_sources()
+    sql = "\n".join([schema, *read_sql_files("migrations").values(), *functions.values()]).lower()
     return frozenset(_CREATED.findall(sql) + _RENAMED.findall(sql))
 
 

@@ -29,10 +29,9 @@ where s.tenant = schema_owner($1, $2) and s.type = $2 and s.version = $3 and s.w
 -- name: withdraw_schema
 -- parameters: tenant, type, version
 -- index: schemas_pkey
--- An older gateway would keep enforcing the version.
 update schemas s set withdrawn_at = now()
 where s.tenant = $1 and s.type = $2 and s.version = $3 and s.withdrawn_at is null
-returning s.version, require_upgraded_processes(95, 'withdrawn schemas');
+returning s.version;
 
 -- name: count_schemas
 -- parameters: tenant

@@ -187,7 +187,7 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
 _OLDER_PROCESS_RUNNING = "RL409"
-"""The SQLSTATE that `require_upgraded_processes` raises."""
+"""The SQLSTATE that `require_release` raises."""
 
 _CLOSED_MESSAGE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
 

@@ -1,13 +1,15 @@
-"""Tell the database which version of Relay owns a session, so that it can keep new features from older processes.
+"""Keep the processes of an older release away from the features that they would mishandle.
 
-A process starts only on its own version's schema, so the number of its newest migration identifies the version.
+A process starts only on its own version's schema, so the number of its newest migration identifies the version. Every
+session has that number in a setting. Other sessions cannot see a setting, so one session of each worker also holds the
+number as a shared advisory lock.
 
-- Every session has that number in a setting. A trigger reads it, and fails an older process's claim on an endpoint
-  that uses a newer feature.
-- Other sessions cannot see a setting, so one session of each worker also holds the number as a shared advisory lock.
-  A second trigger reads those locks, and rejects turning on a feature while an older process is connected.
+- The gate: turning on one of `functions/gated_features.sql` fails while an older process is connected.
+- The fence: otherwise, the same transaction records the feature's release in `upgrade_fence`. From then on, a query of
+  an older gateway or dispatcher fails when it is planned, in `functions/passes_upgrade_fence.sql`.
 
-`functions/endpoint_features.sql` lists the features.
+A cached plan skips the fence. An older session therefore takes the lock before its first plan, and the fence rises only
+while no such session holds it.
 """
 
 from __future__ import annotations

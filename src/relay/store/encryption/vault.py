@@ -15,7 +15,7 @@ from cryptography.fernet import Fernet, InvalidToken, MultiFernet
 from relay.domain.auth.secret import Secret
 
 _PRIVATE_KEY_TAG = b"private:"
-"""Precedes an Ed25519 key's ciphertext. Version 0.2.0 reveals any signing secret it can decrypt, and rejects this."""
+"""Precedes an Ed25519 key's ciphertext. This is part of the stored format since 0.3.0."""
 
 
 class DecryptionFailed(Exception):

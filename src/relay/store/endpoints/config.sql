@@ -262,8 +262,3 @@ select n.rules, n.credentials, n.schemas, n.mark, n.credentials_mark, n.is_compl
            ) e
        )::text end as changes
 from current_versions n;
-
--- name: require_wide_requests
--- parameters:
--- index:
-select require_upgraded_processes(104, 'long URLs and non-ASCII header values');

@@ -8,8 +8,7 @@ select exists (select from endpoints e where not e.is_masked);
 -- name: has_sessions_without_masking
 -- parameters:
 -- index:
--- Version 0.2.0, whose schema is 66, was the first to read encrypted credentials.
-select (oldest_running_schema() < 66) is true;
+select (oldest_running_schema() < release_schema(feature_release('encrypted headers or credentials'))) is true;
 
 -- name: lock_unmasked_endpoints
 -- parameters: limit

@@ -8,6 +8,8 @@
 -- because an installation without keys allows anonymous access.
 --
 -- `consumers` has the `consume` keys. They are not in `keys`, because older gateways cannot parse that scope.
+--
+-- Remove this when support for upgrades from 0.3.0 ends.
 create or replace function active_credentials() returns jsonb language sql stable as $$
     select jsonb_build_object(
         'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.parent is null and t.removed_at is null),

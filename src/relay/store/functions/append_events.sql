@@ -1,6 +1,8 @@
 -- Translate the append of a version 0.1.0 gateway, which keeps running during a rolling upgrade, to append_events_v2.
 --
 -- The e_* and k_* arrays hold one element per event, and the d_* arrays one per delivery.
+--
+-- Remove this when support for upgrades from 0.1.0 ends.
 create or replace function append_events(
     p_rules bigint, p_credentials bigint, p_schemas bigint, p_key_seconds double precision,
     e_receipt uuid[], e_day date[], e_partition smallint[], e_tenant text[], e_source text[], e_event_id text[],

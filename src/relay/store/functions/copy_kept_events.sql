@@ -14,7 +14,8 @@ begin
         perform lock_alone(array[p_table]);
         execute format('drop table if exists %I', copy_name);
         -- The constraint lets PostgreSQL attach the copy without scanning it.
-        execute format('create table %I (like journal including all, constraint one_day check (day = %L))',
+        execute format('create table %I (like journal including all excluding statistics, '
+                       'constraint one_day check (day = %L))',
                        copy_name, pass.day);
         execute format('create or replace trigger mirror_to_day_copy after insert or update or delete on %s'
                        ' for each row execute function mirror_to_day_copy(%L)', p_table, copy_name);

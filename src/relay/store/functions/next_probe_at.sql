@@ -8,7 +8,7 @@ declare
     allowed_at timestamptz;
 begin
     -- Older dispatchers cannot claim an early probe, and the columns below may not exist yet.
-    if s.cooldown_until <= now() or session_schema() < 74 then
+    if s.cooldown_until <= now() or session_schema() < release_schema('0.3.0') then
         return s.cooldown_until;
     end if;
     allowed_at := greatest(now(), (s.probe_search).probed_early_at + spacing);

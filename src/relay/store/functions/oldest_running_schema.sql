@@ -3,6 +3,7 @@
 -- Each worker keeps one of these sessions, and announces its schema in an advisory lock: see db/upgrade_gate.py.
 create or replace function oldest_running_schema() returns integer language plpgsql as $$
 declare
+    schema_lock constant integer := x'52454C56'::integer;
     -- Read the names before the locks, because a session gets its name after its lock.
     sessions integer[] := array(
         select a.pid from pg_stat_activity a
@@ -11,6 +12,6 @@ begin
     return (
         select min(coalesce(l.objid::integer, (select number from unannounced_schema)))
         from unnest(sessions) as s (pid)
-        left join pg_locks l on l.pid = s.pid and l.locktype = 'advisory' and l.classid = x'52454C56'::integer
+        left join pg_locks l on l.pid = s.pid and l.locktype = 'advisory' and l.classid = schema_lock
     );
 end $$;

@@ -2,6 +2,8 @@
 --
 -- It takes the same steps as a current dispatcher, so that both can work on one day. It stops after a minute, and
 -- before a large copy, because creating the copy blocks the day's readers until the transaction ends.
+--
+-- Remove this when support for upgrades from 0.2.0 ends.
 create or replace function prune_journal_day(p_day date, p_first uuid, p_last uuid, p_delivered double precision)
 returns table (result text, gone bigint, kept bigint) language plpgsql as $$
 declare

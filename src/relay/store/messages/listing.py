@@ -70,13 +70,14 @@ class MessageStore:
         self._stores_params_until = -inf
 
     async def may_store_script_params(self, now: float) -> bool:
-        """Return False during an upgrade from 0.2.0, whose `/v1/listen` would show the parameters to customers.
+        """Fence out 0.2.0, whose `/v1/listen` would show the parameters. Return False while it is still connected.
 
-        Only True is cached, so that the first script misses no parameters. `now` is a monotonic time.
+        The message cannot be rejected instead, because 0.2.0 accepts it. No script exists until then. Remove this when
+        support for upgrades from 0.2.0 ends. `now` is a monotonic time.
         """
         if now >= self._stores_params_until:
             async with self._database.connection() as connection:
-                if not await connection.fetchval(statements.text("may_store_script_params")):
+                if not await connection.fetchval(statements.text("try_feature"), "transformationsParams"):
                     return False
             self._stores_params_until = now + UPGRADE_CHECK_SECONDS
         return True

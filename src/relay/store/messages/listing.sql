@@ -100,10 +100,3 @@ order by m.ordinal;
 -- parameters: tenant, event id
 -- index:
 select receipt_of_event($1, $2);
-
--- name: may_store_script_params
--- parameters:
--- index:
--- The upgrade gate admits no script while a process from before schema 112 runs. If one reconnects later, the scripts
--- must not silently lose their parameters.
-select exists (select from transformations) or (oldest_running_schema() < 112) is not true;

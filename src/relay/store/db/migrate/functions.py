@@ -1,6 +1,6 @@
 """Install SQL functions from their source files in `functions/`.
 
-Functions are replaced in place and never dropped, because a process of the previous release may be calling them.
+Functions are replaced in place, because a process of an earlier release may be calling them.
 `schema_functions` holds the hash of each installed file.
 """
 
@@ -10,15 +10,33 @@ import hashlib
 from collections.abc import Mapping
 
 from relay.store.db.database import Connection
-from relay.store.db.migrate.files import read_sql_files
+from relay.store.db.migrate.files import Migration, read_sql_files
 
 _RECORD = """
 insert into schema_functions (name, sha256) select * from unnest($1::text[], $2::bytea[])
 on conflict (name) do update set sha256 = excluded.sha256"""
 
+_EMPTY_TRIGGER = "create or replace function {}() returns trigger language plpgsql as $$ begin return null; end $$;"
+
+PLACEHOLDERS = {
+    "check_claim_version": _EMPTY_TRIGGER.format("check_claim_version"),
+    "check_endpoint_features": _EMPTY_TRIGGER.format("check_endpoint_features"),
+    "check_tenant_features": _EMPTY_TRIGGER.format("check_tenant_features"),
+    "endpoint_features": "create or replace function endpoint_features() returns void language sql as '';",
+    "is_outdated_session": "create or replace function is_outdated_session() returns boolean return false;",
+}
+"""Stand-ins for the functions that a released migration declares and a later one drops."""
+
 
 def function_sources() -> dict[str, str]:
     return read_sql_files("functions")
+
+
+def declared_functions(migration: Migration, sources: Mapping[str, str]) -> dict[str, str]:
+    """Return the functions to install before a migration. Any of them may call `release_schema`."""
+    available = {**PLACEHOLDERS, **sources}
+    shared = ["release_schema"] if migration.functions and "release_schema" in sources else []
+    return {name: available[name] for name in (*shared, *migration.functions)}
 
 
 async def outdated_functions(connection: Connection, sources: Mapping[str, str]) -> dict[str, str]:

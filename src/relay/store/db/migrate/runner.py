@@ -13,7 +13,7 @@ from relay.store.db.database import Connection, Database, discard_connection
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.backfills import run_backfill
 from relay.store.db.migrate.files import Migration, MigrationKind, migrations, pending_migrations
-from relay.store.db.migrate.functions import function_sources, install_functions, outdated_functions
+from relay.store.db.migrate.functions import declared_functions, function_sources, install_functions, outdated_functions
 from relay.store.db.migrate.indexes import run_index_migration
 from relay.store.db.migrate.session import MigrationSession, Pacing
 from relay.store.db.migrate.steps import Step, plan_steps
@@ -129,7 +129,7 @@ async def _apply_pending(
 
 async def _apply_step(session: MigrationSession, step: Step, functions: Mapping[str, str], *, is_last: bool) -> None:
     connection, first = session.connection, step.migrations[0]
-    install_declared = partial(install_functions, connection, {name: functions[name] for name in first.functions})
+    install_declared = partial(install_functions, connection, declared_functions(first, functions))
 
     async def record() -> None:
         if is_last:

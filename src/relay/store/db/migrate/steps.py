@@ -1,7 +1,8 @@
 """Divide pending migrations into steps. The previous release must work after every step.
 
 A step is normally one migration. The exception is 0052 to 0063, which drop functions that version 0.1.0 calls and only
-later create them again. They commit together, so that no process sees the gap.
+later create them again. They commit together, so that no process sees the gap. Remove the exception when support for
+upgrades from 0.1.0 ends.
 """
 
 from __future__ import annotations

@@ -1,0 +1,49 @@
+-- List the features that an older process would mishandle, each with the first release that supports it.
+--
+-- `is_used` says whether the row `r` of the table `t` uses the feature. The tables endpoints, tenants, keys, sources,
+-- schemas and audit have a trigger that checks this. A feature that no row shows has null there, and the code that
+-- turns it on names it.
+create or replace function gated_features(t text, r jsonb) returns table (release text, feature text, is_used boolean)
+language sql immutable as $$
+    values
+        ('0.2.0', 'channels', t = 'endpoints' and r ->> 'channels' <> '[]'),
+        ('0.2.0', 'disable_after_seconds', t = 'endpoints' and r ->> 'disable_after_seconds' is not null),
+        ('0.2.0', 'encrypted headers or credentials', t = 'endpoints' and r ->> 'config_secret_id' is not null),
+        ('0.2.0', 'filter', t = 'endpoints' and r ->> 'filter' is not null),
+        ('0.2.0', 'max_age_seconds', t = 'endpoints' and r ->> 'max_age_seconds' is not null),
+        ('0.2.0', 'method', t = 'endpoints' and r ->> 'method' <> 'POST'),
+        ('0.2.0', 'ordering', t = 'endpoints' and r ->> 'ordering' <> 'none'),
+        ('0.2.0', 'portal endpoints', t = 'endpoints' and r ->> 'public_only' = 'true'),
+        ('0.2.0', 'retry_on', t = 'endpoints' and r ->> 'retry_on' <> 'transient'),
+        ('0.2.0', 'success_statuses', t = 'endpoints' and r ->> 'success_statuses' <> '[]'),
+        ('0.2.0', 'the svix retry preset', t = 'endpoints' and r #>> '{retry,preset}' = 'svix'),
+        ('0.2.0', 'the svix signature', t = 'endpoints' and r ->> 'signature' = 'svix'),
+        -- Version 0.1.0 knows only `*` and `prefix.*`.
+        ('0.2.0', 'these event type patterns', t = 'endpoints' and r ->> 'event_types' ~ '[^".]\*|\*[^"]'),
+        ('0.2.0', 'this transport', t = 'endpoints' and r ->> 'transport' in ('pull', 'slack')),
+        ('0.2.0', 'tls', t = 'endpoints' and r ->> 'tls' is not null),
+        ('0.2.0', 'when_disabled', t = 'endpoints' and r ->> 'when_disabled' <> 'hold'),
+        ('0.2.0', 'organizations', t = 'tenants' and r ->> 'kind' = 'organization'),
+        ('0.2.0', 'tenant limits', t = 'tenants' and coalesce(r ->> 'events_per_second', r ->> 'max_endpoints') is not null),
+        ('0.2.0', 'unrouted', t = 'tenants' and r ->> 'unrouted' <> 'dead_letter'),
+        ('0.2.0', 'expires_at', t = 'keys' and r ->> 'expires_at' is not null),
+        ('0.2.0', 'type_from', t = 'sources' and r ->> 'type_from' is not null),
+        -- A gateway fails to list an audit log that has an action which it does not know.
+        ('0.2.0', 'this operation', t = 'audit' and r ->> 'action'
+            ~ '^(erasure|event_type|payload|portal_session|replay|response)\.|^endpoint\.(disable|read_secret)$'),
+
+        ('0.3.0', 'Ed25519 signatures', t = 'endpoints' and (r ->> 'public_key' is not null
+            or r ->> 'previous_public_key' is not null and r ->> 'previous_secret_id' is not null)),
+        ('0.3.0', 'oauth2.params', t = 'endpoints' and r #>> '{oauth2,params}' <> '{}'),
+        ('0.3.0', 'queue destinations', t = 'endpoints' and r ->> 'other_transport' is not null),
+        ('0.3.0', 'transformations', t = 'endpoints' and r ->> 'transformation_enabled' is not null),
+        ('0.3.0', 'a uid that starts with acct_', t = 'tenants' and starts_with(r ->> 'uid', 'acct_')),
+        ('0.3.0', 'payload retention', t = 'tenants'
+            and (r ->> 'payload_retention_seconds' is not null or r ->> 'svix_payload_retention' = 'true')),
+        ('0.3.0', 'restrict_customer_keys', t = 'tenants' and r ->> 'restrict_customer_keys' = 'true'),
+        ('0.3.0', 'the support and portal scopes', t = 'keys' and r -> 'scopes' ?| array['support', 'portal']),
+        ('0.3.0', 'vendor sources', t = 'sources' and r ->> 'provider' is not null),
+        ('0.3.0', 'withdrawn schemas', t = 'schemas' and r ->> 'withdrawn_at' is not null),
+        ('0.3.0', 'long URLs and non-ASCII header values', null),
+        ('0.3.0', 'transformationsParams', null)
+$$;
