@@ -5,7 +5,7 @@ import time
 from benchmarks.deployment import Deployment
 from benchmarks.meter import Figures, memory_mib
 from benchmarks.receivers import Receivers
-from benchmarks.seed.customers import add_customers
+from benchmarks.seed.customers import COMMIT_CREDENTIALS, add_customers
 from benchmarks.traffic import LIGHT_RATE, Traffic
 
 CASES = {"small": {}, "endpoints": {"customers": 1_000_000}, "keys": {"tenants": 100_000}}
@@ -26,6 +26,7 @@ async def measure(relay: Deployment, *, customers: int = 1_000, tenants: int = 0
     await add_customers(relay, relay.count(customers), receivers.url())
     await relay.stop("gateway")
     await relay.sql.execute(_TENANTS_WITH_KEYS, relay.count(tenants))
+    await relay.sql.execute(COMMIT_CREDENTIALS)
     await relay.sql.execute("vacuum (analyze) tenants, keys")
     started = time.monotonic()
     await relay.start()

@@ -61,6 +61,9 @@ where s.name = $1
 # A gap in the log of routing changes makes running gateways reload their rules.
 _RELOAD_RULES = "update versions set rules = rules + 1"
 
+COMMIT_CREDENTIALS = "update versions set credentials = credentials + 1"
+"""Run this after inserting credentials, as Relay does. Otherwise, they count as part of the next change."""
+
 
 def customer_id(number: int) -> str:
     return f"acct_c{number:07d}"
@@ -98,5 +101,6 @@ async def add_sources(relay: Deployment) -> None:
     await relay.sql.execute(_SOURCES, "stripe")
     await relay.sql.execute("analyze sources, secrets")
     await relay.stop("gateway")
+    await relay.sql.execute(COMMIT_CREDENTIALS)
     await relay.start(dispatchers=0)
     await relay.wait_until_ready()

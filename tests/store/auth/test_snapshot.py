@@ -179,6 +179,20 @@ async def test_revocation_that_the_log_no_longer_has_is_applied(harness, admin):
     assert accepts(await reader.read(), key)
 
 
+async def test_bulk_change_is_loaded_in_pages(harness, admin):
+    await admin.key("admin")
+    await admin.source("hmac", name="unchanged")
+    reader = new_reader(harness.database)
+    known = await reader.read()
+    await harness.sql(
+        "insert into cache_changes (counter, tenant) select 'credentials', $1 from generate_series(1, 5000)", TENANT
+    )
+    await harness.sql(BUMP)
+    found = await reader.read()
+    assert found.source("unchanged") == known.source("unchanged")
+    assert found.source("unchanged") is not known.source("unchanged")
+
+
 async def test_revocation_between_pages_is_applied(harness, admin):
     keys = sorted([await admin.key("admin") for _ in range(3)], key=lambda each: hash_secret(each.secret))
 
