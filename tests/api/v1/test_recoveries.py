@@ -275,7 +275,7 @@ async def test_endpoint_that_is_disabled_again_ends_its_part(harness):
     assert await state(harness, endpoint) == "disabled"
 
 
-async def test_list_waits_for_transactions_from_before_the_enabling(harness):
+async def test_list_waits_for_appends_from_before_the_enabling(harness):
     await outage(harness)
     path = await start(harness)
     async with harness.database.transaction() as earlier:
@@ -284,6 +284,21 @@ async def test_list_waits_for_transactions_from_before_the_enabling(harness):
             await step(harness)
         assert (await harness.get(path)).json()["examined"] == 0
     assert (await finish(harness, path))["count"] == 2
+
+
+@pytest.mark.parametrize(
+    "work",
+    ["create temporary table other (id integer)", "lock versions, journal, schema_backfills in access share mode"],
+    ids=["another application", "a backup"],
+)
+async def test_list_does_not_wait_for_unrelated_transactions(harness, work):
+    await outage(harness)
+    path = await start(harness)
+    async with harness.database.transaction() as earlier:
+        await earlier.execute(work)
+        for _ in range(5):
+            await step(harness)
+        assert (await harness.get(path)).json()["count"] == 2
 
 
 async def outages(harness, organization):

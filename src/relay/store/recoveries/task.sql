@@ -32,12 +32,16 @@ returning mark_order_keys(t.endpoint_id);
 -- parameters: endpoint, since, settle seconds
 -- index: disabled_periods_pkey
 -- Return the span of the periods to recover. An append that began before the endpoint was enabled can still commit an
--- event that skips it, so the span is settling while such a transaction is open, for up to 30 seconds.
+-- event that skips it, so the span is settling while one is open, for up to 30 seconds. An append of any release reads
+-- `versions`, and so holds a lock on it until it ends. A backup does too, but it locks every table.
 select s.began, s.ended,
        now() < s.settled_at or exists (
            select from pg_stat_activity a
            where a.datname = current_database() and a.backend_type = 'client backend'
-             and a.xact_start between now() - interval '30 seconds' and s.settled_at) as is_settling
+             and a.xact_start between now() - interval '30 seconds' and s.settled_at
+             and a.pid in (select l.pid from pg_locks l where l.relation = 'versions'::regclass
+                           except
+                           select l.pid from pg_locks l where l.relation = 'schema_backfills'::regclass)) as is_settling
 from (select min(p.disabled_at) as began, max(coalesce(p.enabled_at, now())) as ended,
              max(p.enabled_at) + $3 * interval '1 second' as settled_at
       from periods_to_recover($1, $2) p) s;
