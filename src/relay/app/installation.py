@@ -50,7 +50,6 @@ _NO_HARD_LINK_ERRNOS = {errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS, errno.EMLIN
 
 _DEFAULT_ADVICE = "Check that the server is running and that DATABASE_URL points to it."
 _ADVICE = (
-    (TooManyConnections, "Raise the server's max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."),
     (LoginRejected, "Check the role and password in DATABASE_URL."),
     (NoSuchDatabase, "Create it with `createdb --owner=ROLE NAME`, or set DATABASE_URL to another database."),
     (ConnectionRejected, "Check the parameters in DATABASE_URL."),
@@ -213,6 +212,8 @@ def database_errors(*also: type[Exception]) -> Iterator[None]:
 
 def database_error(error: StoreUnavailable) -> CannotRun:
     """Convert a database error into a `CannotRun` that includes the remedy."""
+    if isinstance(error, TooManyConnections):
+        return CannotRun(str(error))
     advice = next((advice for kind, advice in _ADVICE if isinstance(error, kind)), _DEFAULT_ADVICE)
     return CannotRun(f"{one_line(error).rstrip('.')}. {advice}")
 

@@ -23,6 +23,7 @@ from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, Validato
 from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller
+from relay.web.outages import outage_problem
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000
@@ -39,11 +40,6 @@ MAX_CACHE_BYTES = 32 * 1024 * 1024
 
 MAX_CATALOG_CHANGES = 10
 """Maximum number of times to validate a payload again because the schemas changed during validation."""
-
-UNAVAILABLE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE,
-    "The event's schema could not be loaded because the database did not respond. Send the event again.",
-)
 
 RESERVED_TYPE = Problem(
     ErrorCode.RESERVED_TYPE,
@@ -113,8 +109,8 @@ class PayloadValidator:
             if routes is not None and _is_exempt(routes.catalog, request):
                 return Validated(None, routes.catalog.version)
             return await self._validate(request)
-        except StoreUnavailable:
-            return UNAVAILABLE
+        except StoreUnavailable as error:
+            return outage_problem(error, "The event's schema could not be loaded. Send the event again.")
         except ProblemError as error:
             return error.problem
 

@@ -14,7 +14,7 @@ from pydantic import Field
 
 from relay.domain.runtime import Runtime
 from relay.services.response_model import ResponseModel
-from relay.store.db.errors import CannotWrite, DiskFull, StoreUnavailable
+from relay.store.db.errors import CannotWrite, DiskFull, StoreUnavailable, TooManyConnections
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.barrier import NO_CONFIRMATION, Barrier
@@ -205,6 +205,8 @@ async def _checked(check: Awaitable[str], seconds: float) -> str:
         return "the database cannot write: its disk is full"
     except CannotWrite:
         return "the database cannot write: it is read-only or a standby"
+    except TooManyConnections:
+        return "the database is at its connection limit: raise the limit or close other connections"
     except StoreUnavailable:
         return "the database does not respond"
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.store.db.errors import CannotWrite, DiskFull
+from relay.store.db.errors import CannotWrite, DiskFull, TooManyConnections
 from relay.web.problems import ErrorCode, Problem
 
 
@@ -12,6 +12,8 @@ def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Prob
         cause = "The database's disk is full, and an operator must free some space."
     elif isinstance(error, CannotWrite):
         cause = "The database is read-only."
+    elif isinstance(error, TooManyConnections):
+        cause = "The database is at its connection limit, and an operator must raise it or close other connections."
     else:
         cause = "The database did not respond."
     return Problem(ErrorCode.DATABASE_UNAVAILABLE, f"{cause} {advice}")

@@ -247,7 +247,8 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.DATABASE_UNAVAILABLE: ErrorKind(
         503,
         "Database unavailable",
-        "The database did not respond, is read-only or has a full disk. Try again with the same `Idempotency-Key`.",
+        "The database did not respond, is read-only, has a full disk or is at its connection limit. Try again with the "
+        "same `Idempotency-Key`.",
         _F.DATABASE_UNAVAILABLE,
     ),
     ErrorCode.OVERLOADED: ErrorKind(

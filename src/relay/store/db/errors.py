@@ -28,7 +28,7 @@ class CommitUnconfirmed(StoreUnavailable):
 
 
 class TooManyConnections(StoreUnavailable):
-    """The server has no free connections."""
+    """The server, the database, the role or a pooler is at its connection limit. The message includes the remedy."""
 
 
 class LoginRejected(StoreUnavailable):
@@ -157,7 +157,6 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
         UnexpectedPooler,
         "the database is behind a connection pooler",
     ),
-    ((asyncpg.TooManyConnectionsError,), TooManyConnections, "the database has no free connections"),
     ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRejected, "the database server rejected the login"),
     ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database was not found"),
     ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database role lacks a required privilege"),
@@ -188,6 +187,9 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
 
 _OLDER_PROCESS_RUNNING = "RL409"
 """The SQLSTATE that `require_release` raises."""
+
+_POOLER_FULL = re.compile(r"no more connections allowed|client connections exceeded")
+"""PgBouncer reports its limits as protocol violations."""
 
 _CLOSED_MESSAGE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
 
@@ -238,6 +240,10 @@ def _translate(error: Exception) -> Exception | None:
         return StoreBusy(f"the database is busy: {_summary(error)}")
     if isinstance(error, asyncpg.ProtocolViolationError) and "startup parameter" in str(error):
         return UnexpectedPooler(f"the database is behind a connection pooler: {_summary(error)}")
+    if isinstance(error, asyncpg.TooManyConnectionsError):
+        return _limit_reached(error, "the server's max_connections or the role's or database's CONNECTION LIMIT")
+    if isinstance(error, asyncpg.ProtocolViolationError) and _POOLER_FULL.search(str(error)):
+        return _limit_reached(error, "that limit in PgBouncer")
     for classes, error_class, prefix in _TRANSLATIONS:
         if isinstance(error, classes):
             return error_class(f"{prefix}: {_summary(error)}")
@@ -245,6 +251,13 @@ def _translate(error: Exception) -> Exception | None:
         # asyncpg uses the same class for a closed connection or pool and for API misuse.
         return StoreUnavailable(f"the database is unavailable: {_summary(error)}")
     return None
+
+
+def _limit_reached(error: Exception, limit: str) -> TooManyConnections:
+    return TooManyConnections(
+        f"the database has no free connections: {_summary(error)}. "
+        f"Raise {limit}, close other connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."
+    )
 
 
 def _summary(error: Exception) -> str:
