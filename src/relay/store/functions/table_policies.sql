@@ -101,7 +101,7 @@ language sql immutable as $$
         ('last_verification',     null,     null,     null,       null,      null),
         ('restores',              null,     null,     null,       null,      null),
         ('unannounced_schema',    null,     null,     null,       null,      null),
-        ('upgrade_fence',         null,     null,     null,       null,      null),
+        ('upgrade_fence',         null,     null,     null,       'advance', null),
         ('schema_migrations',     null,     null,     null,       null,      null),
         ('schema_functions',      null,     null,     null,       null,      null),
         ('schema_backfills',      null,     null,     null,       null,      null)
