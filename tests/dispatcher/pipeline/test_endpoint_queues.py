@@ -33,7 +33,7 @@ def fill(queues: EndpointQueues, endpoint: UUID, now: float = 0.0) -> list[Endpo
 def succeed(queues: EndpointQueues, acquired: list[EndpointQueue], now: float = 0.0) -> None:
     for queue in acquired:
         queues.release(queue)
-        queues.on_response(queue, now)
+        queues.on_response(queue, now, seconds=0.1)
 
 
 def fail(queues: EndpointQueues, acquired: list[EndpointQueue]) -> None:
@@ -229,5 +229,5 @@ def test_truncated_response_does_not_grow_window() -> None:
     queues = EndpointQueues(LIMIT)
     for queue in fill(queues, CRM):
         queues.release(queue)
-        queues.on_response(queue, 0.0, is_complete=False)
+        queues.on_response(queue, 0.0, seconds=0.1, is_complete=False)
     assert window(queues, CRM) == INITIAL_WINDOW

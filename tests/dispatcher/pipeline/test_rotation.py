@@ -90,7 +90,7 @@ def test_tenant_with_the_fewest_slots_goes_first(rotation, in_flight):
 def test_tenant_at_its_share_waits_and_is_reported_once(rotation, in_flight):
     in_flight.slots.add(NOISY, 48)
     rotation.add([*MANY[:3], A], 1.0)
-    assert (take(rotation), rotation.turns.can_take) == ([A], False)
+    assert (take(rotation), rotation.turns.can_take(0.0)) == ([A], False)
     assert [rotation.pop_delayed(before) for before in (0.5, 1.0, 1.0)] == [[], MANY[:3], []]
     in_flight.slots.add(NOISY, -2)
     assert rotation.take(9, 300, 1.0).shares == dict.fromkeys(MANY[:2], 1)

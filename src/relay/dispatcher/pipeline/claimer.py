@@ -128,7 +128,7 @@ class Claimer:
                 return
             if not self._rotation.is_active:
                 await self._wait_for_work()
-            elif not (plan.shares or self._rotation.unidentified() or self._rotation.turns.can_take):
+            elif not (plan.shares or self._rotation.unidentified() or self._rotation.turns.can_take(started)):
                 await self._wait_for_slots()
 
     async def poll(self) -> Claim:

@@ -27,6 +27,9 @@ INITIAL_WINDOW = 4
 SILENT_SECONDS = 1.0
 """An endpoint with deliveries in flight is silent after this long without a result. It then only borrows slots."""
 
+SLOW_SECONDS = 2.0
+"""A response that takes this long makes its endpoint slow. A faster one proves its tenant to be quick for as long."""
+
 STUCK_SECONDS = 0.1
 """Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
 """
@@ -81,6 +84,7 @@ class EndpointQueues:
         # These endpoints get no turn at a claim until `ScriptWaits` announces them.
         self.awaiting_script: set[UUID] = set()
         self._blocked_at: dict[UUID, float] = {}
+        self._quick_at: OrderedDict[str, float] = OrderedDict()
 
     def identify(self, holders: Mapping[UUID, Holder], now: float) -> None:
         """Store holders from the database, except for endpoints whose latest results may not have been written yet."""
@@ -89,7 +93,9 @@ class EndpointQueues:
             if (known := self.directory.get(endpoint)) is None:
                 self.directory.put(endpoint, Profile(holder))
             elif known.holder != holder and endpoint not in self._active and endpoint not in self._idle:
-                self.directory.set_standing(endpoint, holder.standing)
+                # The database does not know which responsive endpoints are slow.
+                is_slow = known.holder.standing is Standing.SLOW and holder.standing is Standing.RESPONSIVE
+                self.directory.set_standing(endpoint, Standing.SLOW if is_slow else holder.standing)
 
     def acquire(self, endpoint: UUID, now: float) -> EndpointQueue:
         """Take one of the endpoint's concurrency slots."""
@@ -129,26 +135,34 @@ class EndpointQueues:
                 queue.suspect = queue.limited = True
                 queue.window = 1
 
-    def on_response(self, queue: EndpointQueue, now: float, *, is_complete: bool = True) -> None:
-        """Record a response of any status.
+    def on_response(self, queue: EndpointQueue, now: float, *, seconds: float, is_complete: bool = True) -> None:
+        """Record a response of any status, which took `seconds`.
 
         If the response is complete and the endpoint had reached its concurrency limit, raise the limit by one.
         """
-        self._mark_responsive(queue, now)
+        self._mark_responsive(queue, now, seconds)
         if is_complete and queue.limited and queue.window < self._max_window:
             queue.window += 1
 
     def on_timed_response(self, queue: EndpointQueue, now: float, *, seconds: float, max_in_flight: int) -> None:
         """Record a complete response from an endpoint with `adaptive_concurrency`."""
-        self._mark_responsive(queue, now)
+        self._mark_responsive(queue, now, seconds)
         queue.adaptive = queue.adaptive or AdaptiveConcurrency()
         window = queue.adaptive.next_limit(queue.window, seconds, is_limited=queue.limited)
         queue.window = min(window, max_in_flight, self._max_window)
 
-    def _mark_responsive(self, queue: EndpointQueue, now: float) -> None:
+    def _mark_responsive(self, queue: EndpointQueue, now: float, seconds: float) -> None:
         queue.suspect = False
-        self.directory.set_standing(queue.endpoint, Standing.RESPONSIVE)
         queue.last_activity_at = now
+        is_slow = seconds >= SLOW_SECONDS
+        self.directory.set_standing(queue.endpoint, Standing.SLOW if is_slow else Standing.RESPONSIVE)
+        if not is_slow and (profile := self.directory.get(queue.endpoint)) is not None:
+            self._quick_at[profile.holder.tenant] = now
+            self._quick_at.move_to_end(profile.holder.tenant)
+
+    def is_proven(self, tenant: str, now: float) -> bool:
+        """Return whether one of the tenant's endpoints has just responded quickly."""
+        return now - self._quick_at.get(tenant, -math.inf) < SLOW_SECONDS
 
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:
         """Record that the endpoint is rate limiting Relay, and lower its concurrency limit to one."""
@@ -223,6 +237,8 @@ class EndpointQueues:
 
     def _forget_idle(self, now: float) -> None:
         self.directory.expire(now)
+        while self._quick_at and not self.is_proven(next(iter(self._quick_at)), now):
+            self._quick_at.popitem(last=False)
         while self._idle and now - next(iter(self._idle.values())).last_activity_at >= IDLE_SECONDS:
             self._retire_oldest_idle()
         while self._dormant and now - next(iter(self._dormant.values())).last_activity_at >= DORMANT_SECONDS:

@@ -149,13 +149,13 @@ class Executor:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if feedback is None or delivery.queue is None:
             return
-        queues = self.in_flight.queues
+        queues, seconds = self.in_flight.queues, now - delivery.claimed_at
         if feedback.hold_seconds:
             queues.on_throttle(delivery.queue, now)
         elif feedback.responded and is_complete and (most := delivery.endpoint.adaptive_limit):
-            queues.on_timed_response(delivery.queue, now, seconds=now - delivery.claimed_at, max_in_flight=most)
+            queues.on_timed_response(delivery.queue, now, seconds=seconds, max_in_flight=most)
         elif feedback.responded:
-            queues.on_response(delivery.queue, now, is_complete=is_complete)
+            queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
             queues.on_failure(delivery.queue, now)
         if feedback.disable or feedback.hold_seconds:

@@ -62,9 +62,8 @@ class Turns:
     def has_line(self, profile: Profile) -> bool:
         return profile in self._lines_like(profile)
 
-    @property
-    def can_take(self) -> bool:
-        return bool(self._line_of) and next(self._eligible(1), None) is not None
+    def can_take(self, now: float) -> bool:
+        return bool(self._line_of) and next(self._eligible(1, now), None) is not None
 
     def add(self, endpoint: UUID, profile: Profile, now: float) -> None:
         """Give the endpoint a turn. If it already has one, it keeps its place unless its profile has changed."""
@@ -86,13 +85,13 @@ class Turns:
             return plan
         batch = min(batch, self._slots.free())
         visits, bytes_left = min(visits, batch), CLAIM_BYTES
-        lines = list(self._eligible(visits))
+        lines = list(self._eligible(visits, now))
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
         del lines[visits:]
         planned: list[tuple[Profile, int]] = []
         for index, line in enumerate(lines):
             profile, lines_left = line.profile, len(lines) - index
-            share = min(self._headroom(profile), _divide_up(batch, lines_left))
+            share = min(self._headroom(profile, now), _divide_up(batch, lines_left))
             if profile.payload_bytes:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
@@ -113,19 +112,20 @@ class Turns:
             del self._unreported[endpoint]
         return [each for each in delayed if self._queues.has_capacity(each)]
 
-    def _eligible(self, enough: int) -> Iterator[_Line]:
+    def _eligible(self, enough: int, now: float) -> Iterator[_Line]:
         """Yield lines that may claim. In each group, stop after `enough` that hold nothing, because those go first."""
         for (standing, is_large), lines in self._lines.items():
             if not lines or not self._slots.free(standing) or (is_large and not self._bytes.free(standing)):
                 continue
-            found = 0
+            # More lines than a group has slots would only take the visits of other groups.
+            wanted = min(enough, self._slots.free(standing))
             for profile, line in lines.items():
                 if not self._slots.held(profile.holder):
                     yield line
-                    found += 1
-                    if found >= enough:
+                    wanted -= 1
+                    if not wanted:
                         break
-                elif self._headroom(profile):
+                elif self._headroom(profile, now):
                     yield line
 
     def _take_from(self, line: _Line, plan: Plan, visits: int, share: int, now: float) -> int:
@@ -134,7 +134,8 @@ class Turns:
         line.ticket = next(self._tickets)
         self._lines_like(profile).move_to_end(profile)
         endpoints = list(islice(line.endpoints, min(visits, share)))
-        has_spare_slots = self._slots.held(profile.holder) + len(endpoints) < self._slots.headroom(profile.holder)
+        has_spare_slots = self._slots.held(profile.holder) + len(endpoints) < self._slot_headroom(profile.holder, now)
+        responds = profile.holder.standing in (Standing.RESPONSIVE, Standing.SLOW)
         for index, endpoint in enumerate(endpoints):
             self._remove(endpoint)
             current = self._queues.directory.get(endpoint) or profile
@@ -144,15 +145,18 @@ class Turns:
                 continue
             if has_spare_slots:
                 self._queues.lend_slot(endpoint, now)
-            most = _divide_up(left, len(endpoints) - index) if profile.holder.standing is Standing.RESPONSIVE else 1
+            most = _divide_up(left, len(endpoints) - index) if responds else 1
             plan.shares[endpoint] = granted = min(most, self._queues.free_slots(endpoint, now))
             plan.holders[endpoint] = profile.holder
             left -= granted
         return share - left
 
-    def _headroom(self, profile: Profile) -> int:
+    def _slot_headroom(self, holder: Holder, now: float) -> int:
+        return self._slots.headroom(holder, is_proven=self._queues.is_proven(holder.tenant, now))
+
+    def _headroom(self, profile: Profile, now: float) -> int:
         holder, size = profile
-        slots = self._slots.headroom(holder)
+        slots = self._slot_headroom(holder, now)
         return min(slots, _divide_up(self._bytes.headroom(holder), size)) if size else slots
 
     def _charge(self, profile: Profile, deliveries: int) -> None:

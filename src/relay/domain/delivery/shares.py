@@ -6,6 +6,13 @@ that holds more than a few units must leave a quarter of the pool. An installati
 The rule applies in three nested pools. All endpoints use the whole resource, those without a recent response use three
 quarters of it, and failing ones use half. A holder is a tenant's endpoints of one standing, so that a tenant's hanging
 endpoints do not count against its healthy ones.
+
+Many small holders can empty the reserve if they are slow to return it. Two further rules prevent that:
+
+- All tenants' slow and failing endpoints together count as one holder too. They leave the reserve, except for the few
+  units that keep them from starving.
+- A request is known to be slow only once it has ended. Beyond its first unit, a holder that has not proven to be
+  quick therefore leaves up to half of the pool, depending on the number of other holders.
 """
 
 from __future__ import annotations
@@ -13,14 +20,23 @@ from __future__ import annotations
 from enum import IntEnum
 from typing import NamedTuple
 
+CROWD = 16
+"""Beside this many holders, one that has not proven to be quick leaves half of the pool."""
+
 
 class Standing(IntEnum):
-    """How likely an endpoint is to respond. The values match the SQL function `standing_of`."""
+    """How likely an endpoint is to respond soon. The values match the SQL function `standing_of`."""
 
     RESPONSIVE = 0
     UNTESTED = 1
     """It is new, or has been idle for a long time."""
     FAILING = 2
+    SLOW = 3
+    """Its last response was slow. Only the process that received it knows this."""
+
+
+_POOL_COUNTS = {Standing.RESPONSIVE: 1, Standing.SLOW: 1, Standing.UNTESTED: 2, Standing.FAILING: 3}
+_SLOW_OR_FAILING = frozenset((Standing.SLOW, Standing.FAILING))
 
 
 class Holder(NamedTuple):
@@ -44,29 +60,41 @@ class Shares:
     def __init__(self, capacity: int, *, few: int) -> None:
         self.has_several_tenants = True
         self._few = few
-        self._free = [max(1, capacity * quarters // 4) for quarters in (4, 3, 2)]
-        self._reserves = [size // 4 for size in self._free]
+        self._sizes = [max(1, capacity * quarters // 4) for quarters in (4, 3, 2)]
+        self._free = list(self._sizes)
+        self._reserves = [size // 4 for size in self._sizes]
         self._held: dict[Holder, int] = {}
+        self._held_by_slow_or_failing = 0
 
     def held(self, holder: Holder) -> int:
         return self._held.get(holder, 0)
 
     def free(self, standing: Standing = Standing.RESPONSIVE) -> int:
-        """Return the units that are free for endpoints of this standing, including the reserve."""
-        return max(0, min(self._free[: standing + 1]))
-
-    def headroom(self, holder: Holder) -> int:
-        """Return how many more units the holder may take."""
-        if not self.has_several_tenants:
-            return self.free(holder.standing)
-        held, units = self._held.get(holder, 0), self._free[0]
-        for pool in range(holder.standing + 1):
-            units = min(units, headroom(self._free[pool], held, self._reserves[pool], self._few))
+        """Return the units that all tenants' endpoints of this standing may take together."""
+        units = min(self._free[: _POOL_COUNTS[standing]])
+        if standing in _SLOW_OR_FAILING and self.has_several_tenants:
+            units = min(units, headroom(self._free[0], self._held_by_slow_or_failing, self._reserves[0], self._few))
         return max(0, units)
+
+    def headroom(self, holder: Holder, *, is_proven: bool = True) -> int:
+        """Return how many more units the holder may take. `is_proven` says that its tenant is known to be quick."""
+        units = self.free(holder.standing)
+        if not self.has_several_tenants:
+            return units
+        held = self._held.get(holder, 0)
+        is_unknown = not is_proven and holder.standing not in _SLOW_OR_FAILING
+        for pool in range(_POOL_COUNTS[holder.standing]):
+            units = min(units, headroom(self._free[pool], held, self._reserves[pool], self._few))
+            if is_unknown:
+                others = min(len(self._held) - bool(held), CROWD)
+                units = min(units, headroom(self._free[pool], held, self._sizes[pool] * others // (2 * CROWD), 1))
+        return units
 
     def add(self, holder: Holder, units: int) -> None:
         """Record that the holder has taken units, or has returned them if the number is negative."""
-        for pool in range(holder.standing + 1):
+        for pool in range(_POOL_COUNTS[holder.standing]):
             self._free[pool] -= units
+        if holder.standing in _SLOW_OR_FAILING:
+            self._held_by_slow_or_failing += units
         if held := self._held.pop(holder, 0) + units:
             self._held[holder] = held
