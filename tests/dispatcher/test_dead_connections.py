@@ -33,7 +33,7 @@ STATEMENTS = {
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",
-    Loop.SEQUENCER: b"release_ordered",
+    Loop.SEQUENCER: b"release_in_turns",
     Loop.REPLAYER: b"and p.next_step_at <= now()",
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",

@@ -204,7 +204,7 @@ def _dispatcher(
             recoveries=RecoverySteps(pools.housekeeping, entropy=runtime.entropy),
             bulk_jobs=BulkJobStore(pools.housekeeping, entropy=runtime.entropy),
             expiry=ExpiryStore(pools.records),
-            ordering=OrderingStore(pools.claims, pools.records),
+            ordering=OrderingStore(pools.claims, pools.housekeeping),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
             deletions=CustomerDeletions(pools.housekeeping),

@@ -318,6 +318,17 @@ CREATE TABLE public.disabled_periods (
     CONSTRAINT disabled_periods_cause_check CHECK ((cause = ANY (ARRAY['manual'::text, 'failing'::text, 'gone'::text])))
 );
 
+CREATE TABLE public.order_marks (
+    id bigint NOT NULL,
+    endpoint_id uuid NOT NULL,
+    order_key bigint NOT NULL,
+    held_until timestamp with time zone,
+    held_by uuid,
+    tenant text DEFAULT 'unknown'::text NOT NULL,
+    is_range boolean DEFAULT false NOT NULL
+)
+WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
+
 CREATE TABLE public.acks_counted (
     tenant text NOT NULL,
     at timestamp with time zone NOT NULL,
@@ -805,7 +816,11 @@ WITH (fillfactor='50');
 CREATE TABLE public.order_changes (
     id bigint NOT NULL,
     endpoint_id uuid NOT NULL,
-    reached uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL
+    reached uuid DEFAULT '00000000-0000-0000-0000-000000000000'::uuid NOT NULL,
+    tenant text DEFAULT 'unknown'::text NOT NULL,
+    next_step_at timestamp with time zone DEFAULT now() NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    last_error text
 );
 
 ALTER TABLE public.order_changes ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (
@@ -816,15 +831,6 @@ ALTER TABLE public.order_changes ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTIT
     NO MAXVALUE
     CACHE 1
 );
-
-CREATE TABLE public.order_marks (
-    id bigint NOT NULL,
-    endpoint_id uuid NOT NULL,
-    order_key bigint NOT NULL,
-    held_until timestamp with time zone,
-    held_by uuid
-)
-WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='5000', autovacuum_vacuum_cost_delay='0', vacuum_truncate='false');
 
 ALTER TABLE public.order_marks ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY (
     SEQUENCE NAME public.order_marks_id_seq
@@ -1568,7 +1574,11 @@ CREATE INDEX open_receipt_days_day ON public.open_receipt_days USING btree (day)
 
 CREATE INDEX order_changes_of_endpoint ON public.order_changes USING btree (endpoint_id);
 
+CREATE INDEX order_changes_of_tenant ON public.order_changes USING btree (tenant, next_step_at);
+
 CREATE INDEX order_marks_held ON public.order_marks USING btree (endpoint_id, order_key) WHERE (held_until IS NOT NULL);
+
+CREATE INDEX order_marks_of_tenant ON public.order_marks USING btree (tenant, id);
 
 CREATE INDEX payload_expiries_deadline ON public.payload_expiries USING btree (deadline);
 

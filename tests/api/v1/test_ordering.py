@@ -161,9 +161,9 @@ async def test_nothing_is_released_while_a_backlog_is_reordered(harness):
     await harness.sql("update endpoints set ordering = 'key'")
     await harness.sql("insert into order_changes (endpoint_id) select id from endpoints")
     store = OrderingStore(harness.database, harness.database)
-    while (release := await store.release(batch=100)).has_changes:
-        assert release.released == 0
-        await store.apply_change(batch=1)
+    while await harness.count("order_changes"):
+        assert (await store.release(batch=100)).released == 0
+        assert await store.apply_change(batch=1)
     assert await drain(harness) == ["a", "b", "c"]
 
 

@@ -26,6 +26,7 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("update endpoints set status = 'disabled', when_disabled = 'skip'", {Loop.EXPIRER}),
         ("update endpoint_state set failing_since = now()", {Loop.EXPIRER}),
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
+        ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
         ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
     ],
 )

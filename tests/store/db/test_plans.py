@@ -370,6 +370,26 @@ async def test_payload_expiry_uses_indexes(any_size: tuple[Harness, list[str]]) 
     assert (plan.seq_scans | plan.full_bitmap_scans).isdisjoint({*LARGE_TABLES, "payload_expiries", "receipts_page"})
 
 
+async def test_release_reads_only_each_tenants_share_of_marks(any_size: tuple[Harness, list[str]]) -> None:
+    harness, messages = any_size
+    await harness.sql("update deliveries set order_key = hashtext(id::text), order_no = 1, due_at = parked_at()")
+    await harness.sql("select mark_order_keys(endpoint_id) from deliveries limit 1")
+    await harness.sql("insert into order_marks (tenant, endpoint_id, order_key) select 'quiet', id, 1 from endpoints")
+    blocks = []
+    for noisy_marks in (10, 10, 20_000):
+        await harness.sql(
+            "insert into order_marks (id, tenant, endpoint_id, order_key) overriding system value"
+            " select -n - $2::integer, 'noisy', gen_random_uuid(), n from generate_series(1, $1::integer) n",
+            noisy_marks,
+            100 * len(blocks),
+        )
+        await harness.sql("analyze order_marks")
+        blocks.append(await blocks_of(harness, "release_ordered", 6, ""))
+    plan = executed(messages)
+    assert {"order_marks_of_tenant", "deliveries_in_order"} <= plan.indexes
+    assert blocks[2] < blocks[1] + 60
+
+
 async def test_record_uses_indexes(any_size: tuple[Harness, list[str]]) -> None:
     harness, messages = any_size
     claimed = (await harness.claim(batch=50)).deliveries

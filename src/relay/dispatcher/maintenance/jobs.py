@@ -24,6 +24,7 @@ from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.maintenance.jobs import StepFailed
+from relay.store.queue.ordering import OrderingStore
 from relay.store.recoveries.steps import RecoverySteps
 from relay.store.replays.steps import BACKLOG_WAIT_SECONDS, ReplaySteps
 
@@ -113,6 +114,16 @@ def bulk_steps(jobs: BulkJobStore, on_queued: Callable[[], None], emit: Listener
             emit(event)
         if effect.has_new_deliveries:
             on_queued()
+        return 1
+
+    return JobSteps(take, idle_ratio=1.0)
+
+
+def order_change_steps(ordering: OrderingStore, on_reordered: Callable[[], None]) -> JobSteps:
+    async def take() -> int | None:
+        if not await ordering.apply_change():
+            return None
+        on_reordered()
         return 1
 
     return JobSteps(take, idle_ratio=1.0)

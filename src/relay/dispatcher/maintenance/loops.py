@@ -13,6 +13,7 @@ from relay.dispatcher.maintenance.jobs import (
     deletion_steps,
     erasure_steps,
     expiry_steps,
+    order_change_steps,
     recovery_steps,
     replay_steps,
 )
@@ -95,13 +96,18 @@ class Maintenance:
             Loop.SEQUENCER: self.sequencer.run,
         }
 
+    def _on_queued(self) -> None:
+        self._scan_requests.notify()
+        self.sequencer.notify()
+
     def _job_loops(self) -> dict[Loop, LoopBody]:
-        stores, on_queued, emit = self._stores, self._scan_requests.notify, self._emit
+        stores, on_queued, emit = self._stores, self._on_queued, self._emit
         jobs = {
             Loop.REPLAYER: [
                 replay_steps(stores.replays, on_queued, emit),
                 *recovery_steps(stores.recoveries, on_queued, emit),
                 bulk_steps(stores.bulk_jobs, on_queued, emit),
+                order_change_steps(stores.ordering, on_queued),
             ],
             Loop.ERASER: [
                 erasure_steps(stores.erasures, emit),

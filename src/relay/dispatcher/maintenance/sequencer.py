@@ -11,10 +11,10 @@ from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.store.queue.ordering import RELEASE_BATCH, OrderingStore
+from relay.store.queue.ordering import OrderingStore
 
 PACE_SECONDS = 0.005
-"""Minimum pause after a batch that was not full."""
+"""The pause after each release, in which claims can use the connection."""
 
 POLL_FRACTION = 0.25
 """The poll interval, as a fraction of the time since the last release."""
@@ -57,13 +57,10 @@ class Sequencer:
             if release.released:
                 released_at = self._runtime.monotonic()
                 self._claimer_wakeup.notify()
-            if release.has_changes:
-                await self._store.apply_change()
+            await self._runtime.sleep(PACE_SECONDS)
+            if release.has_more:
                 continue
-            if release.marks != RELEASE_BATCH or not release.released:
-                await self._runtime.sleep(PACE_SECONDS)
-            if release.marks not in (None, RELEASE_BATCH):
-                idle_seconds = self._runtime.monotonic() - released_at
-                await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
+            idle_seconds = self._runtime.monotonic() - released_at
+            await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
             if not self.is_used:
                 await self._poller.wait_for_work(Loop.SEQUENCER)

@@ -1,7 +1,7 @@
 -- Apply a change of `ordering` or `on_dead_letter` to the next `p_batch` deliveries of an endpoint's backlog.
 --
--- A null `p_endpoint` selects the oldest change. None of the endpoint's keys is released until the last batch, which
--- marks them all.
+-- None of the endpoint's keys is released until the last batch, which marks them all. Dispatchers of 0.3.0 and earlier
+-- pass a null `p_endpoint`, which selects the oldest change.
 create or replace function apply_order_change(p_endpoint uuid, p_batch integer) returns void language plpgsql as $$
 declare
     change order_changes;
@@ -20,7 +20,7 @@ begin
         ) d
         order by d.id limit p_batch);
     perform from deliveries d where d.id = any (batch) order by d.id for no key update;
-    perform order_deliveries(batch);
+    perform from set_order_keys(batch);
     if cardinality(batch) = p_batch then
         update order_changes c set reached = batch[p_batch] where c.id = change.id;
         return;

@@ -21,8 +21,8 @@ begin
       and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
     -- An ordering key moves on, but not while a request for the erased event may be in flight. A pull consumer's
     -- lease can last for hours, and holds nothing. Its endpoint has no URL.
-    insert into order_marks (endpoint_id, order_key, held_until, held_by)
-    select d.endpoint_id, d.order_key,
+    insert into order_marks (tenant, endpoint_id, order_key, held_until, held_by)
+    select d.tenant, d.endpoint_id, d.order_key,
            (select d.lease_until from endpoints e where e.id = d.endpoint_id and e.url <> ''), d.id
     from deliveries d
     where d.id = any (p_deliveries) and d.order_key is not null;

@@ -11,8 +11,9 @@ begin
     where a.delivery_id = any (delivery_ids) and a.outcome_class <> 'deferred';
     delete from past_generations g where g.delivery_id = any (delivery_ids);
     -- Deleting a dead letter that blocks its ordering key releases the key.
-    insert into order_marks (endpoint_id, order_key)
-    select d.endpoint_id, d.order_key from deliveries d where d.id = any (delivery_ids) and d.order_key is not null;
+    insert into order_marks (tenant, endpoint_id, order_key)
+    select d.tenant, d.endpoint_id, d.order_key from deliveries d
+    where d.id = any (delivery_ids) and d.order_key is not null;
     delete from deliveries d where d.id = any (delivery_ids);
     delete from receipts r where r.id = any (p_receipts);
     return cardinality(delivery_ids);

@@ -1,4 +1,4 @@
--- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_ordered.
+-- Insert the deliveries to the ordered endpoints `p_endpoints`, parked and marked for release_in_turns.
 --
 -- `p_numbers` has the events' journal numbers, by ordinal. Test events are not ordered.
 create or replace function insert_ordered_deliveries(
@@ -17,8 +17,8 @@ begin
             from endpoints p where p.id = d.endpoint offset 0
         ) k
         where d.endpoint = any (p_endpoints)
-        returning endpoint_id, order_key
+        returning tenant, endpoint_id, order_key
     )
-    insert into order_marks (endpoint_id, order_key)
-    select distinct i.endpoint_id, i.order_key from inserted i where i.order_key is not null;
+    insert into order_marks (tenant, endpoint_id, order_key)
+    select distinct i.tenant, i.endpoint_id, i.order_key from inserted i where i.order_key is not null;
 end $$;

@@ -13,6 +13,6 @@ create or replace function keep_order() returns trigger language plpgsql as $$ b
           and not (select blocks_key(e.on_dead_letter, new.dead_reason, new.discarded_at)
                    from endpoints e where e.id = new.endpoint_id);
     end if;
-    insert into order_marks (endpoint_id, order_key) values (new.endpoint_id, new.order_key);
+    insert into order_marks (tenant, endpoint_id, order_key) values (new.tenant, new.endpoint_id, new.order_key);
     return null;
 end $$;

@@ -1,8 +1,7 @@
--- Mark all of an endpoint's keys. Call this in the transaction that lets release_ordered release them again.
+-- Mark all of an endpoint's keys. Call this in the transaction that lets release_in_turns release them again.
+--
+-- The keys are read only after this commits, so they include every key whose own mark was dropped before.
 create or replace function mark_order_keys(p_endpoint uuid) returns void language plpgsql as $$ begin
-    -- Keep release_ordered from dropping a mark whose cause the next statement cannot see.
-    perform pg_advisory_xact_lock(hashtext('release_ordered'));
-    insert into order_marks (endpoint_id, order_key)
-    select distinct d.endpoint_id, d.order_key from deliveries d
-    where d.endpoint_id = p_endpoint and d.order_key is not null and d.status in ('pending', 'in_flight', 'dead');
+    insert into order_marks (tenant, endpoint_id, order_key, is_range)
+    select e.tenant, e.id, '-9223372036854775808', true from endpoints e where e.id = p_endpoint;
 end $$;

@@ -1,44 +1,4 @@
--- Apply their endpoints' current `ordering` and `on_dead_letter` to deliveries that the caller has inserted or locked.
---
--- An ordered pending delivery is parked, and one that is no longer ordered becomes due. A delivery in flight keeps its
--- turn. A dead letter can stop blocking its key, but cannot start to.
-create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$
-declare
-    target record;
-    marked_endpoints uuid[];
-    marked_keys bigint[];
-begin
-    for target in
-        select d.id, d.endpoint_id, d.order_key as old_key, j.number,
-               case when is_test_event(j.source) then null
-                    when d.status <> 'dead'
-                         or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
-                    then order_key_for(e.ordering, j.forwarded) end as order_key
-        from unnest(p_deliveries) as w (id)
-        -- Force lookups by key, regardless of the planner's row estimate.
-        cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
-        cross join lateral (
-            select e0.ordering, e0.on_dead_letter from endpoints e0
-            where e0.id = d.endpoint_id and (e0.ordering <> 'none' or d.order_key is not null) offset 0
-        ) e
-        left join lateral (
-            select j0.number, j0.forwarded, j0.source from journal j0
-            where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
-        ) j on true
-        where d.status::text in ('pending', 'in_flight', 'dead')
-    loop
-        continue when target.order_key is null and target.old_key is null;
-        -- Update by key. A join that was planned while the table was small would read every delivery.
-        update deliveries d
-        set order_key = target.order_key, order_no = case when target.order_key is not null then target.number end,
-            due_at = case when d.status <> 'pending' then d.due_at
-                          when target.order_key is not null then parked_at()
-                          when d.due_at = parked_at() then now() else d.due_at end
-        where d.id = target.id;
-        marked_endpoints := array_append(marked_endpoints, target.endpoint_id);
-        marked_keys := array_append(marked_keys, target.order_key);
-    end loop;
-    insert into order_marks (endpoint_id, order_key)
-    select distinct m.endpoint_id, m.order_key from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)
-    where m.order_key is not null;
+-- Apply set_order_keys to deliveries that the caller has inserted or locked, and mark their keys.
+create or replace function order_deliveries(p_deliveries uuid[]) returns void language plpgsql as $$ begin
+    insert into order_marks (tenant, endpoint_id, order_key) select distinct * from set_order_keys(p_deliveries);
 end $$;

@@ -1,4 +1,4 @@
--- Consume up to `p_batch` marks, and make the next delivery of each marked key due if it is that delivery's turn.
+-- Consume marks with take_order_marks, and make the next delivery of each marked key due if it is that delivery's turn.
 --
 -- A key's deliveries sort with the one that has the turn first, then by journal position. The first one is released if
 -- it is parked. Otherwise, it is due, in flight, waiting for a retry or a blocking dead letter, and its end will mark
@@ -8,32 +8,35 @@
 -- different first delivery and release both. This function never waits for a lock.
 --
 -- Return the numbers of consumed marks and released deliveries. `marks` is null if another call is running.
-create or replace function release_ordered(p_batch integer, out marks integer, out released integer)
-language plpgsql as $$
+create or replace function release_in_turns(
+    p_batch integer, p_from text, out marks integer, out released integer, out resume_from text, out has_more boolean
+) language plpgsql as $$
 declare
-    marked_endpoints uuid[];
-    marked_keys bigint[];
+    taken order_marks[];
+    keys_per_range integer;
+    woken text[];
 begin
     released := 0;
     if not pg_try_advisory_xact_lock(hashtext('release_ordered')) then
+        resume_from := p_from;
+        has_more := true;
         return;
     end if;
-    with consumed as (
-        delete from order_marks m where m.id = any (array(
-            select m0.id from order_marks m0 where m0.held_until is null or m0.held_until <= now()
-            order by m0.id limit p_batch for update skip locked))
-        returning m.endpoint_id, m.order_key
-    )
-    select count(*), array_agg(c.endpoint_id), array_agg(c.order_key) into marks, marked_endpoints, marked_keys
-    from consumed c;
+    select t.taken, t.resume_from, t.has_more,
+           p_batch / greatest((select count(*) from unnest(t.taken) m where m.is_range), 1)
+    into taken, resume_from, has_more, keys_per_range from take_order_marks(p_batch, p_from) t;
+    marks := cardinality(taken);
     if marks = 0 then
         return;
     end if;
 
     -- This statement has a later snapshot, so it sees the cause of every consumed mark.
     with first as materialized (
-        select f.id, k.endpoint_id, k.order_key
-        from (select distinct * from unnest(marked_endpoints, marked_keys) as m (endpoint_id, order_key)) k
+        select f.id, f.tenant, k.endpoint_id, k.order_key
+        from (select distinct m.endpoint_id, r.order_key
+              from unnest(taken) m cross join lateral unnest(
+                  case when m.is_range then split_order_range(m, keys_per_range) else array[m.order_key] end
+              ) as r (order_key)) k
         cross join lateral first_in_order(k.endpoint_id, k.order_key) f
         where f.status = 'pending' and f.due_at = parked_at()
           -- A hold, a change of the endpoint's ordering and a recovery all end with a new mark.
@@ -50,13 +53,14 @@ begin
                 where d0.id = f.id and d0.status::text = 'pending' and d0.order_key is not distinct from f.order_key
                 for no key update skip locked
             ) l))
-        returning d.id
+        returning d.id, d.endpoint_id
     ), postponed as (
-        insert into order_marks (endpoint_id, order_key)
-        select f.endpoint_id, f.order_key from first f where f.id not in (select u.id from unparked u)
+        insert into order_marks (tenant, endpoint_id, order_key)
+        select f.tenant, f.endpoint_id, f.order_key from first f where f.id not in (select u.id from unparked u)
     )
-    select count(*) into released from unparked;
+    select count(*), array_agg(distinct replace(u.endpoint_id::text, '-', '')) into released, woken from unparked u;
     if released > 0 then
-        perform pg_notify('relay_wakeups', '');
+        -- A named endpoint does not wait for a scan of other tenants' queues. See store/queue/wakeups.py.
+        perform pg_notify('relay_wakeups', case when cardinality(woken) <= 200 then array_to_string(woken, ' ') else '' end);
     end if;
 end $$;

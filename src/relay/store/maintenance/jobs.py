@@ -36,6 +36,9 @@ REPLAYS = JobKind("replay", "any_replay_due", "lock_next_replay", "set_replay_fa
 RECOVERIES = JobKind("recovery", "any_recovery_due", "lock_next_recovery", "set_recovery_failures")
 RECOVERY_TASKS = JobKind("recovery task", "any_task_due", "lock_next_task", "set_task_failures")
 BULK_JOBS = JobKind("bulk action", "any_bulk_job_due", "lock_next_bulk_job", "set_bulk_job_failures")
+ORDER_CHANGES = JobKind(
+    "ordering change", "any_order_change_due", "lock_next_order_change", "set_order_change_failures"
+)
 ERASURES = JobKind("erasure", "any_erasure_due", "lock_next_erasure", "set_erasure_failures")
 DELETIONS = JobKind("deletion", "any_deletion_due", "lock_next_deletion", "set_deletion_failures")
 

@@ -76,6 +76,25 @@ order by j.tenant || '', j.next_step_at limit 1 for no key update skip locked;
 update dead_letter_jobs j set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
 where j.id = $1;
 
+-- name: any_order_change_due
+-- parameters:
+-- index: order_changes_of_tenant
+select true from order_changes c where c.next_step_at <= now()
+order by c.tenant, c.next_step_at limit 1;
+
+-- name: lock_next_order_change
+-- parameters: after tenant
+-- index: order_changes_of_tenant
+select c.id, c.tenant, c.endpoint_id, c.failures from order_changes c
+where c.next_step_at <= now() and c.tenant > $1
+order by c.tenant, c.next_step_at limit 1 for update skip locked;
+
+-- name: set_order_change_failures
+-- parameters: id, failures, last error, seconds until the next step
+-- index: order_changes_pkey
+update order_changes c set failures = $2, last_error = $3, next_step_at = now() + $4 * interval '1 second'
+where c.id = $1;
+
 -- name: any_erasure_due
 -- parameters:
 -- index: erasures_running
@@ -124,4 +143,5 @@ union all select 'erasure', e.tenant, e.last_error from erasures e where e.finis
 union all select 'replay', p.tenant, p.last_error from replays p where p.status = 'running' and p.failures > 0
 union all select 'recovery', c.tenant, c.last_error from recoveries c where c.status = 'running' and c.failures > 0
 union all select 'recovery', t.tenant, t.last_error from recovery_tasks t where t.failures > 0
+union all select 'ordering change', o.tenant, o.last_error from order_changes o where o.failures > 0
 limit $1;

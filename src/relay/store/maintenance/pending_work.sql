@@ -30,13 +30,13 @@ select
     -- A suspended sequencer ignores notifications, so it keeps running while any endpoint is ordered.
     (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
     or (select true from order_marks m order by m.id limit 1)
-    or (select true from order_changes c order by c.id limit 1)
     as sequencer,
 
     (select true from replays p where p.status = 'running' or p.listed is not null order by p.next_step_at limit 1)
     or (select true from recoveries c where c.status = 'running' order by c.next_step_at limit 1)
     or (select true from recovery_tasks t order by t.id limit 1)
     or (select true from dead_letter_jobs j where j.status = 'running' order by j.next_step_at limit 1)
+    or (select true from order_changes c order by c.id limit 1)
     as replayer,
 
     (select true from erasures e where e.finished_at is null order by e.stepped_at limit 1)

@@ -5,14 +5,17 @@ from __future__ import annotations
 from dataclasses import dataclass
 from uuid import UUID
 
+import asyncpg
+
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
+from relay.store.maintenance.jobs import ORDER_CHANGES, JobQueue
 
-RELEASE_BATCH = 1_000
-"""The number of marks that one release consumes."""
+RELEASE_BATCH = 500
+"""The number of marks that one release consumes. Claims wait meanwhile, because they use the same connection."""
 
-CHANGE_BATCH = 5_000
-"""The number of deliveries that one transaction reorders."""
+FIRST_CHANGE_BATCH, CHANGE_BATCH = 5_000, 1_000
+"""The number of deliveries that are reordered by the request that changes an endpoint, and by each later step."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,36 +23,42 @@ class Release:
     """The result of one attempt to release parked deliveries.
 
     Attributes:
-        marks: The number of marks consumed, or None if another process was releasing deliveries.
         released: The number of deliveries that became due.
+        has_more: Whether marks may be left, for example because another process was releasing deliveries.
         is_used: Whether any endpoint is ordered.
-        has_changes: Whether any backlog is waiting to be reordered.
     """
 
-    marks: int | None
     released: int
+    has_more: bool
     is_used: bool
-    has_changes: bool
 
 
 class OrderingStore:
     """The queue operations of ordered delivery. `claims` may commit asynchronously: a lost release is repeated."""
 
-    def __init__(self, claims: Database, records: Database) -> None:
+    def __init__(self, claims: Database, jobs: Database) -> None:
         self._claims = claims
-        self._records = records
+        self._changes = JobQueue(jobs, ORDER_CHANGES)
+        self._next_tenant = ""
 
     async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
-        """Check up to `batch` marked keys, and make the next delivery of each due if it has the turn."""
+        """Divide `batch` marks between tenants, and make each marked key's next delivery due if it has the turn."""
         async with self._claims.connection() as connection:
-            (row,) = await connection.fetch(statements.text("release_ordered"), batch)
-        return Release(*row)
+            (row,) = await connection.fetch(statements.text("release_ordered"), batch, self._next_tenant)
+        self._next_tenant = row["resume_from"]
+        return Release(row["released"], row["has_more"], row["is_used"])
 
-    async def apply_change(self, *, batch: int = CHANGE_BATCH) -> None:
-        """Reorder the next deliveries of the backlog that has waited longest."""
-        await apply_order_change(self._records, None, batch)
+    async def apply_change(self, *, batch: int = CHANGE_BATCH) -> bool:
+        """Reorder some of the next tenant's backlog. Return False if no change is due. Can raise `StepFailed`."""
+
+        async def step(connection: Connection, change: asyncpg.Record) -> bool:
+            await connection.execute(statements.text("apply_order_change"), change["endpoint_id"], batch)
+            return True
+
+        return bool(await self._changes.take_step(step))
 
 
-async def apply_order_change(database: Database, endpoint: UUID | None, batch: int = CHANGE_BATCH) -> None:
+async def apply_order_change(database: Database, endpoint: UUID) -> None:
+    """Reorder the first deliveries of an endpoint's backlog."""
     async with database.connection() as connection:
-        await connection.execute(statements.text("apply_order_change"), endpoint, batch)
+        await connection.execute(statements.text("apply_order_change"), endpoint, FIRST_CHANGE_BATCH)
