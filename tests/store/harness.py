@@ -287,6 +287,9 @@ class _SingleConnectionPool:
 
     connection: Connection
 
+    def get_max_size(self) -> int:
+        return 1
+
     async def acquire(self) -> Connection:
         return self.connection
 

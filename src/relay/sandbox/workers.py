@@ -19,7 +19,7 @@ from typing import Generic, TypeVar
 import msgspec
 
 from relay.sandbox.child import LENGTH_BYTES, LIMIT_SIGNAL, frame
-from relay.sandbox.fair_lock import FairLock
+from relay.store.db.fair_lock import FairLock
 
 SLOW_WORKER_NICENESS = 10
 """The niceness of the worker for slow tenants. Its low priority keeps it from taking CPU time from its parent."""

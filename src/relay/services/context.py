@@ -29,6 +29,7 @@ from relay.store.auth.tenants import TenantStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.errors import NoSuchTenant, OlderProcessRunning, StoreUnavailable
 from relay.store.db.filters import UnknownConsumer
+from relay.store.db.pool import borrowing_for
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.replication.barrier import Barrier
@@ -171,7 +172,7 @@ class UseCase(Generic[P, R]):
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
         require_permission(client.caller, self.permission)
         try:
-            with store_errors():
+            with store_errors(), borrowing_for(client.caller.tenant):
                 ctx = Context(client, await _customer_access(client) if self.permission.portal else None)
                 async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
                     if self.permission.scope is not Scope.READ:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Hashable
 from typing import Any, Generic, TypeVar
 
+from relay.domain import fair_share
 from relay.domain.runtime import Runtime
 from relay.web.problems import ErrorCode, reject
 
@@ -14,7 +16,7 @@ K = TypeVar("K", bound=Hashable)
 POLL_SECONDS = 0.05
 
 MAX_WAITERS = 1_000
-"""Maximum number of waiting requests per watcher. This also limits the size of the polling query."""
+"""The waiting requests per watcher, before the reserve of `fair_share`. This also limits the polling query's size."""
 
 
 class Watcher(Generic[K]):
@@ -40,16 +42,18 @@ class Watcher(Generic[K]):
         self._waiters: dict[K, list[asyncio.Future[None]]] = {}
         self._poller: asyncio.Task[None] | None = None
         self.waiting = 0
+        self._by_tenant: Counter[str] = Counter()
 
-    async def until_ready(self, key: K, *, seconds: float, gone: asyncio.Future[Any]) -> bool:
+    async def until_ready(self, key: K, *, tenant: str, seconds: float, gone: asyncio.Future[Any]) -> bool:
         """Wait up to `seconds` for the key to be ready or for the process to shut down, and return whether either was.
 
         Return early if the client disconnects (`gone` completes). Raises `ProblemError` (`overloaded`), or any error
         from polling, such as `StoreUnavailable`.
         """
-        if self.waiting >= self._max_waiters:
+        if not fair_share.fits(1, held=self._by_tenant[tenant], total=self.waiting, limit=self._max_waiters):
             raise reject(ErrorCode.OVERLOADED, "Too many requests are waiting. Try again shortly.")
         waiter = self._join(key)
+        self._by_tenant[tenant] += 1
         try:
             await asyncio.wait({waiter, gone}, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
             if waiter.done():
@@ -58,6 +62,9 @@ class Watcher(Generic[K]):
         finally:
             waiter.cancel()
             self.waiting -= 1
+            self._by_tenant[tenant] -= 1
+            if not self._by_tenant[tenant]:
+                del self._by_tenant[tenant]
             self._forget_finished(key)
 
     def _join(self, key: K) -> asyncio.Future[None]:

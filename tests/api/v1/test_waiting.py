@@ -132,7 +132,8 @@ async def test_waiters_share_one_poll_that_stops_when_idle(harness: Harness) -> 
     watcher = Watcher(watched.closed_among, runtime=real_runtime(), is_draining=never)
     disconnected = asyncio.get_running_loop().create_future()
     waits = [
-        asyncio.create_task(watcher.until_ready(each, seconds=DEADLINE, gone=disconnected)) for each in receipts * 2
+        asyncio.create_task(watcher.until_ready(each, tenant="a", seconds=DEADLINE, gone=disconnected))
+        for each in receipts * 2
     ]
     await watched.until(lambda: watched.polls >= 3)
     poller = running_poller()
@@ -143,19 +144,33 @@ async def test_waiters_share_one_poll_that_stops_when_idle(harness: Harness) -> 
     assert watched.polls < len(receipts)
 
 
+async def test_tenant_that_fills_the_watcher_leaves_a_reserve_for_others(harness: Harness) -> None:
+    watcher = Watcher(harness.receipts.closed_among, runtime=real_runtime(), is_draining=never, max_waiters=8)
+    receipt = UUID(hex=(await harness.post_event())["receipt_id"][4:])
+    gone = asyncio.get_running_loop().create_future()
+    waits = [
+        asyncio.create_task(watcher.until_ready(receipt, tenant=tenant, seconds=DEADLINE, gone=gone))
+        for tenant in [*["noisy"] * 9, "quiet"]
+    ]
+    await asyncio.sleep(0)
+    gone.set_result(None)
+    results = await asyncio.gather(*waits, return_exceptions=True)
+    assert [index for index, each in enumerate(results) if isinstance(each, ProblemError)] == [8]
+
+
 async def test_too_many_waiters_are_rejected(harness: Harness) -> None:
     watcher = Watcher(
         ReceiptReader(harness.database).closed_among, runtime=real_runtime(), is_draining=never, max_waiters=1
     )
     receipt = UUID(hex=(await harness.post_event())["receipt_id"][4:])
     disconnected = asyncio.get_running_loop().create_future()
-    first = asyncio.create_task(watcher.until_ready(receipt, seconds=DEADLINE, gone=disconnected))
+    first = asyncio.create_task(watcher.until_ready(receipt, tenant="a", seconds=DEADLINE, gone=disconnected))
     await asyncio.sleep(0)
     with pytest.raises(
         ProblemError,
     ) as rejected:
-        await watcher.until_ready(receipt, seconds=DEADLINE, gone=disconnected)
+        await watcher.until_ready(receipt, tenant="a", seconds=DEADLINE, gone=disconnected)
     assert rejected.value.problem.code == "overloaded"
     disconnected.set_result(None)
     await first
-    await watcher.until_ready(receipt, seconds=0, gone=disconnected)
+    await watcher.until_ready(receipt, tenant="a", seconds=0, gone=disconnected)

@@ -15,9 +15,10 @@ from tests.store.harness import Harness
 STORE = SOURCE / "store"
 STATEMENTS = list(statements.load().values())
 FUNCTIONS = {name: name for name in ("record_outcomes", "void_events", "ack_deliveries")} | {
-    name: name for name in ("expire_deliveries", "expire_dead_letters", "record_successes")
+    name: name for name in ("expire_dead_letters", "record_successes")
 }
 FUNCTIONS["append_events"] = "append_events_v2"
+FUNCTIONS["expire_deliveries"] = "expire_deliveries_after"
 FUNCTIONS["advance_pruning"] = "delete_receipts"
 
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.

@@ -216,7 +216,7 @@ PERIODIC_STATEMENTS = {
     "measure_queue": (1800.0, 3600.0, 300.0),
     "measure_lag": (FIRST_ENDPOINT, 20_000),
     "measure_backlogs": (20, 100, 10.0),
-    "dead_letter_removed": (500,),
+    "dead_letter_removed": (500, FIRST_ENDPOINT),
 }
 
 

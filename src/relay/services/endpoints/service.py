@@ -51,6 +51,7 @@ from relay.store.db.errors import (
     NameTaken,
     StoreUnavailable,
 )
+from relay.store.db.pool import borrowing_for
 from relay.store.endpoints.config import NEWEST, Rotation
 from relay.transports.registry import DRIVERS
 from relay.web import paging, timestamps
@@ -252,7 +253,7 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
     """
     if not await ctx.endpoints.remove(ctx.tenant, endpoint_id):
         raise not_found("endpoint")
-    return partial(_dead_letter_removed, ctx.deps)
+    return partial(_dead_letter_removed, ctx.deps, ctx.tenant)
 
 
 @command(portal=True)
@@ -377,11 +378,12 @@ async def load_endpoint_page(
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
 
 
-async def _dead_letter_removed(deps: ServiceDeps) -> None:
+async def _dead_letter_removed(deps: ServiceDeps, tenant: str) -> None:
     try:
-        while counts := await deps.queue.dead_letter_removed(batch=_DEAD_LETTER_BATCH):
-            for dead_letters in counts:
-                deps.emit(dead_letters)
+        with borrowing_for(tenant):
+            while counts := await deps.queue.dead_letter_removed(batch=_DEAD_LETTER_BATCH):
+                for dead_letters in counts:
+                    deps.emit(dead_letters)
     except StoreUnavailable as error:
         logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(error)}})
 

@@ -57,7 +57,7 @@ class LongPoll:
         seconds = self._deadline - deps.runtime.monotonic()
         if seconds <= 0:
             return False
-        is_ready = await watcher.until_ready(key, seconds=seconds, gone=self._disconnected)
+        is_ready = await watcher.until_ready(key, tenant=self._ctx.tenant, seconds=seconds, gone=self._disconnected)
         if self.is_abandoned and not self._disconnected.result():
             raise Disconnected
         if self.is_abandoned or not is_ready or deps.is_draining():

@@ -129,7 +129,9 @@ async def wait_for_receipt(
     if receipt.outcome is None:
         disconnected = asyncio.ensure_future(until_disconnected())
         try:
-            await ctx.deps.receipt_watcher.until_ready(receipt_id, seconds=seconds, gone=disconnected)
+            await ctx.deps.receipt_watcher.until_ready(
+                receipt_id, tenant=ctx.tenant, seconds=seconds, gone=disconnected
+            )
             if disconnected.done() and not disconnected.result():
                 raise Disconnected
         finally:

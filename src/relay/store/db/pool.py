@@ -1,17 +1,35 @@
 """Lend connections from an asyncpg pool, and keep the last one for the next caller.
 
 Returning a connection to asyncpg's pool and acquiring it again costs more CPU time than sending a small query.
+When all connections are in use, tenants take turns at them.
 """
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 
 import asyncpg
 from asyncpg.pool import PoolConnectionProxy
 
+from relay.store.db.fair_lock import FairLock
+
 MAX_REUSES = 1_000
 """How often a connection is reused before it goes through asyncpg's pool again, which replaces worn-out connections."""
+
+_tenant = ContextVar("tenant", default="")
+
+
+@contextmanager
+def borrowing_for(tenant: str) -> Iterator[None]:
+    """Use this tenant's turns for the connections that the block waits for. All other callers share one turn."""
+    token = _tenant.set(tenant)
+    try:
+        yield
+    finally:
+        _tenant.reset(token)
 
 
 class ConnectionPool:
@@ -22,6 +40,7 @@ class ConnectionPool:
         self._spare: PoolConnectionProxy | None = None
         self._reuses = 0
         self._waiting = 0
+        self._turns = FairLock()
         self._is_closing = False
         self._borrowed: set[PoolConnectionProxy] = set()
 
@@ -37,12 +56,18 @@ class ConnectionPool:
             try:
                 if connection is not None:
                     await self._pool.release(connection)
-                connection = await self._pool.acquire()
+                connection = await self._acquire()
             finally:
                 self._waiting -= 1
             self._reuses = 0
         self._borrowed.add(connection)
         return connection
+
+    async def _acquire(self) -> PoolConnectionProxy:
+        if len(self._borrowed) + self._waiting <= self._pool.get_max_size():
+            return await self._pool.acquire()
+        async with self._turns.hold(_tenant.get()):
+            return await self._pool.acquire()
 
     async def give_back(self, connection: PoolConnectionProxy) -> None:
         self._borrowed.discard(connection)

@@ -22,6 +22,7 @@ from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
 from relay.store.queue.outcomes import RecordResult, record_outcomes
 from relay.store.queue.scans import ScanStore
 from relay.store.queue.script_runs import ScriptRuns
+from relay.store.queue.sweep import Sweep
 from relay.store.replication.quorum import ReplicationStatus, read_replication_status
 
 _LEASE_EXPIRED = (
@@ -40,6 +41,7 @@ class Queue:
     def __init__(self, claims: Database, records: Database, limits: QueueLimits = DEFAULT_LIMITS) -> None:
         self._claims = claims
         self._records = records
+        self._removed = Sweep(records, "dead_letter_removed")
         self._limits = limits
         self.claims = ClaimStore(claims, limits)
         self.script_runs = ScriptRuns(records)
@@ -148,11 +150,10 @@ class Queue:
 
     async def dead_letter_removed(self, *, batch: int) -> list[DeadLettered]:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint."""
-        async with self._records.connection() as connection:
-            rows = await connection.fetch(statements.text("dead_letter_removed"), batch)
+        rows = await self._removed.next_batch(batch)
         return [
             DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
-            for (consumer, is_customer), count in Counter(map(tuple, rows)).items()
+            for (_, consumer, is_customer), count in Counter(map(tuple, rows)).items()
         ]
 
     async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:

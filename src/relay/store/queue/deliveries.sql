@@ -127,7 +127,7 @@ with expired as materialized (
 select r.id, r.endpoint_id from reaped r;
 
 -- name: dead_letter_removed
--- parameters: batch integer
+-- parameters: batch integer, after endpoint
 -- index: endpoints_removed, deliveries_pending, deliveries_leased or deliveries_received
 -- Dead-letter the deliveries to removed endpoints that are pending or waiting for an ack. The next call handles any
 -- append that ran concurrently with the removal.
@@ -137,8 +137,8 @@ with backlog as materialized (
         select p.id from deliveries p where p.status = 'pending' and p.endpoint_id = e.id
         order by p.due_at limit $1 for no key update skip locked
     ) d
-    where e.removed_at is not null
-    limit $1
+    where e.removed_at is not null and e.id > $2
+    order by e.id limit $1
 ), awaited as materialized (
     select d.id from endpoints e
     cross join lateral (
@@ -146,12 +146,12 @@ with backlog as materialized (
         where p.status = 'in_flight' and p.received_at is not null and p.endpoint_id = e.id
         limit $1 for no key update skip locked
     ) d
-    where e.removed_at is not null
-    limit $1
+    where e.removed_at is not null and e.id > $2
+    order by e.id limit $1
 )
 update deliveries d
 set status = 'dead', dead_at = now(), dead_reason = 'endpoint_removed', last_error = 'the endpoint was removed'
 from endpoints e
 where d.id = any (array(select o.id from backlog o union all select a.id from awaited a))
   and (d.status::text = 'pending' or d.status::text = 'in_flight' and d.received_at is not null) and e.id = d.endpoint_id
-returning e.name, is_customer(e.tenant);
+returning d.endpoint_id, e.name, is_customer(e.tenant);

@@ -13,6 +13,7 @@ from relay.domain.telemetry.events import DeadLettered, EndpointDisabled
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.pull import PullQueue
+from relay.store.queue.sweep import Sweep
 
 REPORT_AFTER_SECONDS = 10.0
 """An endpoint that has only failed for this long is reported as failing, however few attempts it had."""
@@ -31,6 +32,7 @@ class ExpiryStore:
 
     def __init__(self, database: Database) -> None:
         self._database = database
+        self._expiring = Sweep(database, "expire_deliveries")
         self.pull = PullQueue(database)
 
     async def check_failing(self, *, batch: int) -> FailingChecked:
@@ -41,9 +43,7 @@ class ExpiryStore:
 
     async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:
         """Dead-letter up to `batch` pending deliveries that are too old or whose disabled endpoint skips them."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("expire_deliveries"), batch)
         return [
             DeadLettered(consumer, DeadReason(reason), count, is_customer=is_customer)
-            for consumer, is_customer, reason, count in rows
+            for _, consumer, is_customer, reason, count in await self._expiring.next_batch(batch)
         ]

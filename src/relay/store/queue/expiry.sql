@@ -6,6 +6,6 @@
 select * from check_failing_endpoints($1, $2);
 
 -- name: expire_deliveries
--- parameters: batch integer
+-- parameters: batch integer, after endpoint
 -- index: endpoints_expiring
-select * from expire_deliveries($1);
+select * from expire_deliveries_after($1, $2);

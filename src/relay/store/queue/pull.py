@@ -18,6 +18,7 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.outcomes import RecordResult
+from relay.store.queue.sweep import Sweep
 
 
 class PulledDelivery(NamedTuple):
@@ -43,6 +44,7 @@ class PullQueue:
 
     def __init__(self, database: Database) -> None:
         self._database = database
+        self._expired = Sweep(database, "find_expired_leases")
 
     async def lease(
         self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int, isolate_after: int
@@ -65,7 +67,9 @@ class PullQueue:
         return [LeasedDelivery(**row) for row in rows]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
-        return [LeasedDelivery(**row) for row in await self._fetch("find_expired_leases", batch)]
+        # The statement changes nothing, so a batch that starts over can find a lease twice.
+        rows = {row["id"]: row for row in await self._expired.next_batch(batch)}
+        return [LeasedDelivery(**row) for row in rows.values()]
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
         """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""

@@ -80,7 +80,7 @@ cross join lateral (
 where d.lease_token = o.token and d.endpoint_id = $1;
 
 -- name: find_expired_leases
--- parameters: batch integer
+-- parameters: batch integer, after endpoint
 -- index: deliveries_leased, endpoints_pkey
 -- Like find_leases, for the expired leases of all pull endpoints.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, is_customer(e.tenant),
@@ -90,7 +90,7 @@ select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as cons
        (d.batch_token = d.lease_token) is true as is_in_batch
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
-where d.status = 'in_flight' and d.lease_until < now() and is_pulled(e.transport)
+where d.status = 'in_flight' and d.endpoint_id > $2 and d.lease_until < now() and is_pulled(e.transport)
 order by d.endpoint_id, d.id limit $1;
 
 -- name: find_lapsed_leases

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from relay.sandbox.fair_lock import FairLock
+from relay.store.db.fair_lock import FairLock
 
 
 async def test_lock_rotates_between_tenants() -> None:

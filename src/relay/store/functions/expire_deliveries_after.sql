@@ -1,0 +1,81 @@
+-- Dead-letter up to `p_batch` pending deliveries that are older than their endpoint's `max_age_seconds`, or whose
+-- endpoint is disabled with `skip`. Return the counts by endpoint and reason. Locked deliveries are left for the next
+-- call. Only endpoints with an ID above `p_after` are visited, in order.
+--
+-- A delivery's age counts from its event, whose time is in its id, or else from its last re-drive. If it was queued
+-- later than its event (`owed_by`), the age counts from its first attempt, or from its due time until then.
+--
+-- A replayed delivery yields to live events, so its age counts from its first attempt. It expires without one only if its
+-- endpoint has been stalled for the maximum age.
+--
+-- The search alternates between the endpoints that expire deliveries and those that have a backlog, so its cost
+-- depends on the smaller set.
+create or replace function expire_deliveries_after(p_batch integer, p_after uuid)
+returns table (endpoint_id uuid, consumer text, is_customer boolean, reason text, deliveries integer)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    endpoint record;
+    next_id uuid := p_after;
+    done_id uuid := next_id;
+    remaining integer := p_batch;
+    cutoff timestamptz;
+    is_stalled boolean;
+    expired uuid[];
+    events jsonb := '[]';
+begin
+    while remaining > 0 loop
+        select e.id, e.name, e.tenant, e.max_age_seconds, e.status = 'disabled' and e.when_disabled = 'skip' as skips
+        into endpoint from endpoints e
+        where e.id >= next_id and e.id <> done_id and e.removed_at is null
+          and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
+        order by e.id limit 1;
+        exit when not found;
+        select d.endpoint_id into next_id from deliveries d
+        where d.status = 'pending' and d.endpoint_id >= endpoint.id order by d.endpoint_id, d.due_at limit 1;
+        exit when not found;
+        continue when next_id <> endpoint.id;
+        done_id := endpoint.id;
+
+        if endpoint.skips then
+            reason := 'endpoint_disabled';
+            expired := array(
+                select d.id from deliveries d where d.status = 'pending' and d.endpoint_id = endpoint.id
+                order by d.due_at limit remaining for no key update skip locked);
+        else
+            reason := 'too_old';
+            cutoff := now() - endpoint.max_age_seconds * interval '1 second';
+            select e.status <> 'active' and e.updated_at < cutoff or receiver_failing_since(s) < cutoff
+                   or is_pulled(e.transport) and is_last_response_stale(s, cutoff)
+            into is_stalled from endpoints e cross join lateral state_of(e.id) s where e.id = endpoint.id;
+            expired := array(
+                select d.id from deliveries d
+                where d.endpoint_id = endpoint.id and d.status = 'pending'
+                  and d.id < rpad(lpad(to_hex((extract(epoch from cutoff) * 1000)::bigint), 12, '0'), 32, '0')::uuid
+                  and (d.redriven_at is null or d.redriven_at < cutoff)
+                  and (d.redriven_at is not null or d.owed_by is null
+                       or coalesce(d.generation_started_at, d.due_at) < cutoff)
+                  and (d.is_replayed is not true or coalesce(d.generation_started_at < cutoff, is_stalled))
+                order by d.id limit remaining for no key update skip locked);
+            events := events || to_jsonb(array(
+                select exhausted_event(endpoint.id, x.id, 'too_old') from unnest(expired) as x (id)));
+        end if;
+        continue when expired = '{}';
+
+        update deliveries d
+        set status = 'dead', dead_at = now(), dead_reason = reason::dead_reason,
+            last_error = case when endpoint.skips then 'the endpoint is disabled'
+                              else format('not delivered within %s s', endpoint.max_age_seconds) end
+                         || coalesce('; last error: ' || case when d.generation_attempts > 0 then d.last_error end, '')
+        where d.id = any (expired);
+        endpoint_id := endpoint.id;
+        consumer := endpoint.name;
+        is_customer := is_customer(endpoint.tenant);
+        deliveries := cardinality(expired);
+        remaining := remaining - cardinality(expired);
+        return next;
+    end loop;
+    if events <> '[]' then
+        perform append_operational_events(events);
+    end if;
+end $$;
