@@ -119,8 +119,9 @@ async def test_operators_and_commands_pass_the_fence(harness, database_dsn):
     async with session(database_dsn, application_name="psql", search_path="") as operator:
         assert await operator.fetchval("select count(*) from public.endpoints") == 0
         await operator.execute("insert into public.heartbeats values (gen_random_uuid(), 'gateway', now())")
-    async with older_session(database_dsn, "relay backup") as command:
-        assert await command.fetchval(READ) == 0
+    for name in ("relay backup", "psql", ""):
+        async with older_session(database_dsn, name) as with_relays_settings:
+            assert await with_relays_settings.fetchval(READ) == 0
     await harness.sql("analyze heartbeats")
 
 

@@ -7,8 +7,9 @@ declare
     name constant text := current_setting('application_name');
 begin
     if name not like 'relay gateway%' and name not like 'relay dispatcher%' then
-        -- Some poolers replace the name, so recognize the settings that every release sends.
-        if name like 'relay%' or current_setting('plan_cache_mode') <> 'force_generic_plan'
+        -- Some poolers replace the name, so recognize the settings that every release sends. A person may copy
+        -- those to reproduce a plan.
+        if name like 'relay%' or name in ('', 'psql') or current_setting('plan_cache_mode') <> 'force_generic_plan'
            or current_setting('enable_seqscan') <> 'off' or current_setting('idle_in_transaction_session_timeout') <> '10s'
         then
             return true;
