@@ -201,6 +201,11 @@ class ConnectionAccount:
         else:
             self._connections.take_turn(callback)
 
+    def begin_closing(self) -> None:
+        """Count a closing TLS connection's buffers as full. It reads unseen data until the client closes too."""
+        if self._is_tls and not self._is_known:
+            self.add(_TLS_BUFFER_BYTES)
+
     def close(self) -> None:
         self.is_closed = True
         self.on_shed = self.on_overflow = _ignore  # This breaks the reference cycle with the connection.

@@ -164,6 +164,13 @@ async def test_only_anonymous_connections_share_one_turn():
     assert order == [0, 3, 1, 2]
 
 
+async def test_closing_tls_connections_count_as_full():
+    shed, connections = [], AnonymousConnections(AnonymousLimits(memory=1024 * KIB))
+    for number in range(2):
+        ConnectionAccount(connections, partial(shed.append, number), is_tls=True).begin_closing()
+    assert shed == [0]
+
+
 async def test_closed_connections_free_their_share():
     shed, connections = [], AnonymousConnections(AnonymousLimits(1, 100))
     for number in range(3):

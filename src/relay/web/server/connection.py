@@ -242,6 +242,8 @@ class HttpConnection(asyncio.Protocol):
         has_more = bool(self._exchanges or self._parser.unparsed) or self._parser.in_head
         unsent = self.transport.get_write_buffer_size() if self._account.is_anonymous and not self._is_lost else 0
         self._account.end_request(has_more=has_more, unsent=unsent)
+        if self.transport.is_closing() and not self._is_lost:
+            self._account.begin_closing()
 
     def _release(self) -> None:
         self._ignores_input = True
@@ -333,15 +335,19 @@ class HttpConnection(asyncio.Protocol):
         if (exchange := self._unanswered()) is not None:
             exchange.keep_alive = False
         elif self._scope["scheme"] == "https":
-            self.transport.close()
+            self._close()
         else:
             self._ignores_input = True
             self._cancel_head_timer()
             self.transport.write_eof()
             self._loop.call_later(LINGER_SECONDS, self.transport.close)
 
+    def _close(self) -> None:
+        self.transport.close()
+        self._account.begin_closing()
+
     def _start_head_timer(self) -> None:
-        self._head_timer = self._loop.call_later(self._timeouts.head, self.transport.close)
+        self._head_timer = self._loop.call_later(self._timeouts.head, self._close)
 
     def _cancel_head_timer(self) -> None:
         if self._head_timer is not None:
@@ -368,7 +374,7 @@ class HttpConnection(asyncio.Protocol):
             exchange.disconnect()
         if exchange is None or not exchange.response_started:
             self.transport.write(encode_closing(problem))
-        self.transport.close()
+        self._close()
 
 
 def _address(info: tuple[str, int] | None) -> tuple[str, int] | None:
