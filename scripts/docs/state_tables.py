@@ -43,7 +43,7 @@ class BreakerTransition(StrEnum):
     PROBE = "probe"
     """The cooldown or the previous probe's deadline has passed, so one send is allowed."""
     RECOVER = "recover"
-    """The probe got a response."""
+    """A probe or a first attempt got a response."""
     RELAPSE = "relapse"
     """The probe failed, which doubles the cooldown."""
     RELEASE = "release"
@@ -55,6 +55,7 @@ BREAKER_TRANSITIONS: dict[tuple[BreakerState, BreakerTransition], BreakerState] 
     (BreakerState.CLOSED, BreakerTransition.COUNT): BreakerState.CLOSED,
     (BreakerState.CLOSED, BreakerTransition.TRIP): BreakerState.OPEN,
     (BreakerState.OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
+    (BreakerState.OPEN, BreakerTransition.RECOVER): BreakerState.CLOSED,
     (BreakerState.HALF_OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
     (BreakerState.HALF_OPEN, BreakerTransition.RECOVER): BreakerState.CLOSED,
     (BreakerState.HALF_OPEN, BreakerTransition.RELAPSE): BreakerState.OPEN,

@@ -15,7 +15,8 @@ RETIRED = [
 
 async def test_every_function_has_one_file_or_is_retired(harness):
     rows = await harness.sql("select proname from pg_proc where pronamespace = 'public'::regnamespace")
-    assert sorted(name for (name,) in rows) == sorted([*function_sources(), *RETIRED])
+    # A new database lacks the retired functions that no migration defines.
+    assert sorted(name for (name,) in rows if name not in RETIRED) == sorted(function_sources())
 
 
 async def test_each_file_defines_its_function_with_a_valid_body(database):

@@ -68,6 +68,7 @@ def test_new_endpoint_behaves_like_one_in_svix(api, organization):
         "disable_after_seconds": 432_000,
         "rate_per_second": 100_000,
         "adaptive_concurrency": True,
+        "breaker_holds": "retries",
         "max_in_flight": 256,
     }
     assert native_endpoint(organization).items() >= expected.items()

@@ -187,6 +187,7 @@ CREATE TABLE public.endpoints (
     credentials jsonb DEFAULT '{}'::jsonb NOT NULL,
     transformation_revision integer DEFAULT 0 NOT NULL,
     transformation_enabled boolean,
+    breaker_holds text NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -378,6 +379,7 @@ CREATE TABLE public.deliveries (
     success_headers text,
     batch_token uuid,
     script_runs jsonb,
+    first_failed_at timestamp with time zone,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -1096,8 +1098,9 @@ CREATE VIEW public.shown_deliveries AS
     (g.blocked_by IS NOT NULL) AS lane_held,
     g.blocked_by AS held_reason,
         CASE
-            WHEN (g.blocked_by <> ALL (ARRAY['endpoint_concurrency'::text, 'dispatcher_capacity'::text])) THEN public.unblocked_at(e.*, s.*, true)
-            ELSE NULL::timestamp with time zone
+            WHEN ((g.blocked_by IS NULL) OR (g.blocked_by = ANY (ARRAY['endpoint_concurrency'::text, 'dispatcher_capacity'::text]))) THEN NULL::timestamp with time zone
+            WHEN ((d.attempts = 0) AND public.allows_first_attempts(e.*, s.*)) THEN public.unblocked_at(e.*, s.*, false)
+            ELSE public.unblocked_at(e.*, s.*, true)
         END AS held_until,
     (e.removed_at IS NOT NULL) AS endpoint_removed,
         CASE
@@ -1112,7 +1115,11 @@ CREATE VIEW public.shown_deliveries AS
    FROM (((public.deliveries d
      JOIN public.endpoints e ON ((e.id = d.endpoint_id)))
      JOIN public.endpoint_state s ON ((s.endpoint_id = d.endpoint_id)))
-     CROSS JOIN LATERAL ( SELECT COALESCE(public.blocking_limit(e.*, s.*, true, now()),
+     CROSS JOIN LATERAL ( SELECT COALESCE(
+                CASE
+                    WHEN ((d.attempts = 0) AND public.allows_first_attempts(e.*, s.*)) THEN public.blocking_limit(e.*, s.*, false, now())
+                    ELSE public.blocking_limit(e.*, s.*, true, now())
+                END,
                 CASE
                     WHEN (d.status <> 'pending'::public.delivery_status) THEN NULL::text
                     WHEN public.is_full(s.*) THEN 'endpoint_concurrency'::text
@@ -1272,6 +1279,9 @@ ALTER TABLE ONLY public.email_recipients
 
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_pkey PRIMARY KEY (endpoint_id, claimed_second);
+
+ALTER TABLE public.endpoints
+    ADD CONSTRAINT endpoints_breaker_holds_check CHECK ((breaker_holds = ANY (ARRAY['retries'::text, 'all'::text]))) NOT VALID;
 
 ALTER TABLE ONLY public.endpoints
     ADD CONSTRAINT endpoints_pkey PRIMARY KEY (id);
@@ -1499,6 +1509,8 @@ CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, de
 CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
 
 CREATE INDEX deliveries_leased ON public.deliveries USING btree (endpoint_id, id, lease_until) WHERE (status = 'in_flight'::public.delivery_status);
+
+CREATE INDEX deliveries_least_tried ON public.deliveries USING btree (endpoint_id, public.tries_rank(status, attempts), due_at) WITH (deduplicate_items=off) WHERE (public.tries_rank(status, attempts) IS NOT NULL);
 
 CREATE INDEX deliveries_owed ON public.deliveries USING btree (tenant, id) WHERE ((status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])) AND (discarded_at IS NULL) AND (lease_token IS NULL));
 
@@ -1878,6 +1890,8 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 CREATE CONSTRAINT TRIGGER endpoints_copied_disabled AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_disabled_period();
 
 CREATE CONSTRAINT TRIGGER endpoints_copied_subscriptions AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_skipped_subscription();
+
+CREATE TRIGGER endpoints_default_breaker_holds BEFORE INSERT ON public.endpoints FOR EACH ROW WHEN ((new.breaker_holds IS NULL)) EXECUTE FUNCTION public.default_breaker_holds();
 
 CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, when_disabled ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((old.status = 'disabled'::public.endpoint_status) OR (new.status = 'disabled'::public.endpoint_status))) EXECUTE FUNCTION public.record_disabled_period();
 

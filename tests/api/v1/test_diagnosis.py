@@ -16,7 +16,7 @@ from relay.store.queue.acks import AckStore
 from relay.web.story.durations import format_timestamp
 from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
-from tests.api.v1.test_probes import Outage
+from tests.api.v1.test_circuit_breaker import Outage
 from tests.api.v1.test_pull import expire_leases
 from tests.api.v1.test_recoveries import ordered_outage, recover, start_queueing
 from tests.api.v1.test_replays import replay
@@ -399,12 +399,12 @@ async def test_breaker_stays_the_cause_through_an_early_probe(harness, case):
     await case.expect("queued")
 
 
-async def test_failed_early_probe_is_reported(harness, organization, case):
+async def test_failed_first_attempt_behind_the_breaker_is_reported(harness, organization, case):
     organization.act_in("ada")
     outage = Outage(harness)
     await outage.start(5)
     await case.post("bad")
-    await outage.wait(5)
+    await case.expect("queued")
     assert await outage.send(1) == ["bad"]
     await case.expect("breaker", '"500"')
 

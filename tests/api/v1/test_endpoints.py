@@ -81,6 +81,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "ordering": "none",
         "on_dead_letter": "block",
         "adaptive_concurrency": False,
+        "breaker_holds": "all",
         "success_statuses": [],
         "method": "POST",
         "description": None,

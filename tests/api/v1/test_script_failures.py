@@ -5,7 +5,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from tests.api.harness import ENDPOINTS, attempt_record, new_id
-from tests.api.v1.test_probes import Outage
+from tests.api.v1.test_circuit_breaker import Outage
 from tests.support.claiming import claim_due
 from tests.support.failing import age_deliveries, exhaust, fail_for, fail_script, script_failure, stay_silent
 
@@ -59,7 +59,7 @@ async def test_one_rejection_after_script_failures_does_not_reorder_the_backlog(
     await fail_scripts(harness, 3)
     await harness.post_event()
     await exhaust(harness)
-    assert not await harness.sql("select from endpoint_state where newest_first_until > now()")
+    assert not await harness.sql("select from endpoint_state s where has_priorities(s)")
 
 
 async def test_script_failures_do_not_expire_a_waiting_replay(harness):

@@ -9,6 +9,7 @@ from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import (
     AckMode,
+    BreakerHolds,
     CredentialValues,
     EndpointConfig,
     HttpMethod,
@@ -37,6 +38,7 @@ NEW = EndpointConfig(
     ordering=Ordering.KEY,
     on_dead_letter=OnDeadLetter.SKIP,
     adaptive_concurrency=True,
+    breaker_holds=BreakerHolds.RETRIES,
     filter={"type": "a"},
     method=HttpMethod.PUT,
     description="The ledger",

@@ -8,7 +8,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.delivery.backoff import DEFAULT, next_retry_delay
-from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown, early_probe_policy
+from relay.domain.delivery.circuit_breaker import (
+    BreakerPolicy,
+    BreakerState,
+    cooldown,
+    free_attempt_policy,
+    reduced_concurrency,
+    slots_after_failure,
+)
+from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from scripts.docs.state_tables import BREAKER_TRANSITIONS
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, grant_probe, may_probe, observe
 
@@ -82,13 +90,18 @@ def test_only_one_probe_is_granted() -> None:
     assert grant_probe(PROBING, OTHER, 130.0, DEADLINE) is None
 
 
-@pytest.mark.parametrize("responded", [True, False, None])
-def test_only_probe_changes_half_open_breaker(responded: bool | None) -> None:
+@pytest.mark.parametrize("responded", [False, None])
+def test_only_probe_reopens_half_open_breaker(responded: bool | None) -> None:
     assert observe_probe(PROBING, responded, 131.0, token=OTHER) == PROBING
 
 
 def test_successful_probe_closes_breaker_and_resets_trips() -> None:
     assert observe_probe(PROBING, True, 131.0) == Breaker(CLOSED, opened_at=100.0)
+
+
+@pytest.mark.parametrize("breaker", [OPENED, PROBING])
+def test_response_to_a_first_attempt_closes_breaker(breaker: Breaker) -> None:
+    assert observe_all(breaker, True, now=132.0, started_at=131.0) == Breaker(CLOSED, opened_at=100.0)
 
 
 def test_failed_probe_doubles_cooldown() -> None:
@@ -107,7 +120,7 @@ def test_lost_probe_is_replaced_after_deadline() -> None:
     replaced = with_probe(PROBING, 145.0, OTHER)
 
     assert replaced == replace(PROBING, until=160.0, probe=OTHER)
-    assert observe_probe(replaced, True, 146.0, token=PROBE) == replaced
+    assert observe_probe(replaced, False, 146.0, token=PROBE) == replaced
 
 
 def test_failing_endpoint_gets_one_probe_per_cooldown() -> None:
@@ -140,8 +153,8 @@ def test_breaker_follows_transition_table_for_any_sequence(data: bytes) -> None:
             token, started_at = claims[-1 - which % 4]
             responded = (False, False, True, None)[action % 4]
             breaker = observe(breaker, policy, BreakerObservation(token, started_at, responded), now)
-            ignored = started_at < before.opened_at or (before.state is not CLOSED and token != before.probe)
-            assert not ignored or breaker == before
+            is_other_failure = before.state is not CLOSED and token != before.probe and not responded
+            assert not (started_at < before.opened_at or is_other_failure) or breaker == before
 
         assert (breaker.probe is not None) == (breaker.state is HALF_OPEN)
         assert breaker.failures < policy.threshold
@@ -150,7 +163,25 @@ def test_breaker_follows_transition_table_for_any_sequence(data: bytes) -> None:
         }
 
 
-def test_early_probe_never_exhausts_a_delivery():
+def test_free_attempt_never_exhausts_a_delivery():
     last = {"failed_attempt": DEFAULT.max_attempts, "age": DEFAULT.window_seconds, "draw": 0.5}
     assert next_retry_delay(DEFAULT, **last) is None
-    assert next_retry_delay(early_probe_policy(DEFAULT), **last) == DEFAULT.max_seconds
+    assert next_retry_delay(free_attempt_policy(DEFAULT), **last) == DEFAULT.max_seconds
+
+
+def test_reduced_concurrency_is_below_the_limit_and_capped():
+    assert [reduced_concurrency(limit) for limit in (1, 2, 32, 256)] == [1, 1, 24, 32]
+
+
+@pytest.mark.parametrize(
+    ("status", "error_class", "total_ms", "slots"),
+    [
+        (500, None, 5.0, 1),
+        (500, None, 1_000.0, 10),
+        (None, ErrorClass.SILENCE_TIMEOUT, 15_000.0, 24),
+        (None, ErrorClass.CONNECT_TIMEOUT, 3_000.0, 1),
+    ],
+)
+def test_only_slow_failures_at_a_connected_receiver_keep_slots(status, error_class, total_ms, slots):
+    result = SendResult(status_code=status, error_class=error_class, phases=PhaseTimings(total_ms=total_ms))
+    assert slots_after_failure(result, 24) == slots

@@ -11,6 +11,7 @@ from relay.domain.egress.policy import EgressPolicy, check_address
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import (
     AckMode,
+    BreakerHolds,
     EndpointConfig,
     OAuth2Options,
     OnDeadLetter,
@@ -35,6 +36,7 @@ DEFAULTS = replace(PLAIN, timeout_seconds=5, max_age_seconds=60, when_disabled=W
         {"retry": {"preset": "patient"}},
         {"when_disabled": WhenDisabled.HOLD},
         {"ack": AckMode.EXPLICIT},
+        {"breaker_holds": BreakerHolds.RETRIES},
     ],
 )
 def test_value_above_the_default_can_only_be_kept(change):

@@ -480,6 +480,29 @@ async def test_claim_cost_ignores_backlog_of_blocked_endpoint(profiled: tuple[Ha
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 300 * 40
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("cooldown", ["1 hour", "0"])
+async def test_claim_cost_ignores_retries_that_a_breaker_holds(
+    profiled: tuple[Harness, list[str]], cooldown: str
+) -> None:
+    """The last endpoint has 50,000 due retries. The claim must find a probe, or no first attempt, without them."""
+    harness, _ = profiled
+    last = await harness.value("select id from endpoints where status = 'paused'")
+    await harness.sql("update endpoints set status = 'active', breaker_holds = 'retries'")
+    await harness.sql("update deliveries set attempts = 1 where endpoint_id = $1", last)
+    await harness.sql("vacuum deliveries")
+    await harness.sql(
+        "update endpoint_state set breaker = 'open', last_error = 'http_500',"
+        " cooldown_until = now() + $1::text::interval",
+        cooldown,
+    )
+    await harness.sql("select least_tried($1, null, 3, 1)", last)
+    explained = f"explain (analyze, buffers, format json) {statements.text('claim_deliveries')}"
+    top = json.loads(await harness.value(explained, *claim_arguments([last], 1, new_id())))[0]["Plan"]
+    assert await harness.value("select count(*) from deliveries where attempts = 2") == (cooldown == "0")
+    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 2_000
+
+
 async def blocks_of(harness: Harness, name: str, *arguments: object) -> int:
     """Return the blocks that a statement touches on its second run."""
     explained = f"explain (analyze, buffers, format json) {statements.text(name)}"

@@ -284,11 +284,11 @@ async def test_cooldown_doubles_after_each_failed_probe(frozen: Harness) -> None
     assert len(set(probes)) == len(probes)
 
 
-async def test_half_open_breaker_counts_only_probe(harness: Harness) -> None:
+async def test_half_open_breaker_ignores_earlier_sends(harness: Harness) -> None:
     await add_endpoint_with_backlog(harness, backlog=20)
     stragglers = (await harness.claim(batch=3)).deliveries
     await fail(harness, *(await harness.claim(batch=5)).deliveries)
-    await advance_time(harness, 30.0)
+    await harness.sql("update endpoint_state set cooldown_until = now()")
     await harness.claim()
     await harness.record(attempt(stragglers[0], feedback=RESPONDED))
     await fail(harness, stragglers[1])

@@ -81,9 +81,10 @@ def _transition_for(
         if observation.responded is None or (is_early and not observation.responded):
             return BreakerTransition.RELEASE
         return BreakerTransition.RECOVER if observation.responded else BreakerTransition.RELAPSE
-    is_relevant = breaker.state is BreakerState.CLOSED and observation.started_at >= breaker.opened_at
-    if not is_relevant or observation.responded is None:
+    if observation.started_at < breaker.opened_at or observation.responded is None:
         return None
+    if breaker.state is not BreakerState.CLOSED:
+        return BreakerTransition.RECOVER if observation.responded else None
     if observation.responded:
         return BreakerTransition.RESET
     return BreakerTransition.TRIP if breaker.failures + 1 >= policy.threshold else BreakerTransition.COUNT

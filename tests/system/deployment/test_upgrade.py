@@ -179,6 +179,23 @@ async def test_rolling_upgrade_under_traffic_fails_no_request_and_loses_no_event
     assert old_dispatcher.wait() == 1, "an old process cannot start on the new schema"
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("old", RELEASES[1:3], indirect=True, ids=lambda release: release.version)
+async def test_old_processes_give_an_organization_its_default_and_still_probe(installation, receiver):
+    old_gateway, _ = installation.services
+    with api(old_gateway) as client:
+        key = client.post("/v1/keys", json={"name": "root", "scopes": ["operator", "admin", "ingest"]}).json()
+        client.headers["authorization"] = f"Bearer {key['secret']}"
+        client.patch("/v1/tenants/acct_default", json={"kind": "organization"}).raise_for_status()
+        client.post("/v1/endpoints", json={"url": receiver.url()}).raise_for_status()
+        assert installation.run("migrate").returncode == 0
+        retry_503(lambda: client.post("/v1/endpoints", json={"url": receiver.url()}))
+        assert await installation.value("select array_agg(breaker_holds) from endpoints") == ["retries"] * 2
+        await installation.fetch("update endpoint_state set breaker = 'open', cooldown_until = now()")
+        retry_503(lambda: publish(client, {}))
+    await wait_for_open_receipts(installation)
+
+
 async def test_every_released_statement_is_valid_on_the_new_schema(old, database):
     statements, errors = old.statements(), {}
     async with database.connection() as connection:

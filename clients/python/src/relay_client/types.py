@@ -143,6 +143,8 @@ RetryOn: TypeAlias = Literal["transient", "any", "all"]
 
 WhenDisabled: TypeAlias = Literal["hold", "skip"]
 
+BreakerHolds: TypeAlias = Literal["retries", "all"]
+
 Ordering: TypeAlias = Literal["none", "key", "endpoint"]
 
 OnDeadLetter: TypeAlias = Literal["block", "skip"]
@@ -179,6 +181,7 @@ class EndpointNew(TypedDict):
     max_age_seconds: NotRequired[float | None]
     disable_after_seconds: NotRequired[float | None]
     when_disabled: NotRequired[WhenDisabled]
+    breaker_holds: NotRequired[BreakerHolds]
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]
@@ -256,6 +259,7 @@ class EndpointCreated(TypedDict):
     max_age_seconds: float | None
     disable_after_seconds: float | None
     when_disabled: WhenDisabled
+    breaker_holds: BreakerHolds
     ordering: Ordering
     on_dead_letter: OnDeadLetter
     method: HttpMethod
@@ -307,6 +311,7 @@ class EndpointShown(TypedDict):
     max_age_seconds: float | None
     disable_after_seconds: float | None
     when_disabled: WhenDisabled
+    breaker_holds: BreakerHolds
     ordering: Ordering
     on_dead_letter: OnDeadLetter
     method: HttpMethod
@@ -360,6 +365,7 @@ class EndpointChange(TypedDict):
     max_age_seconds: NotRequired[float | None]
     disable_after_seconds: NotRequired[float | None]
     when_disabled: NotRequired[WhenDisabled]
+    breaker_holds: NotRequired[BreakerHolds]
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]

@@ -48,6 +48,7 @@ class CachedEndpoint:
     tokens: TokenCache | None = None
     organization: str | None = None
     adaptive_limit: int | None = None
+    failing_limit: int = 1
     # None if each attempt is one HTTP request.
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
@@ -139,6 +140,7 @@ class EndpointCache:
             tokens,
             found.organization,
             found.adaptive_limit,
+            found.failing_limit,
             _connector_factory(prepared, tokens),
             found.tls,
             found.public_only,

@@ -171,12 +171,12 @@ class EndpointQueues:
         queue.last_activity_at = now
         queue.window = 1
 
-    def on_failure(self, queue: EndpointQueue, now: float) -> None:
-        """Record an attempt that got no response, and halve the endpoint's concurrency limit."""
+    def on_failure(self, queue: EndpointQueue, now: float, *, at_least: int = 1) -> None:
+        """Record an attempt that got no response, and set the concurrency limit to its half or `at_least`."""
         queue.suspect = True
         self.directory.set_standing(queue.endpoint, Standing.FAILING)
         queue.last_activity_at = now
-        queue.window = max(1, queue.window // 2)
+        queue.window = max(min(at_least, self._max_window), queue.window // 2)
 
     def pause(self, endpoint: UUID) -> None:
         self._paused.add(endpoint)

@@ -14,7 +14,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDeli
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.pending_outcome import CANCELED
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.domain.delivery.circuit_breaker import early_probe_policy
+from relay.domain.delivery.circuit_breaker import free_attempt_policy, slots_after_failure
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
@@ -128,7 +128,7 @@ class Executor:
         decision = decide_success(result, endpoint.ack, endpoint.status_rules) or decide(
             result,
             ack=endpoint.ack,
-            retry=early_probe_policy(endpoint.retry) if claimed.is_early_probe else endpoint.retry,
+            retry=free_attempt_policy(endpoint.retry) if claimed.is_free else endpoint.retry,
             generation_attempt=claimed.generation_attempt,
             generation_age=claimed.generation_age,
             internal_failures=claimed.internal_failures,
@@ -141,15 +141,15 @@ class Executor:
             self.failures.add(claimed, endpoint, result.detail, keep_waiting=result.lacks_capacity)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
-        self._update_limits(delivery, decision.endpoint_feedback, now, is_complete=result.error_class is None)
+        self._update_limits(delivery, result, decision.endpoint_feedback, now)
 
     def _update_limits(
-        self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, now: float, *, is_complete: bool
+        self, delivery: InFlightDelivery, result: SendResult, feedback: EndpointFeedback | None, now: float
     ) -> None:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if feedback is None or delivery.queue is None:
             return
-        queues, seconds = self.in_flight.queues, now - delivery.claimed_at
+        queues, seconds, is_complete = self.in_flight.queues, now - delivery.claimed_at, result.error_class is None
         if feedback.hold_seconds:
             queues.on_throttle(delivery.queue, now)
         elif feedback.responded and is_complete and (most := delivery.endpoint.adaptive_limit):
@@ -157,7 +157,8 @@ class Executor:
         elif feedback.responded:
             queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
-            queues.on_failure(delivery.queue, now)
+            slots = slots_after_failure(result, delivery.endpoint.failing_limit)
+            queues.on_failure(delivery.queue, now, at_least=slots)
         if feedback.disable or feedback.hold_seconds:
             queues.pause(delivery.claimed.endpoint_id)
 

@@ -108,6 +108,7 @@ def build_outcome(
         endpoint.prepared.display_url,
         decision.endpoint_feedback,
         response_headers.to_text(result.header_lines) if result.header_lines else None,
+        claimed.is_free,
     )
     age_at_claim = (claimed.claimed_at - claimed.received_at).total_seconds()
     return PendingOutcome(

@@ -44,6 +44,8 @@ class AttemptRecord(NamedTuple):
     endpoint_feedback: EndpointFeedback | None = None
     # See `relay.domain.delivery.response_headers`.
     response_headers: str | None = None
+    # See `ClaimedDelivery.is_free`.
+    is_free: bool = False
 
 
 # This is a named tuple for speed.

@@ -2,12 +2,10 @@
 
 The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's clock.
 
+- An open breaker holds every delivery, or only retries, as the endpoint's `breaker_holds` says.
 - After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
-  allowed.
-- A user's action or a customer's new event can probe early, during the cooldown. If an early probe fails, the cooldown
-  and the delivery's retry budget do not change.
-- While the breaker is half-open, only the probe's outcome changes its state.
-- The outcome of a request that started before the breaker opened is ignored.
+  allowed. A user's action can probe early.
+- A response closes the breaker, unless its request started before the breaker opened.
 """
 
 from __future__ import annotations
@@ -17,10 +15,30 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from relay.domain.delivery.backoff import RetryPolicy, exponential_delay
+from relay.domain.delivery.request import ErrorClass, SendResult
+
+MAX_REDUCED_CONCURRENCY = 32
+
+FIRST_ATTEMPTS_PER_SECOND = 10
+"""The pace to sustain at a receiver that fails slowly. It equals the default rate limit."""
+
+NOT_CONNECTED = frozenset(
+    {
+        ErrorClass.DNS_FAILED,
+        ErrorClass.DNS_TIMEOUT,
+        ErrorClass.CONNECT_REFUSED,
+        ErrorClass.CONNECT_FAILED,
+        ErrorClass.CONNECT_TIMEOUT,
+        ErrorClass.TLS_FAILED,
+        ErrorClass.TLS_CERTIFICATE,
+        ErrorClass.OAUTH2_FAILED,
+    }
+)
+"""The errors that no message can cause. The SQL function `is_connected` lists them too."""
 
 
 class BreakerState(StrEnum):
-    """A circuit breaker's state. `closed` allows all requests, `open` none, and `half_open` one trial request."""
+    """A circuit breaker's state. `closed` holds nothing, and `half_open` is `open` with a probe in progress."""
 
     CLOSED = "closed"
     OPEN = "open"
@@ -46,6 +64,21 @@ def cooldown(policy: BreakerPolicy, trips: int) -> float:
     return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
 
 
-def early_probe_policy(retry: RetryPolicy) -> RetryPolicy:
-    """Return the retry policy for an early probe, whose failure must not exhaust the delivery."""
+def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
+    """Return the retry policy for an attempt that spends no retry budget, so its failure exhausts nothing."""
     return replace(retry, max_attempts=retry.max_attempts + 1, window_seconds=math.inf)
+
+
+def reduced_concurrency(max_in_flight: int) -> int:
+    """Return the most requests that a dispatcher keeps open to a failing receiver for the sake of first attempts."""
+    return max(1, min(max_in_flight * 3 // 4, MAX_REDUCED_CONCURRENCY))
+
+
+def slots_after_failure(result: SendResult, limit: int) -> int:
+    """Return the concurrency, up to `limit`, that first attempts need after this failure.
+
+    A receiver that fails quickly needs only one request at a time. One that hangs on bad messages needs more.
+    """
+    if result.status_code is None and result.error_class in NOT_CONNECTED:
+        return 1
+    return max(1, min(limit, int(result.phases.total_ms / 1000 * FIRST_ATTEMPTS_PER_SECOND)))

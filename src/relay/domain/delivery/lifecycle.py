@@ -94,5 +94,5 @@ class ClaimedDelivery(NamedTuple):
     internal_failures: int = 0
     # How many of those tries may have reached the endpoint.
     cut_short_tries: int = 0
-    # True if this attempt probes an open circuit breaker before the end of its cooldown.
-    is_early_probe: bool = False
+    # True if this attempt passes an open circuit breaker and spends no retry budget.
+    is_free: bool = False

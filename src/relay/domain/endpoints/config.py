@@ -64,6 +64,13 @@ class WhenDisabled(StrEnum):
     SKIP = "skip"
 
 
+class BreakerHolds(StrEnum):
+    """Which deliveries wait while the circuit breaker is open: only `retries`, or `all`."""
+
+    RETRIES = "retries"
+    ALL = "all"
+
+
 class Ordering(StrEnum):
     """Which events an endpoint receives one at a time, in journal order: none, those with the same key, or all."""
 
@@ -179,6 +186,8 @@ class Destination:
     svix_id: str | None = None
     # The endpoint's `max_in_flight` if its concurrency is adaptive, and otherwise None.
     adaptive_limit: int | None = None
+    # The concurrency that first attempts can keep while the receiver fails.
+    failing_limit: int = 1
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
     # The revision of the endpoint's script, or None if it has no enabled script.
@@ -334,6 +343,18 @@ class EndpointConfig:
             section="retries",
         ),
     ] = WhenDisabled.HOLD
+    breaker_holds: Annotated[
+        BreakerHolds,
+        Option(
+            flag="--breaker-holds",
+            label="Circuit breaker holds",
+            description=(
+                "Whether an open circuit breaker holds `all` deliveries, or only `retries` while the receiver accepts "
+                "connections. Organizations and their customers default to `retries`."
+            ),
+            section="retries",
+        ),
+    ] = BreakerHolds.ALL
     ordering: Annotated[
         Ordering,
         Option(

@@ -24,6 +24,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
     AckMode,
+    BreakerHolds,
     EndpointConfig,
     OnDeadLetter,
     Ordering,
@@ -79,6 +80,8 @@ class PortalCaps:
                 yield name.partition(".")[0], f"{name} must be set to at most {cap:.10g}."
         if new.when_disabled not in (WhenDisabled.SKIP, defaults.when_disabled, current.when_disabled):
             yield "when_disabled", "You cannot hold deliveries for a disabled endpoint."
+        if new.breaker_holds not in (BreakerHolds.ALL, defaults.breaker_holds, current.breaker_holds):
+            yield "breaker_holds", "You cannot let first attempts pass an open circuit breaker."
         if _can_block(new) and not (_can_block(defaults) or _can_block(current)):
             yield "on_dead_letter", "You must set on_dead_letter to skip on an ordered endpoint."
         if new.ack not in (AckMode.RESPONSE, defaults.ack, current.ack):

@@ -23,7 +23,7 @@ from relay.services.dead_letters.models import DeadLetterQuery
 from relay.services.dead_letters.service import list_dead_letters
 from relay.services.endpoints import access, portal, service, transformation_rules, validation
 from relay.services.endpoints.auth_models import OAuth2Shown
-from relay.services.endpoints.defaults import with_defaults, within_limits
+from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, config_fields
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
 from relay.services.endpoints.verification import verify_credentials
@@ -136,7 +136,7 @@ async def _plan_creation(
 ) -> EndpointConfig:
     if fields.get("secret") == MASK:
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
-    new = with_defaults(within_limits(ctx.deps, tenant.endpoint_defaults or {}), parse_body(EndpointNew, fields))
+    new = with_defaults(defaults_of(ctx.deps, tenant), parse_body(EndpointNew, fields))
     await transformation_rules.check_given(ctx, None, new.transformation)
     config = validation.read_new(ctx.deps, new)
     access.check_operator_fields(ctx, config)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from relay.domain.endpoints.config import OPTIONS, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.auth.tenants import TenantConfig, TenantKind
+from relay.domain.endpoints.config import OPTIONS, BreakerHolds, RetryOn, SignatureProfile, WhenDisabled
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
@@ -54,7 +55,14 @@ def changed_defaults(
 async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     """Return the defaults that apply in the caller's tenant. They are empty outside organizations."""
     organization = None if ctx.caller.organization is None else await ctx.tenants.get(ctx.caller.organization)
-    return within_limits(ctx.deps, organization.config.endpoint_defaults or {}) if organization else {}
+    return defaults_of(ctx.deps, organization.config) if organization else {}
+
+
+def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:
+    """Return the defaults that a tenant with these settings gives to new endpoints."""
+    if tenant.kind is TenantKind.STANDARD:
+        return {}
+    return within_limits(deps, {"breaker_holds": BreakerHolds.RETRIES, **(tenant.endpoint_defaults or {})})
 
 
 def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew:

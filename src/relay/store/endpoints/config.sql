@@ -9,13 +9,13 @@ with inserted as (
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
                            max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
                            public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
-                           max_in_flight_is_explicit, other_transport, credentials, public_key)
+                           max_in_flight_is_explicit, breaker_holds, other_transport, credentials, public_key)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
            c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
-           c.max_in_flight_is_explicit, c.other_transport, c.credentials, $7
+           c.max_in_flight_is_explicit, c.breaker_holds, c.other_transport, c.credentials, $7
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -132,7 +132,8 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     when_disabled = c.when_disabled, public_only = c.public_only, portal_fields = c.portal_fields, channels = c.channels, uid = c.uid,
     ordering = c.ordering, on_dead_letter = c.on_dead_letter, credentials = c.credentials,
     adaptive_concurrency = c.adaptive_concurrency, max_in_flight_is_explicit = c.max_in_flight_is_explicit,
-    config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
+    breaker_holds = c.breaker_holds, config_secret_id = $4, is_masked = true,
+    revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
 returning e.*, e.block_reason, e.block_ends_at, e.health;
@@ -164,7 +165,7 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
     probe_token = null, probe_until = null, answered_at = null, first_failed_at = null, last_error = null,
-    failing_since = null, failed_attempts = null, failed_delivery = null
+    recovered_at = null, failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: longest_timeouts

@@ -12,7 +12,9 @@ import asyncpg
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.circuit_breaker import reduced_concurrency
 from relay.domain.endpoints.config import (
+    BreakerHolds,
     Destination,
 )
 from relay.domain.endpoints.credentials import (
@@ -129,6 +131,7 @@ class Destinations:
             transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,
             had_script=row["transformation_revision"] > 0,
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
+            failing_limit=1 if config.breaker_holds is BreakerHolds.ALL else reduced_concurrency(config.max_in_flight),
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:

@@ -7,7 +7,7 @@ select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_t
        s.breaker::text as breaker, s.failures, s.trips, s.opened_at, s.cooldown_until, s.probe_until,
        case when s.held_until > now() then s.held_until end as held_until,
        case when s.held_until > now() then s.held_reason end as held_reason,
-       (select greatest(d.due_at, unblocked_at(e, s, true), now()) from deliveries d
+       (select greatest(d.due_at, unblocked_at(e, s, not has_first_attempts(e, s)), now()) from deliveries d
         where d.endpoint_id = e.id and d.status = 'pending' and d.due_at < parked_at()
           and e.status = 'active' and not is_pulled(e.transport)
         order by d.due_at limit 1) as next_attempt_at,

@@ -45,5 +45,7 @@ language sql immutable as $$
         ('0.3.0', 'vendor sources', t = 'sources' and r ->> 'provider' is not null),
         ('0.3.0', 'withdrawn schemas', t = 'schemas' and r ->> 'withdrawn_at' is not null),
         ('0.3.0', 'long URLs and non-ASCII header values', null),
-        ('0.3.0', 'transformationsParams', null)
+        ('0.3.0', 'transformationsParams', null),
+
+        ('0.4.0', 'a default for breaker_holds', t = 'tenants' and r #>> '{endpoint_defaults,breaker_holds}' is not null)
 $$;

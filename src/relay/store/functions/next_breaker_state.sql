@@ -1,41 +1,34 @@
 -- Return an endpoint's state after applying one attempt to its circuit breaker.
 --
 -- `p_responded` is true for a success, false for a failure, and null for a result that says nothing about the endpoint.
--- A closed breaker opens after `p_threshold` consecutive failures, and ignores attempts that began before it last
--- opened. An open breaker ignores all attempts. A half-open breaker reacts only to its probe: success closes it,
--- failure reopens it, and null allows another probe immediately. The cooldown doubles with each consecutive trip, up to
--- `p_max_cooldown` seconds. An early probe, which began during the cooldown, leaves the cooldown as it is if it fails.
+-- Attempts that began before the breaker last opened are ignored. Any other success closes it, and `p_threshold`
+-- consecutive failures open it. After that, only a probe's failure counts. It doubles the cooldown, up to
+-- `p_max_cooldown` seconds, unless the probe was early: it began during the cooldown.
 --
 -- This mirrors tests/support/models/circuit_breaker.py.
 create or replace function next_breaker_state(
     s endpoint_state, p_token uuid, p_started_at timestamptz, p_responded boolean, p_threshold integer,
     p_cooldown double precision, p_max_cooldown double precision, p_now timestamptz
 ) returns endpoint_state language plpgsql immutable as $$
+declare
+    is_probe constant boolean := s.breaker = 'half_open' and s.probe_token is not distinct from p_token;
 begin
-    if s.breaker = 'half_open' then
-        if s.probe_token is distinct from p_token then
-            return s;
-        end if;
-        s.probe_token := null;
-        s.probe_until := null;
-        if p_responded is null or not p_responded and p_started_at < s.cooldown_until then
-            s.breaker := 'open';
-            s.cooldown_until := greatest(s.cooldown_until, p_now);
-            return s;
-        elsif p_responded then
-            s.breaker := 'closed';
-            s.cooldown_until := p_now;
-            s.failures := 0;
-            s.trips := 0;
-            return s;
-        end if;
-    elsif s.breaker = 'open' or p_responded is null or p_started_at < s.opened_at then
+    if not is_probe and (p_responded is null or p_started_at < s.opened_at or not p_responded and s.breaker <> 'closed') then
         return s;
-    elsif p_responded then
+    end if;
+    s.probe_token := null;
+    s.probe_until := null;
+    if p_responded then
+        s.cooldown_until := case when s.breaker = 'closed' then s.cooldown_until else p_now end;
+        s.breaker := 'closed';
         s.failures := 0;
         s.trips := 0;
         return s;
-    elsif s.failures + 1 < p_threshold then
+    elsif is_probe and (p_responded is null or p_started_at < s.cooldown_until) then
+        s.breaker := 'open';
+        s.cooldown_until := greatest(s.cooldown_until, p_now);
+        return s;
+    elsif not is_probe and s.failures + 1 < p_threshold then
         s.failures := s.failures + 1;
         return s;
     end if;

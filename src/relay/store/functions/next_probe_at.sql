@@ -1,21 +1,24 @@
 -- Return when an open circuit breaker allows its next probe.
 --
--- A probe before the end of the cooldown is early, and early probes are at least five seconds apart. One needs either
--- a user's request, or `probes_new_events` and an untried delivery that became due in the last minute.
+-- A probe before the end of the cooldown is early, and early probes are at least five seconds apart. One needs a user's
+-- request, or a new event that gets no first attempt although the endpoint's `breaker_holds` is `retries`.
 create or replace function next_probe_at(s endpoint_state) returns timestamptz language plpgsql stable as $$
 declare
-    spacing constant interval := '5 seconds';
-    allowed_at timestamptz;
+    probed_at timestamptz;
 begin
     -- Older dispatchers cannot claim an early probe, and the columns below may not exist yet.
     if s.cooldown_until <= now() or session_schema() < release_schema('0.3.0') then
         return s.cooldown_until;
     end if;
-    allowed_at := greatest(now(), (s.probe_search).probed_early_at + spacing);
-    if s.probe_requests is not null then
-        return least(s.cooldown_until, allowed_at);
-    elsif s.probes_new_events and exists (select from newest_untried(s.endpoint_id, now() - interval '1 minute', 1)) then
-        return least(s.cooldown_until, greatest(allowed_at, case when s.trips = 1 then s.opened_at + spacing end));
+    probed_at := (s.probe_search).probed_early_at;
+    if s.probe_requests is null then
+        probed_at := greatest(probed_at, s.opened_at);
+        -- Dispatchers of 0.3.0 make no first attempts. The version check ends with the support for that release.
+        if is_connected(s.last_error) and session_schema() >= release_schema('0.4.0')
+           or least_tried(s.endpoint_id, probed_at, 0, 1) = '{}'
+           or (select e.breaker_holds = 'all' from endpoints e where e.id = s.endpoint_id) then
+            return s.cooldown_until;
+        end if;
     end if;
-    return s.cooldown_until;
+    return least(s.cooldown_until, greatest(now(), probed_at + interval '5 seconds'));
 end $$;

@@ -3,7 +3,7 @@
 -- The o_* arrays hold one element per attempt. A delivery changes only if it still has the attempt's lease token.
 -- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
 -- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
--- `o_answered` is `p_responded` in next_breaker_state.
+-- `o_answered` is `p_responded` in next_breaker_state. The `o_move` of a retry that spends no budget is 'free_retry'.
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
@@ -50,10 +50,14 @@ declare
     disable_reasons text[];
     events jsonb := '[]';
 begin
-    -- A test event that fails or asks for a hold has no effect on its endpoint. This comes first, because reading the
-    -- journal locks it.
+    -- Name each failure's cause. A test event that fails or asks for a hold has no effect on its endpoint. This comes
+    -- first, because reading the journal locks it.
     for ordinal in 1 .. cardinality(o_delivery) loop
         continue when o_class[ordinal] = 'success' and o_hold[ordinal] is null;
+        if o_error_class[ordinal] is distinct from 'cut_short' then
+            causes[ordinal] := case when o_status_code[ordinal] >= 300 then 'http_' || o_status_code[ordinal]
+                                    else coalesce(o_error_class[ordinal], 'rejected') end;
+        end if;
         continue when not is_test_receipt(o_receipt[ordinal]);
         o_answered[ordinal] := null;
         o_hold[ordinal] := null;
@@ -90,27 +94,29 @@ begin
     with moved as (
         update deliveries d
         set status = case o.move when 'ack' then 'delivered' when 'receive' then 'in_flight'
-                                 when 'retry' then 'pending' else 'dead' end::delivery_status,
+                                 when 'bury' then 'dead' else 'pending' end::delivery_status,
             lease_token = null, lease_until = null,
-            due_at = case when o.move = 'retry' then now() + o.delay * interval '1 second' else d.due_at end,
+            due_at = case when o.move in ('retry', 'free_retry') then now() + o.delay * interval '1 second'
+                          else d.due_at end,
             received_at = case when o.move = 'receive' then now() end,
             acked_at = case when o.move = 'ack' then now() end,
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
-            generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_early_probe)::integer,
-            generation_started_at = case when c.is_early_probe and d.generation_attempts = 1 then null
+            generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_free)::integer,
+            generation_started_at = case when c.is_free and d.generation_attempts = 1 then null
                                          else d.generation_started_at end,
+            first_failed_at = coalesce(d.first_failed_at, case when o.move not in ('ack', 'receive') then o.claimed_at end),
             internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
             cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
         from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class,
                     o_endpoint, o_claimed_at)
             as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class, endpoint, claimed_at)
-        -- Neither an attempt that Relay itself aborted nor an early probe counts toward the endpoint's attempt limit.
+        -- An attempt that Relay itself aborted spends no budget either. Version 0.3.0 does not mark its early probes.
         cross join lateral (
             select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short,
-                   o.move = 'retry' and (select (s.probe_search).probed_early_at = o.claimed_at
-                                         from state_of(o.endpoint) s) is true as is_early_probe
+                   o.move = 'free_retry' or o.move = 'retry' and (select (s.probe_search).probed_early_at = o.claimed_at
+                                                                  from state_of(o.endpoint) s) is true as is_free
         ) c
         where d.id = o.delivery and d.id = any (leased) and d.lease_token = o.token
         returning d.receipt_id, o.move
@@ -216,10 +222,6 @@ begin
             p_endpoints => endpoint_ids, p_held => leased, p_held_tokens => lease_tokens,
             o_delivery => o_delivery, o_token => o_token, o_receipt => o_receipt, o_endpoint => o_endpoint,
             o_class => counted_classes, o_error_class => causes);
-        perform track_health(
-            p_endpoints => endpoint_ids, p_held => leased, p_held_tokens => lease_tokens,
-            o_delivery => o_delivery, o_token => o_token, o_endpoint => o_endpoint, o_class => counted_classes,
-            o_status_code => o_status_code, o_error_class => causes);
     end if;
     if stale is not null then
         perform refresh_last_response(stale);

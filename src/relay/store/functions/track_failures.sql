@@ -1,8 +1,11 @@
--- Apply a batch of attempts to their endpoints' failure periods, and return the events for append_operational_events.
+-- Apply a batch of attempts to their endpoints' failure periods and health, and return the operational events.
 --
 -- A failure period starts with a failed attempt and ends with a success. Unlike the circuit breaker, it counts every
 -- failure, including a 4xx, except for attempts that Relay aborted. The third failure reports the endpoint as failing,
 -- unless check_failing_endpoints has done so. The next success then reports it as recovered.
+--
+-- Health is `first_failed_at` and `last_error`. Unlike the period, it survives pausing, disabling and resuming, which
+-- do not repair a receiver. `o_error_class` holds each attempt's `last_error`.
 --
 -- Silence is no evidence. At an endpoint with `disable_after_seconds`, a failure starts a new period if the previous
 -- failure is older than that limit, and older than two days, which exceeds the delays of every retry preset.
@@ -40,6 +43,8 @@ begin
         s := old_state;
         foreach ordinal in array batch.ordinals loop
             if o_class[ordinal] = 'success' then
+                s.first_failed_at := null;
+                s.last_error := null;
                 s.failing_since := null;
                 s.failed_attempts := null;
                 s.failed_delivery := null;
@@ -49,7 +54,6 @@ begin
                     s.failing_since := now();
                     s.last_failed_at := null;
                 end if;
-                continue when s.failing_reported_at >= s.failing_since;
             else
                 if receiver_failing_since(s) is null
                    or s.last_failed_at < now() - interval '2 days' and s.last_failed_at < (
@@ -60,6 +64,10 @@ begin
                 end if;
                 s.failing_since := coalesce(s.failing_since, now());
                 s.last_failed_at := now();
+            end if;
+            if o_class[ordinal] <> 'success' then
+                s.first_failed_at := least(s.first_failed_at, s.failing_since);
+                s.last_error := o_error_class[ordinal];
                 continue when s.failing_reported_at >= s.failing_since;
             end if;
             continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[ordinal]);
@@ -81,7 +89,8 @@ begin
         continue when s is not distinct from old_state;
         update endpoint_state k
         set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
-            failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at
+            failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at,
+            first_failed_at = s.first_failed_at, last_error = s.last_error
         where k.endpoint_id = batch.endpoint;
     end loop;
     return events;

@@ -101,7 +101,8 @@ cross join lateral (
 -- parameters: tenant, receipts uuid[]
 -- index: deliveries_pkey
 -- Return the limits that block each receipt, as in a delivery's `waiting_for`, except that a disabled endpoint gives
--- `disabled`. Sample up to 100 pending deliveries per receipt, and check each endpoint once.
+-- `disabled`. Sample up to 100 pending deliveries per receipt, and check each endpoint once for its untried
+-- deliveries and once for its retries.
 with endpoint_queue as materialized (
     select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts,
            array_agg(d.due_at) as due_times
@@ -114,7 +115,7 @@ with endpoint_queue as materialized (
         order by d0.id limit 100
     ) d
     where d.tenant = $1
-    group by d.endpoint_id
+    group by d.endpoint_id, d.attempts = 0
 )
 select distinct w.receipt_id, case when w.due_at = parked_at() then 'order' else g.blocked_by end as blocked_by
 from endpoint_queue l

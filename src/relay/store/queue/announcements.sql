@@ -16,8 +16,8 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 --
 -- Return each unblocked endpoint's next deliveries in claim order. A suspect endpoint returns one. Other
 -- endpoints are limited by their rate limit tokens and by twice their concurrency limit per running dispatcher.
--- `block_marker` changes whenever the endpoint has been blocked, however briefly. `is_unmarked` flags a block that no
--- claim has recorded yet.
+-- `block_marker` changes whenever the endpoint has been blocked, however briefly, and with each claim that passes its
+-- open circuit breaker. `is_unmarked` flags a block that no claim has recorded yet.
 with recursive dispatchers as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'
@@ -41,11 +41,12 @@ with recursive dispatchers as materialized (
                                (select size from dispatchers) * least(2 * e.max_in_flight, $2))
                end::integer as capacity, d.standing, e.tenant,
                f.blocked_by is not null and f.blocked_by is distinct from s.found_closed_reason as is_unmarked,
-               concat_ws(' ', s.opened_at, s.cooldown_until, (s.probe_search).probed_early_at, s.held_until, e.revision)
-                   as block_marker
+               concat_ws(' ', s.opened_at, s.cooldown_until, case when s.breaker <> 'closed' then s.tokens_at end,
+                         s.held_until, e.revision) as block_marker
         from endpoints e
         cross join lateral state_of(e.id) s
-        cross join lateral (select blocking_limit(e, s, $3, now()) as blocked_by) f
+        cross join lateral (select $3 and not has_first_attempts(e, s) as applies offset 0) b
+        cross join lateral (select blocking_limit(e, s, b.applies, now()) as blocked_by) f
         cross join lateral (select standing_of(s, $3) as standing) d
         where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null and not is_pulled(e.transport)
         offset 0

@@ -164,8 +164,9 @@ class ClaimStore:
         """Lease up to `batch` due deliveries from the given distinct endpoints.
 
         Each endpoint spends one rate limit token per delivery. An endpoint whose circuit breaker has cooled down, or
-        whose probe is overdue, yields one delivery as a probe. A blocked endpoint is marked once with the limit that
-        blocks it. When the block ends, each delivery gets a `deferred` attempt for every limit that it waited for.
+        whose probe is overdue, yields one delivery as a probe. One whose breaker holds only retries yields one first
+        attempt. A blocked endpoint is marked once with the limit that blocks it. When the block ends, each delivery
+        gets a `deferred` attempt for every limit that it waited for.
 
         Args:
             allowance: This process's limits, which apply in addition to each endpoint's own.
@@ -332,5 +333,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         event["hops"],
         row["internal_failures"] or 0,
         row["cut_short_tries"] or 0,
-        row.get("is_early_probe") or False,
+        row.get("is_free") or False,
     )

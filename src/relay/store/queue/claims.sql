@@ -100,8 +100,8 @@ with visited as (
         select d.due_at, s.looked_from as seen_from, s.claimed_second, s.found_closed_reason as marked_block,
                is_suspect(s, $use_breaker, now()) as is_suspect,
                least(e.max_in_flight, r.window_size) - r.busy as slots,
-               blocking_limit(e, s, $use_breaker, now()) as blocked_by,
-               claimable_at(e, s, d.due_at, $use_breaker) as claimable_at,
+               blocking_limit(e, s, b.applies, now()) as blocked_by,
+               claimable_at(e, s, d.due_at, b.applies) as claimable_at,
                e.removed_at is null and not is_pulled(e.transport) as is_pushed
         from state_of(r.endpoint_id) s
         cross join lateral (
@@ -111,6 +111,7 @@ with visited as (
             order by p.due_at limit 1
         ) d
         join endpoints e on e.id = r.endpoint_id
+        cross join lateral (select $use_breaker and not has_first_attempts(e, s) as applies offset 0) b
         offset 0
     ) v
     where v.is_pushed
@@ -122,20 +123,25 @@ with visited as (
     from visited v
 ), locked as (
     -- Lock the endpoints to claim from, and those whose block is not marked yet, and read their state again.
-    -- Concurrency limits apply per process, so they are marked only for stuck endpoints.
+    -- Concurrency limits apply per process, so they are marked only for stuck endpoints. `probe_until` is set if this
+    -- claim probes.
     select c.endpoint_id, c.due_at, c.seen_from, c.claimed_second, c.is_suspect, c.claimable_at, c.slots, c.blocked_by, l.*,
            c.due_at <= now() and c.blocked_by is null and l.tokens is null as is_contended,
            case when c.blocked_by is not null or l.is_blocked is not false then 0
-                when l.probe_until is not null then least(c.max_rows, 1)
+                when l.is_open then least(c.max_rows, (l.probe_until is not null or l.allows_first_attempts)::integer)
                 else least(c.max_rows, c.slots, floor(l.tokens + 1e-9)) end::integer as share
     from checked c
     left join lateral (
         select e.revision, e.previous_secret_expires_at > now() as sign_with_previous,
                available_tokens(e, s, now()) as tokens,
-               blocking_limit(e, s, $use_breaker, now()) is not null as is_blocked,
+               blocking_limit(e, s, false, now()) is not null as is_blocked,
+               $use_breaker and s.breaker <> 'closed' as is_open, allows_first_attempts(e, s),
                case when c.blocked_by <> coalesce(s.found_closed_reason, '') then e.name end as newly_blocked,
-               case when $use_breaker and s.breaker <> 'closed' then
-                   now() + (coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds) * interval '1 second'
+               case when not $use_breaker or s.breaker = 'closed' then null
+                    when s.breaker = 'half_open' and s.probe_until > now() then null
+                    when s.breaker = 'open' and next_probe_at(s) > now() then null
+                    else now() + (coalesce(e.timeout_seconds, $timeout_seconds) + $probe_grace_seconds)
+                                 * interval '1 second'
                end as probe_until,
                case when s.found_closed_at is not null or s.tokens < 1 or s.past_blocks is not null then
                    blocks_until(e, s, c.due_at, now())
@@ -152,11 +158,14 @@ with visited as (
     ) l on true
 ), picked as materialized (
     -- Take each share in due order, except that bulk re-drives yield to other deliveries: see claim_order. At a
-    -- failing endpoint, prioritize_deliveries can put others first.
+    -- failing endpoint, choose_deliveries can put others first. Only its choice passes an open circuit breaker.
     select h.*, f.*, p.*,
-           case when h.past_blocks is null or p.rows = 0 then 0 else record_deferrals(p.ids, h.past_blocks) end as deferrals
+           case when h.past_blocks is null or p.rows = 0 then 0
+                when h.is_open and h.probe_until is null
+                    then record_deferrals(p.ids, array(select b from unnest(h.past_blocks) b where b.reason <> 'breaker'))
+                else record_deferrals(p.ids, h.past_blocks) end as deferrals
     from locked h
-    cross join lateral prioritize_deliveries(h.state, nullif(h.share, 0), h.probe_until is not null) f
+    cross join lateral choose_deliveries(h.state, nullif(h.share, 0), h.is_open, h.probe_until is not null) f
     cross join lateral (
         select array_agg(q.id) as ids, count(*)::integer as rows,
                claimed_before(min(q.due_at), max(q.due_at)) as all_before
@@ -179,6 +188,7 @@ with visited as (
                 order by p.due_at offset o.skip limit o.take
                 for no key update skip locked
             ) d
+            where not h.is_open
             limit h.share
         ) q
     ) p
@@ -200,7 +210,8 @@ with visited as (
         probe_token = case when p.rows > 0 and p.probe_until is not null then $token else s.probe_token end,
         probe_until = case when p.rows > 0 and p.probe_until is not null then p.probe_until else s.probe_until end,
         probe_requests = case when p.first_ids is null then s.probe_requests else p.next_requests end,
-        probe_search = case when p.first_ids is null then s.probe_search else p.next_search end,
+        probe_search.probed_early_at = case when p.rows > 0 and p.probe_until is not null and s.cooldown_until > now()
+                                            then now() else (s.probe_search).probed_early_at end,
         full_at = case when p.rows = 0 then s.full_at when p.rows >= p.slots then now() end,
         -- Keep `looked_from` if it was rewound during this claim. Re-drives and priorities break the due order.
         looked_from = case when p.rows = 0 or p.scan_from < p.seen_from then p.scan_from
@@ -227,7 +238,7 @@ with visited as (
 )
 select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= r.slots as is_full, r.revision,
        r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
-       r.is_early_probe,
+       r.is_free,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
        d.owed_by::xid as queued_by, j.*,

@@ -135,7 +135,9 @@ async def _record_any(
             attempts=[a.attempt for a in attempts],
             generations=[a.generation for a in attempts],
             outcome_classes=[a.outcome_class for a in attempts],
-            transitions=[a.move for a in attempts],
+            transitions=[
+                "free_retry" if a.is_free and a.move is DeliveryTransition.RETRY else a.move for a in attempts
+            ],
             delay_seconds=[a.delay_seconds for a in attempts],
             dead_reasons=[a.dead_reason for a in attempts],
             reasons=[a.reason for a in attempts],

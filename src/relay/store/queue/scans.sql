@@ -23,9 +23,10 @@ select p.endpoint_id, extract(epoch from q.claimable_at - now())::double precisi
        q.tenant, q.standing, (select has_several_tenants()) as has_several_tenants
 from pending p
 left join lateral (
-    select claimable_at(e, s, p.due_at, $3) as claimable_at, e.tenant, standing_of(s, $3) as standing,
+    select claimable_at(e, s, p.due_at, b.applies) as claimable_at, e.tenant, standing_of(s, $3) as standing,
            case when p.due_at < s.looked_from then p.due_at end as missed_from
     from endpoints e cross join lateral state_of(e.id) s
+    cross join lateral (select $3 and not has_first_attempts(e, s) as applies offset 0) b
     where e.id = p.endpoint_id offset 0
 ) q on true
 where p.visits > 0
@@ -36,11 +37,13 @@ order by p.visits;
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Like `scan_queue`, but return the next endpoints with or without deliveries, and read each queue from `looked_from`.
 -- This stays fast while an old snapshot prevents vacuuming, but does not find missed deliveries.
-select e.id as endpoint_id, extract(epoch from claimable_at(e, s, d.due_at, $3) - now())::double precision as seconds,
+select e.id as endpoint_id,
+       extract(epoch from claimable_at(e, s, d.due_at, b.applies) - now())::double precision as seconds,
        null::timestamptz as missed_from, e.tenant, standing_of(s, $3) as standing,
        (select has_several_tenants()) as has_several_tenants
 from endpoints e
 cross join lateral state_of(e.id) s
+cross join lateral (select $3 and not has_first_attempts(e, s) as applies offset 0) b
 left join lateral (
     select p.due_at from deliveries p
     where p.status = 'pending' and p.endpoint_id = e.id and p.due_at >= coalesce(s.looked_from, '-infinity')

@@ -256,7 +256,7 @@ def describe_retry(rule: Mapping[str, object] | None) -> str:
 def describe_breaker(breaker: BreakerShown) -> str:
     failed = breaker.failures
     if breaker.state == "open":
-        return "Open. Consecutive attempts failed, so deliveries wait until a trial delivery gets through."
+        return "Open. Consecutive attempts failed, so retries wait until a delivery gets through."
     if breaker.state == "half_open":
         return "Half open. One delivery is probing whether the endpoint has recovered."
     if not failed:

@@ -1,0 +1,50 @@
+-- Return the deliveries that go ahead of the queue in a claim of `p_count`, and the endpoint's next `probe_requests`.
+--
+-- Those that a user asked for go first. Next come the least tried, and only untried ones pass an open circuit breaker.
+-- Every tenth request goes to the oldest instead, so that none starves. A probe that finds no untried delivery takes
+-- the one that was tried least recently, among the first 1,000 in the queue.
+--
+-- `is_free` means that a failure spends no retry budget. The function is strict, so a healthy endpoint costs nothing.
+create or replace function choose_deliveries(
+    s endpoint_state, p_count integer, p_is_open boolean, p_is_probe boolean,
+    out first_ids uuid[], out next_requests uuid[], out is_free boolean
+) language plpgsql stable strict as $$
+declare
+    scan_from constant timestamptz := coalesce(s.looked_from, '-infinity');
+    newest constant integer := p_count - (s.redrive_turn + p_count) / 10;
+begin
+    next_requests := s.probe_requests;
+    if s.probe_requests is not null and (p_is_probe or not p_is_open) then
+        -- A request lasts until apply_endpoint_feedback sees its attempt, because the dispatcher may release the
+        -- delivery unsent, with a delay of up to a second.
+        select array_agg(d.id order by r.ordinal),
+               (array_agg(d.id order by r.ordinal) filter (where d.lease_token is null and d.due_at <= now()))[:p_count]
+        into next_requests, first_ids
+        from unnest(s.probe_requests) with ordinality as r (id, ordinal)
+        cross join lateral (select d0.id, d0.status, d0.due_at, d0.lease_token from deliveries d0 where d0.id = r.id offset 0) d
+        where d.lease_token is not null or d.status = 'pending' and d.due_at <= now() + interval '1 second';
+    end if;
+    first_ids := coalesce(first_ids, case
+        when not p_is_open then least_tried(s.endpoint_id, scan_from, 3, case when fails_messages(s) then newest else 0 end)
+        when newest > 0 then least_tried(s.endpoint_id, scan_from, 0, 1)
+        else array(select d.id from deliveries d
+                   where d.endpoint_id = s.endpoint_id and tries_rank(d.status, d.attempts) = 0
+                     and d.due_at between scan_from and now()
+                   order by d.due_at limit 1) end);
+    is_free := p_is_open;
+    if p_is_probe and first_ids = '{}' then
+        first_ids := array(
+            select q.id from (
+                select d.id, d.claimed_at from deliveries d
+                where d.status = 'pending' and d.endpoint_id = s.endpoint_id and d.due_at between scan_from and now()
+                order by d.due_at limit 1000
+            ) q
+            order by q.claimed_at limit 1);
+    end if;
+    if p_is_probe and s.cooldown_until <= now() then
+        -- At an ordered endpoint, a bad message must run out of retries, or it would block its key forever.
+        select e.breaker_holds = 'retries' and (e.ordering = 'none' or not is_connected(s.last_error)
+                                                or (select d.attempts = 0 from deliveries d where d.id = first_ids[1]))
+        into is_free from endpoints e where e.id = s.endpoint_id;
+    end if;
+end $$;
