@@ -37,7 +37,8 @@ def create_customers(client, receiver):
     client.headers["Authorization"] = f"Bearer {secret}"
     for uid, options in CUSTOMERS.items():
         client.post("/v1/tenants", json={"name": uid.title(), "uid": uid}).raise_for_status()
-        endpoint = {"name": "shop", "url": receiver.url(), **options}
+        # With `retries`, the last event would cause a probe while the test reads the signals.
+        endpoint = {"name": "shop", "url": receiver.url(), "breaker_holds": "all", **options}
         client.post("/v1/endpoints", json=endpoint, headers={"Relay-Tenant": uid}).raise_for_status()
     return secret
 
