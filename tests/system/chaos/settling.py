@@ -5,6 +5,7 @@ settled endpoint can still have a backlog, a blocked key, a postponed retry and 
 """
 
 from datetime import UTC, datetime, timedelta
+from itertools import count
 
 from tests.system.chaos import checks, consumers
 from tests.system.chaos.checks import outcomes
@@ -14,11 +15,13 @@ from tests.system.chaos.responses import RETRY_TOO_LATE
 
 def settle(world, endpoint):
     """Return the API's view of each delivery, by event."""
-    shown = {}
+    shown, polls = {}, count(1)
 
     def moving():
         consumers.run(world, endpoint)
         shown.update(observe(world, endpoint, world.deliveries(endpoint)))
+        if next(polls) % 10 == 0:  # A stall often follows a broken promise, which is the better report.
+            checks.run(endpoint, *checks.OF_AN_ENDPOINT)
         return [row for event, row in shown.items() if not _is_at_rest(world, endpoint, event, shown)]
 
     world.wait_for_no(f"unfinished deliveries at {endpoint}", moving)
