@@ -45,6 +45,15 @@ async def test_a_foreign_response_is_an_error(name):
                     assert (LOGIN in str(error)) == (name == "redirect")
 
 
+async def test_another_apis_id_or_data_is_neither_a_deletion_nor_a_batch(scripted):
+    response = (200, {"id": "req_1", "data": [{"id": "a"}]})
+    async with scripted(response, response) as (relay, _):
+        with pytest.raises(APIError):
+            await done(relay.customers.delete("ada"))
+        with pytest.raises(APIError):
+            await done(relay.send_batch([Event("a", {})]))
+
+
 async def test_an_html_payload_and_a_missing_customer_are_relays(scripted):
     html = (200, "<p>", b"Content-Type: text/html", b"Content-Security-Policy: default-src 'none'; sandbox")
     async with scripted(html, (404, {"code": "not_found"})) as (relay, _):

@@ -44,9 +44,15 @@ export function recognize(method: string, target: string, received: Received, fi
   const isFreeForm = (method === "GET" && DOWNLOAD.test(target)) || !target.startsWith("/v1/");
   if (!response.url) return isFreeForm || body !== bytes || (!bytes.length && (method !== "POST" || response.status === 204));
   if (method === "DELETE" && response.status === 204) return undefined;
-  if (!isFreeForm) return hasField(body, method === "DELETE" ? "id" : field);
+  if (method === "POST" && target === "/v1/events/batch") return hasField(body, "data") && Object(body).data.every(isResult);
+  // Only a canceled replay or recovery has a body after a DELETE. An `id` would match too many other servers.
+  if (!isFreeForm) return hasField(body, method === "DELETE" ? "dry_run" : field);
   if (response.headers.get("Content-Security-Policy")?.includes("default-src 'none'")) return true; // Relay sends it with a payload.
   return response.headers.get("Content-Type")?.includes("html") ? false : undefined;
+}
+
+function isResult(item: unknown): boolean {
+  return hasField(item, "receipt_id") || typeof Object(item).error?.code === "string";
 }
 
 export function hasField(body: unknown, field?: Field): boolean {

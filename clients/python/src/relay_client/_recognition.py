@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from typing import Any
 
 import httpx
 
@@ -49,10 +50,21 @@ def recognize(method: str, path: str, response: httpx.Response, body: object, fi
     if method == "DELETE" and response.status_code == 204:
         return None
     if not is_free_form:
-        return has_field(body, "id" if method == "DELETE" else field)
+        # Only a canceled replay or recovery has a body after a DELETE. An `id` would match too many other servers.
+        return has_field(body, "dry_run" if method == "DELETE" else field) and _has_results(method, path, body)
     if "default-src 'none'" in response.headers.get("Content-Security-Policy", ""):  # Relay sends it with a payload.
         return True
     return False if "html" in response.headers.get("Content-Type", "") else None
+
+
+def _has_results(method: str, path: str, body: Any) -> bool:
+    """Return False for a batch's response if an item is neither a receipt nor an error."""
+    if (method, path.strip("/")) != ("POST", "v1/events/batch"):
+        return True
+    return has_field(body, "data") and all(
+        has_field(each, "receipt_id") or (isinstance(each, dict) and _has_code(each.get("error")))
+        for each in body["data"]
+    )
 
 
 def has_field(body: object, field: str | None = None) -> bool:
@@ -75,6 +87,10 @@ def to_error(response: httpx.Response, body: object, retry_after: float | None) 
 def _is_problem(response: httpx.Response, body: object) -> bool:
     if response.request.method == "HEAD":
         return bool(response.headers.get("Content-Type") == "application/problem+json")
+    return _has_code(body)
+
+
+def _has_code(body: object) -> bool:
     return isinstance(body, dict) and isinstance(code := body.get("code"), str) and code.islower()
 
 

@@ -39,7 +39,8 @@ def is_relays_success(response: httpx.Response) -> bool:
     if response.request.method == "GET" and response.headers.get("content-type", "").startswith(_DOWNLOAD_TYPES):
         return True
     document = json_object(response) or {}
-    names = ["id"] if response.request.method == "DELETE" else FIELDS
+    # Only a canceled replay or recovery has a body after a DELETE. An `id` would match too many other servers.
+    names = ["dry_run"] if response.request.method == "DELETE" else FIELDS
     return any(isinstance(document.get(name), FIELDS[name]) for name in names)
 
 

@@ -23,6 +23,11 @@ const relay = new Relay(process.env.RELAY_URL, undefined, { tenant: process.env.
 const { receipt_id: id } = await relay.send("page", "<p>", { contentType: "text/html" });
 assert.equal(new TextDecoder().decode(await relay.request("GET", "/v1/receipts/{id}/payload", { path: { id } })), "<p>");
 
+// Another API's `id` or `data` is neither a deletion nor a batch's results.
+globalThis.fetch = async ({ url }) => Object.defineProperty(Response.json({ id: "a", data: [{}] }), "url", { value: url });
+await assert.rejects(relay.customers.delete("ada"), APIError);
+await assert.rejects(relay.sendBatch([{ type: "a", payload: {} }]), APIError);
+
 // An application's mock needs no more than the one response.
 const responses = [new Response(null, { status: 204 }), Response.json({ uid: "ada" })];
 globalThis.fetch = async () => responses.shift();
