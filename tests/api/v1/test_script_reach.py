@@ -7,7 +7,7 @@ from relay.domain import ids
 from relay.domain.egress.policy import EgressPolicy
 from tests.api.v1.test_customer_keys import restrict, use_own_key
 from tests.api.v1.test_portal_endpoints import change, sign_in
-from tests.api.v1.test_transformations import SAMPLE, allow_scripts, preview
+from tests.api.v1.test_transformations import SAMPLE, allow_scripts, pointers, preview
 from tests.support.scripts import handler
 
 PRIVATE_URL = "https://127.0.0.2/hook"
@@ -36,6 +36,17 @@ async def test_preview_of_a_sessions_script_stays_at_the_endpoints_url(harness, 
     await change(harness, endpoint, transformation=MOVES | {"enabled": True})
     assert await previewed_url(harness, endpoint) is None
     assert await previewed_url(harness, endpoint, transformation={"code": f"{MOVES['code']};"})
+
+
+async def test_organizations_variables_do_not_lift_the_restriction(harness, organization):
+    endpoint = await private_endpoint(harness, organization)
+    await sign_in(harness, organization)
+    await change(harness, endpoint, transformation=MOVES)
+    organization.act_in("ada")
+    resent = MOVES | {"variables": {"a": "b"}}
+    assert pointers(await change(harness, endpoint, transformation=resent)) == ["/transformation/code"]
+    assert await previewed_url(harness, endpoint) is None
+    assert (await change(harness, endpoint, transformation=resent | {"code": f"{MOVES['code']};"})).status == 200
 
 
 async def test_each_revision_keeps_its_author(harness, organization):

@@ -185,6 +185,18 @@ async def test_old_variables_do_not_follow_a_customers_move(harness, organizatio
         assert await stored_revisions(harness) == kept
 
 
+async def test_secret_in_hidden_code_does_not_follow_a_customers_move(harness, organization):
+    organization.act_in("ada")
+    with_secret = {"code": CODE.replace("return", "w.headers.Authorization = 'Bearer sesame'; return")}
+    current, replaced = [await harness.create(transformation=with_secret) for _ in range(2)]
+    for code in (CODE, f"{CODE};"):
+        await change(harness, replaced, transformation={"code": code})
+    await sign_in(harness, organization)
+    assert pointers(await change(harness, current, url=ELSEWHERE)) == ["/url"]
+    assert (await change(harness, replaced, url=ELSEWHERE)).status == 200
+    assert await stored_revisions(harness) == [1, 2, 3]  # The first is the other endpoint's.
+
+
 @pytest.mark.parametrize(("is_chat", "kept"), [(True, [2]), (False, [1, 2])])
 async def test_old_variables_do_not_follow_a_customers_chat_token(harness, organization, is_chat, kept):
     organization.act_in("ada")

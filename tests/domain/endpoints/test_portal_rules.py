@@ -99,7 +99,7 @@ def test_script_belongs_to_its_last_author():
     for config in (own, managed):
         assert portal.exposes_url(config) == (config is own)
         moved = replace(config, url="https://b.test/")
-        assert portal.exposes_variables(portal.SESSION, config, moved) == (config is managed)
+        assert portal.exposes_secrets(portal.SESSION, config, moved) == (config is managed)
 
 
 def test_new_path_moves_a_chat_but_not_an_http_endpoint():

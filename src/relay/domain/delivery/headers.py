@@ -96,7 +96,7 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
 
 def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
     """Mask the values that look like a credential, or whose header name suggests one."""
-    return {name: MASK if value and _is_credential(name, value) else value for name, value in headers.items()}
+    return {name: MASK if value and is_credential(name, value) else value for name, value in headers.items()}
 
 
 def mentions_credential(text: str) -> bool:
@@ -104,7 +104,7 @@ def mentions_credential(text: str) -> bool:
     return bool(CREDENTIAL_NAME.search(text) or _SCHEME_OR_HEADER.search(text)) or looks_random(text)
 
 
-def _is_credential(name: str, value: str) -> bool:
+def is_credential(name: str, value: str) -> bool:
     has_scheme = value.lower().startswith(("basic ", "bearer "))
     return bool(CREDENTIAL_NAME.search(name)) or has_scheme or any(map(looks_random, value.split()))
 
@@ -124,7 +124,7 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     if errors:
         raise InvalidHeaders(errors, ())
     stored = {name: values[name.lower()] for name in masked}
-    return {**requested, **{name: value for name, value in stored.items() if _is_credential(name, value)}}
+    return {**requested, **{name: value for name, value in stored.items() if is_credential(name, value)}}
 
 
 def encode_header_value(text: str) -> str:

@@ -32,6 +32,7 @@ from relay.domain.endpoints.config import (
 )
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.transformations.script import Script
+from relay.domain.transformations.secrets import has_secrets
 
 DEFAULT_MAX_ENDPOINTS = 50
 """How many endpoints portal sessions can create for a customer that has no `max_endpoints`."""
@@ -179,14 +180,14 @@ def hides_script(access: CustomerAccess | None, config: EndpointConfig) -> bool:
     return access is not None and config.transformation is not None and "transformation" not in access.owned(config)
 
 
-def exposes_variables(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
-    """Return whether a customer is moving a hidden script, whose output can contain its variables, elsewhere."""
-    return has_moved(old, new) and hides_variables(access, old)
+def exposes_secrets(access: CustomerAccess | None, old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether a customer is moving a hidden script, whose output can contain its secrets, elsewhere."""
+    return has_moved(old, new) and hides_secrets(access, old)
 
 
-def hides_variables(access: CustomerAccess | None, config: EndpointConfig) -> bool:
+def hides_secrets(access: CustomerAccess | None, config: EndpointConfig) -> bool:
     script = _script(config)
-    return hides_script(access, config) and bool(script and script.variables)
+    return hides_script(access, config) and bool(script and has_secrets(script))
 
 
 def has_moved(old: EndpointConfig, new: EndpointConfig) -> bool:

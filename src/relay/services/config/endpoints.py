@@ -162,7 +162,7 @@ async def _plan_change(ctx: Context, plan: Plan, endpoint: Endpoint, fields: Fie
         fields["headers"] = _with_plain_values(requested.headers, old)
         requested = parse_body(EndpointChange, fields)
     validation.check_change(ctx.deps, requested)
-    new = (await portal.read_change(ctx, old, requested))(old)
+    new = (await portal.read_change(ctx, endpoint, requested))(old)
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret})
     supplied = None if given is None else validation.read_rotation(new, given)

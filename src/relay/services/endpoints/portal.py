@@ -7,7 +7,7 @@ from dataclasses import replace
 from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressRejection, check_url
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.services.context import Context
 from relay.services.endpoints import access, transformation_rules, validation
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX, check_server_url
@@ -37,9 +37,9 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
     return config
 
 
-async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChange) -> ConfigChange:
+async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the latest configuration, within the rules for the caller."""
-    allowed = await access.allowed_transports(ctx)
+    current, allowed = endpoint.config, await access.allowed_transports(ctx)
     if body.url is not None and body.url != current.url and MASK not in body.url:
         access.require_transport(allowed, current.transport, "url")
         if ctx.is_restricted:
@@ -49,6 +49,7 @@ async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChang
         access.require_transport(allowed, current.transport, name)
     change = validation.read_change(ctx.deps, current.transport, body)
     await transformation_rules.check_given(ctx, current, body.transformation)
+    await transformation_rules.check_takeover(ctx, endpoint, body.transformation)
     caps = await _load_caps(ctx) if ctx.is_restricted else None
 
     def apply(old: EndpointConfig) -> EndpointConfig:

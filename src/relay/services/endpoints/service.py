@@ -220,7 +220,7 @@ async def _change(
     endpoint = await _load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
     if not change.model_fields_set:
         return endpoint
-    update = await portal.read_change(ctx, endpoint.config, change)
+    update = await portal.read_change(ctx, endpoint, change)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, update(endpoint.config))
     signature = validation.given_fields(change).get("signature")
@@ -313,7 +313,7 @@ async def _rotate(
     if not signs:
         access.require_transport(await access.allowed_transports(ctx), endpoint.config.transport, "secret")
         transformation_rules.check_token_change(ctx, endpoint.config)
-        revisions = frozenset({endpoint.revision})  # A concurrent change could add variables.
+        revisions = frozenset({endpoint.revision})  # A concurrent change could add secrets.
     profile = endpoint.config.signature
     if given.secret is not None:
         profile = profile_after_rotation(profile, given.secret.get_secret_value())

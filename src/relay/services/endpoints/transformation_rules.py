@@ -13,7 +13,7 @@ from dataclasses import replace
 from relay.domain.auth.portal import PortalQuota
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints import portal
-from relay.domain.endpoints.config import EndpointConfig, Transformation
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, Transformation
 from relay.domain.transformations.script import Script
 from relay.sandbox.workers import WorkerUnavailable
 from relay.services.context import Context
@@ -71,6 +71,23 @@ async def check_given(ctx: Context, current: EndpointConfig | None, given: Trans
         raise _invalid(failure.description, "code")
 
 
+async def check_takeover(ctx: Context, endpoint: Endpoint, given: TransformationGiven | None) -> None:
+    """Stop an organization's new variables from giving a restricted customer's code access to private networks."""
+    stored = endpoint.config.transformation
+    if given is None or stored is None or not stored.script.by_customer or ctx.customer_access is not None:
+        return
+    script = merge(stored, given).script
+    if script.by_customer or script.code != stored.script.code:
+        return
+    may_be_private = ctx.deps.egress.allow_cidrs and not endpoint.config.public_only
+    if may_be_private and await ctx.deps.destinations.has_restricted_author(endpoint.id, stored.revision):
+        detail = (
+            "The customer wrote this code, and new variables would give it your access to private networks. "
+            "Review the code, then edit it too, for example by adding a comment."
+        )
+        raise _invalid(detail, "code")
+
+
 def merge(stored: Transformation | None, given: TransformationGiven) -> Transformation:
     """Apply a request to the stored transformation. A changed script starts as the organization's."""
     if stored is None:
@@ -99,7 +116,7 @@ def check_variables(script: Script) -> None:
 
 def check_exposure(ctx: Context, old: EndpointConfig, new: EndpointConfig) -> None:
     """Reject a change after which a script could pass the organization's secrets to a customer."""
-    if portal.exposes_variables(ctx.customer_access, old, new):
+    if portal.exposes_secrets(ctx.customer_access, old, new):
         detail = "Your provider's transformation has private values for this host. Ask your provider to change the URL."
         raise invalid_field("url", detail)
     if portal.exposes_url(new):
@@ -109,7 +126,7 @@ def check_exposure(ctx: Context, old: EndpointConfig, new: EndpointConfig) -> No
 
 def check_token_change(ctx: Context, config: EndpointConfig) -> None:
     """Reject a customer's new chat token, which selects the recipient, if the output may contain private values."""
-    if portal.hides_variables(ctx.customer_access, config):
+    if portal.hides_secrets(ctx.customer_access, config):
         detail = "Your provider's transformation has private values for this chat. Ask it to change the token."
         raise invalid_field("secret", detail)
 

@@ -52,7 +52,7 @@ from relay.store.endpoints.listing import fetch_page
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, read_transport, store_credentials
 from relay.store.endpoints.transformations import (
     delete_exposed_revisions,
-    delete_replaced_variables,
+    delete_replaced_secrets,
     read_transformations,
     save_transformation,
 )
@@ -315,7 +315,7 @@ class EndpointStore:
             if profile not in (None, locked["signature"]):
                 raise EndpointChanged
             if is_customers_token:
-                await delete_replaced_variables(connection, endpoint_id)
+                await delete_replaced_secrets(connection, endpoint_id)
             row = await self._rotate(connection, locked, Rotation(secret_id, secret, overlap_seconds))
             await self._audit(connection, row, AuditAction.ENDPOINT_ROTATE)
             await _report_update(connection, row, ["secret"])

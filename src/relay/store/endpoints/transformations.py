@@ -14,6 +14,7 @@ from relay.domain.egress.masking import MASK
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig, Transformation
 from relay.domain.transformations.script import Script
+from relay.domain.transformations.secrets import code_has_secret
 from relay.store.db import statements
 from relay.store.db.database import Connection
 from relay.store.db.errors import LimitReached
@@ -23,6 +24,9 @@ from relay.store.encryption.vault import DecryptionFailed, Vault
 MAX_REVISIONS = 1000
 MAX_CUSTOMER_REVISIONS = 100
 """A customer's revisions are counted separately, so that it cannot stop its organization from saving a script."""
+
+MAX_EXAMINED_REVISIONS = 10
+"""How many replaced revisions are searched for a secret. Older ones are assumed to have one."""
 
 
 async def read_script(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int) -> Script | None:
@@ -67,19 +71,21 @@ async def save_transformation(
 async def delete_exposed_revisions(
     connection: Connection, endpoint_id: UUID, old: EndpointConfig, new: EndpointConfig, *, by_customer: bool
 ) -> None:
-    """Delete the replaced revisions through which a retry could pass variables or a URL's token to a customer.
+    """Delete the replaced revisions through which a retry could pass a secret or a URL's token to a customer.
 
     A delivery that is pinned to one becomes a dead letter, and its re-drive uses the current script.
     """
-    with_variables, of_customer = by_customer and portal.has_moved(old, new), portal.adds_private_url(old, new)
-    if with_variables or of_customer:
-        delete = statements.text("delete_replaced_transformations")
-        await connection.execute(delete, endpoint_id, with_variables, of_customer)
+    if by_customer and portal.has_moved(old, new):
+        await delete_replaced_secrets(connection, endpoint_id)
+    if portal.adds_private_url(old, new):
+        await connection.execute(statements.text("delete_replaced_transformations_of_customer"), endpoint_id)
 
 
-async def delete_replaced_variables(connection: Connection, endpoint_id: UUID) -> None:
-    """Delete the replaced revisions that have variables, so that no retry sends them to a new recipient."""
-    await connection.execute(statements.text("delete_replaced_transformations"), endpoint_id, True, False)
+async def delete_replaced_secrets(connection: Connection, endpoint_id: UUID) -> None:
+    """Delete the replaced revisions that may have secrets, so that no retry sends them to a new recipient."""
+    rows = await connection.fetch(statements.text("list_replaced_code"), endpoint_id, MAX_EXAMINED_REVISIONS)
+    harmless = [row["revision"] for row in rows if not code_has_secret(row["code"])]
+    await connection.execute(statements.text("delete_replaced_transformations_with_secrets"), endpoint_id, harmless)
 
 
 async def _insert(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int, script: Script) -> None:

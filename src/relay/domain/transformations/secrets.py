@@ -1,0 +1,36 @@
+"""Recognize the scripts whose output can contain a secret.
+
+A string in the code counts by the rule for a header: its name or its form suggests a credential. A secret that is
+made of words and has an ordinary name is not recognized.
+"""
+
+from __future__ import annotations
+
+import re
+
+from relay.domain.delivery.headers import is_credential
+from relay.domain.egress.masking import mask_tokens
+from relay.domain.transformations.script import Script
+
+_NAME = r"""(?<![\w$-])(?P<mark>["']?)(?P<name>[\w$-]+)(?P=mark)\]?\s*[:=](?!=)\s*"""
+# An unclosed string ends with its line. Failing there instead would take quadratic time.
+_STRING = r"""(?P<quote>["'`])(?P<text>(?:\\.|[^\\\n])*?)(?:(?P=quote)|\\?(?=\n|\Z))"""
+# A name also matches alone, so that one in quotes is not taken for a value.
+_ASSIGNMENT = re.compile(rf"""(?:{_NAME}|(?=["'`]))(?:{_STRING})?""")
+_PLACEHOLDER = re.compile(r"\$\{[^{}]*\}")
+_MIN_LENGTH = 7
+"""A shorter string, such as `Bearer`, is usually only the start of a computed value."""
+
+
+def has_secrets(script: Script) -> bool:
+    return bool(script.variables) or code_has_secret(script.code)
+
+
+def code_has_secret(code: str) -> bool:
+    return any(_is_secret(each["name"] or "", each["text"]) for each in _ASSIGNMENT.finditer(code) if each["text"])
+
+
+def _is_secret(name: str, text: str) -> bool:
+    text = _PLACEHOLDER.sub("", text).strip()
+    queries = [f"?{word}" for word in text.split()]
+    return len(text) >= _MIN_LENGTH and (is_credential(name, text) or list(map(mask_tokens, queries)) != queries)
