@@ -14,6 +14,7 @@ import random
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial
+from http import HTTPStatus
 
 from benchmarks.deployment import DISPATCHER_WORKERS, Deployment
 from benchmarks.load import evenly
@@ -25,7 +26,7 @@ from benchmarks.seed.customers import add_customers, add_sources, as_customer, c
 from benchmarks.traffic import Traffic, arrival_times, ingest_latencies
 from relay.domain import ids
 
-Noise = Callable[[], Awaitable[object]]
+Noise = Callable[[], Awaitable[Figures | None]]
 
 RATE, SECONDS = 20, 15
 QUIET = 1
@@ -60,11 +61,10 @@ async def _reorder(relay: Deployment, _: Receivers) -> Noise:
     return noise
 
 
-async def _batches(relay: Deployment, receivers: Receivers, *, ordering: str = "none") -> Noise:
+async def _batches(relay: Deployment, _: Receivers, *, ordering: str = "none") -> Noise:
     tenant, rng = customer_id(NOISY), random.Random(0)
-    await relay.sql.execute(
-        "update endpoints set url = $2, ordering = $3 where tenant = $1", tenant, receivers.url(tracked=False), ordering
-    )
+    url = Receivers(relay).url(tracked=False)  # In a shared receiver, the quiet requests would queue behind these.
+    await relay.sql.execute("update endpoints set url = $2, ordering = $3 where tenant = $1", tenant, url, ordering)
     await copy_endpoint(relay, [tenant], 20)
     body = b"[%b]" % b",".join(
         b'{"type":"%b","ordering_key":"%d","payload":%b}' % (EVENT_TYPE.encode(), number, order_event(rng, 16_000))
@@ -72,10 +72,16 @@ async def _batches(relay: Deployment, receivers: Receivers, *, ordering: str = "
     )
     headers = {"Authorization": f"Bearer {relay.key}", "Content-Type": "application/json"} | as_customer(NOISY)
 
-    async def noise() -> None:
-        deadline = time.monotonic() + relay.seconds(SECONDS)
+    async def noise() -> Figures:
+        deadline, accepted, unavailable = time.monotonic() + relay.seconds(SECONDS), 0, 0
         while time.monotonic() < deadline:
-            (await relay.http.post(f"{relay.url}/v1/events/batch", content=body, headers=headers)).raise_for_status()
+            response = await relay.http.post(f"{relay.url}/v1/events/batch", content=body, headers=headers)
+            if response.status_code == HTTPStatus.SERVICE_UNAVAILABLE:
+                unavailable += 1
+            else:
+                response.raise_for_status()
+                accepted += 1
+        return {"batches accepted": accepted, "batches that got 503": unavailable}
 
     return noise
 
@@ -91,8 +97,12 @@ async def _slow(relay: Deployment, receivers: Receivers) -> Noise:
     await relay.sql.execute("update endpoint_state set answered_at = now()")
     await copy_endpoint(relay, tenants, 2)
     traffic = Traffic(relay, receivers, headers=lambda number: as_customer(NOISY + number % count))
-    # This lasts for two rounds of requests: the endpoints are known to be slow only in the second.
-    return lambda: traffic.load().open_loop(evenly(count, relay.seconds(2 * SECONDS)))
+
+    async def noise() -> None:
+        # This lasts for two rounds of requests: the endpoints are known to be slow only in the second.
+        await traffic.load().open_loop(evenly(count, relay.seconds(2 * SECONDS)))
+
+    return noise
 
 
 async def _keys(relay: Deployment, _: Receivers) -> Noise:
@@ -146,13 +156,12 @@ async def measure(
         events = await quiet.load().open_loop(
             number / RATE for number in itertools.takewhile(lambda n: n < 2 or not task.done(), itertools.count())
         )
-        await task
+        figures = await task or {}
     finally:
         task.cancel()
     seconds = time.monotonic() - started
     await quiet.settle(events)
 
-    figures: Figures = {}
     for parity, kind in enumerate(("unordered", "ordered")):
         part = [each for each in events if each.index % 2 == parity]
         times = zip(part, arrival_times(part, receivers.arrivals()), strict=True)
