@@ -244,7 +244,7 @@ class DispatchHarness:
                     RecoverySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     BulkJobStore(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     ExpiryStore(records) if self.housekeeping else _Parked(),
-                    OrderingStore(claims, records) if self.housekeeping else _Parked(),
+                    OrderingStore(records, records) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
                     ErasureStore(records) if self.housekeeping else _Parked(),

@@ -92,7 +92,7 @@ QUERY_TIMEOUT_SECONDS = 10.0
 
 _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
 """The number of database connections reserved for wake-up notifications, claims, housekeeping, retention and publishing
-to the broker. The remaining connections record attempt results and read endpoints.
+to the broker. The remaining connections record attempt results, release ordered deliveries and read endpoints.
 """
 
 ROLLUP_TIMEOUT_SECONDS = 900.0
@@ -204,7 +204,7 @@ def _dispatcher(
             recoveries=RecoverySteps(pools.housekeeping, entropy=runtime.entropy),
             bulk_jobs=BulkJobStore(pools.housekeeping, entropy=runtime.entropy),
             expiry=ExpiryStore(pools.records),
-            ordering=OrderingStore(pools.claims, pools.housekeeping),
+            ordering=OrderingStore(pools.records, pools.housekeeping),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
             deletions=CustomerDeletions(pools.housekeeping),

@@ -86,7 +86,9 @@ class Dispatcher:
             limit=config.concurrency,
             budget_bytes=max(config.payload_budget_bytes, MIN_BUDGET_PAYLOADS * config.max_payload_bytes),
         )
-        self._maintenance = Maintenance(stores, config, scan_requests=self._scan_requests, runtime=runtime, emit=emit)
+        self._maintenance = Maintenance(
+            stores, config, scan_requests=self._scan_requests, announce=self._announce, runtime=runtime, emit=emit
+        )
         self._sequencer = self._maintenance.sequencer
         self._recorder = Recorder(
             queue=stores.queue,
@@ -220,6 +222,11 @@ class Dispatcher:
         (self._publisher_wakeup if self._claimer.is_idle else self._wakeup).notify()
 
     def _on_wakeup(self, endpoints: Sequence[UUID]) -> None:
+        self._announce(endpoints)
+        self._sequencer.notify()
+        self._on_listener_alive()
+
+    def _announce(self, endpoints: Sequence[UUID]) -> None:
         # While the broker is in use, announced endpoints would pile up in the claimer and delay its fallback poll.
         if endpoints and not self._mode.is_active:
             self._claimer.announce(endpoints)
@@ -227,8 +234,6 @@ class Dispatcher:
             self._scan_requests.notify()
         if self._broker_loops is not None:
             self._broker_loops.publisher.prioritize(endpoints)
-        self._sequencer.notify()
-        self._on_listener_alive()
 
     def _on_listener_alive(self) -> None:
         self._emit(LoopSucceeded(Loop.WAKEUPS))

@@ -115,6 +115,13 @@ async def test_change_that_an_earlier_release_requested_is_applied(harness, stor
     assert [await store.apply_change(), await store.apply_change()] == [True, False]
 
 
+async def test_release_returns_its_endpoints(harness, store):
+    endpoint = await harness.create(ordering="key")
+    await post_keys(harness, 2)
+    assert (await store.release()).endpoints == [UUID(endpoint["id"].removeprefix("ep_"))]
+    assert (await store.release()).endpoints == []
+
+
 async def test_release_names_its_endpoints_so_that_they_need_no_scan(harness, store):
     endpoint = await harness.create(ordering="key")
     await post(harness, "a")

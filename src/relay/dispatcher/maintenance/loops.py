@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from uuid import UUID
 
 from relay.dispatcher.config import DispatcherConfig, DispatcherStores
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
@@ -34,7 +35,10 @@ from relay.process.supervisor import LoopBody
 
 
 class Maintenance:
-    """The loops that maintain the whole installation. They notify `scan_requests` when they make a delivery due."""
+    """The loops that maintain the whole installation.
+
+    When they make deliveries due, they pass the endpoints to `announce` or notify `scan_requests`.
+    """
 
     def __init__(
         self,
@@ -42,6 +46,7 @@ class Maintenance:
         config: DispatcherConfig,
         *,
         scan_requests: Wakeup,
+        announce: Callable[[Sequence[UUID]], None],
         runtime: Runtime,
         emit: Listener,
     ) -> None:
@@ -54,7 +59,7 @@ class Maintenance:
         self._poller = WorkPoller(stores.pending_work, poll_seconds=poll_seconds, runtime=runtime, emit=emit)
         self.sequencer = Sequencer(
             store=stores.ordering,
-            claimer_wakeup=scan_requests,
+            announce=announce,
             poll_seconds=poll_seconds,
             poller=self._poller,
             runtime=runtime,

@@ -7,6 +7,9 @@ ordered, it ignores notifications and waits for the poller.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
+from uuid import UUID
+
 from relay.dispatcher.maintenance.poller import WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
@@ -14,7 +17,7 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.queue.ordering import OrderingStore
 
 PACE_SECONDS = 0.005
-"""The pause after each release, in which claims can use the connection."""
+"""The pause after each release, in which more marks collect."""
 
 POLL_FRACTION = 0.25
 """The poll interval, as a fraction of the time since the last release."""
@@ -27,14 +30,14 @@ class Sequencer:
         self,
         *,
         store: OrderingStore,
-        claimer_wakeup: Wakeup,
+        announce: Callable[[Sequence[UUID]], None],
         poll_seconds: float,
         poller: WorkPoller,
         runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._store = store
-        self._claimer_wakeup = claimer_wakeup
+        self._announce = announce
         self._poll_seconds = poll_seconds
         self._poller = poller
         self._runtime = runtime
@@ -56,7 +59,7 @@ class Sequencer:
             self._emit(LoopSucceeded(Loop.SEQUENCER, release.released))
             if release.released:
                 released_at = self._runtime.monotonic()
-                self._claimer_wakeup.notify()
+                self._announce(release.endpoints)
             await self._runtime.sleep(PACE_SECONDS)
             if release.has_more:
                 continue

@@ -7,16 +7,18 @@
 -- Nothing else unparks an ordered delivery, and one call runs at a time. Two concurrent calls could each see a
 -- different first delivery and release both. This function never waits for a lock.
 --
--- Return the numbers of consumed marks and released deliveries. `marks` is null if another call is running.
+-- Return the numbers of consumed marks and released deliveries, and those deliveries' endpoints. `marks` is null if
+-- another call is running.
 create or replace function release_in_turns(
-    p_batch integer, p_from text, out marks integer, out released integer, out resume_from text, out has_more boolean
+    p_batch integer, p_from text,
+    out marks integer, out released integer, out endpoints uuid[], out resume_from text, out has_more boolean
 ) language plpgsql as $$
 declare
     taken order_marks[];
     keys_per_range integer;
-    woken text[];
 begin
     released := 0;
+    endpoints := '{}';
     if not pg_try_advisory_xact_lock(hashtext('release_ordered')) then
         resume_from := p_from;
         has_more := true;
@@ -58,9 +60,10 @@ begin
         insert into order_marks (tenant, endpoint_id, order_key)
         select f.tenant, f.endpoint_id, f.order_key from first f where f.id not in (select u.id from unparked u)
     )
-    select count(*), array_agg(distinct replace(u.endpoint_id::text, '-', '')) into released, woken from unparked u;
+    select count(*), coalesce(array_agg(distinct u.endpoint_id), '{}') into released, endpoints from unparked u;
     if released > 0 then
         -- A named endpoint does not wait for a scan of other tenants' queues. See store/queue/wakeups.py.
-        perform pg_notify('relay_wakeups', case when cardinality(woken) <= 200 then array_to_string(woken, ' ') else '' end);
+        perform pg_notify('relay_wakeups', case when cardinality(endpoints) > 200 then ''
+                                                else replace(array_to_string(endpoints, ' '), '-', '') end);
     end if;
 end $$;

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
@@ -11,8 +12,8 @@ from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.maintenance.jobs import ORDER_CHANGES, JobQueue
 
-RELEASE_BATCH = 500
-"""The number of marks that one release consumes. Claims wait meanwhile, because they use the same connection."""
+RELEASE_BATCH = 200
+"""The number of marks that one release consumes. Each ordered delivery waits for one or two releases."""
 
 FIRST_CHANGE_BATCH, CHANGE_BATCH = 5_000, 1_000
 """The number of deliveries that are reordered by the request that changes an endpoint, and by each later step."""
@@ -24,29 +25,31 @@ class Release:
 
     Attributes:
         released: The number of deliveries that became due.
+        endpoints: Their endpoints.
         has_more: Whether marks may be left, for example because another process was releasing deliveries.
         is_used: Whether any endpoint is ordered.
     """
 
     released: int
+    endpoints: Sequence[UUID]
     has_more: bool
     is_used: bool
 
 
 class OrderingStore:
-    """The queue operations of ordered delivery. `claims` may commit asynchronously: a lost release is repeated."""
+    """The queue operations of ordered delivery. Claims must not share a connection with `releases`."""
 
-    def __init__(self, claims: Database, jobs: Database) -> None:
-        self._claims = claims
+    def __init__(self, releases: Database, jobs: Database) -> None:
+        self._releases = releases
         self._changes = JobQueue(jobs, ORDER_CHANGES)
         self._next_tenant = ""
 
     async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
         """Divide `batch` marks between tenants, and make each marked key's next delivery due if it has the turn."""
-        async with self._claims.connection() as connection:
+        async with self._releases.connection() as connection:
             (row,) = await connection.fetch(statements.text("release_ordered"), batch, self._next_tenant)
         self._next_tenant = row["resume_from"]
-        return Release(row["released"], row["has_more"], row["is_used"])
+        return Release(row["released"], row["endpoints"], row["has_more"], row["is_used"])
 
     async def apply_change(self, *, batch: int = CHANGE_BATCH) -> bool:
         """Reorder some of the next tenant's backlog. Return False if no change is due. Can raise `StepFailed`."""

@@ -3,10 +3,11 @@
 -- name: release_ordered
 -- parameters: batch integer, first tenant
 -- index: endpoints_ordered
-select r.released, r.has_more,
+-- The commit need not wait for the disk, because a lost release is repeated.
+select r.released, r.endpoints, r.has_more,
        (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
            is not null as is_used,
-       r.resume_from
+       r.resume_from, set_config('synchronous_commit', 'off', true) as commit_mode
 from release_in_turns($1, $2) r;
 
 -- name: add_order_change
