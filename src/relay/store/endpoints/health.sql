@@ -70,7 +70,7 @@ order by a.at desc;
 -- parameters: tenant, endpoint, limit, max counted
 -- index: deliveries_blocking, deliveries_in_order, journal_pkey
 -- Return the ordering keys that a dead letter blocks, oldest first. A key is listed with its first dead letter.
-select case when d.order_key <> 0 then ordering_key_of(j.forwarded) end as ordering_key, j.event_id, d.receipt_id,
+select case when d.order_key <> 0 then ordering_key_of(d.forwarded) end as ordering_key, d.event_id, d.receipt_id,
        d.id as delivery_id, d.dead_at as since, d.dead_reason::text as reason,
        (select count(*) from (
             select from deliveries w
@@ -79,14 +79,15 @@ select case when d.order_key <> 0 then ordering_key_of(j.forwarded) end as order
             order by w.status = 'dead' or w.due_at = parked_at(), w.order_no limit $4
         ) c) as waiting
 from (
-    select distinct on (b.order_key) b.* from (
+    select distinct on (b.order_key) b.*, j.event_id, j.forwarded from (
         select d0.* from deliveries d0
         where d0.endpoint_id = $2 and d0.order_key is not null and d0.status = 'dead' and d0.tenant is not distinct from $1
         order by d0.id limit $3
     ) b
-    order by b.order_key, b.order_no
+    cross join lateral (
+        select j0.event_id, j0.forwarded, j0.number from journal j0
+        where j0.day = b.journal_day and j0.receipt_id = b.receipt_id offset 0
+    ) j
+    order by b.order_key, j.number
 ) d
-cross join lateral (
-    select j0.event_id, j0.forwarded from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id offset 0
-) j
 order by d.id;
