@@ -1913,6 +1913,8 @@ CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.tenants FOR EACH 
 
 CREATE TRIGGER keys_logged AFTER INSERT OR DELETE OR UPDATE ON public.keys FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 
+CREATE TRIGGER keys_truncated AFTER TRUNCATE ON public.keys FOR EACH STATEMENT EXECUTE FUNCTION public.log_cache_change();
+
 CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deliveries FOR EACH ROW WHEN (
         CASE
             WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
@@ -1923,9 +1925,13 @@ CREATE TRIGGER receipts_release_payload AFTER UPDATE OF outcome, void_at ON publ
 
 CREATE TRIGGER schemas_logged AFTER INSERT OR DELETE OR UPDATE ON public.schemas FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 
+CREATE TRIGGER schemas_truncated AFTER TRUNCATE ON public.schemas FOR EACH STATEMENT EXECUTE FUNCTION public.log_cache_change();
+
 CREATE TRIGGER secrets_logged AFTER UPDATE OF ciphertext ON public.secrets FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 
 CREATE TRIGGER sources_logged AFTER INSERT OR DELETE OR UPDATE ON public.sources FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
+
+CREATE TRIGGER sources_truncated AFTER TRUNCATE ON public.sources FOR EACH STATEMENT EXECUTE FUNCTION public.log_cache_change();
 
 CREATE TRIGGER tenants_logged AFTER INSERT OR DELETE OR UPDATE ON public.tenants FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 

@@ -179,6 +179,14 @@ async def test_revocation_that_the_log_no_longer_has_is_applied(harness, admin):
     assert accepts(await reader.read(), key)
 
 
+async def test_truncated_keys_are_forgotten(harness, admin):
+    key, reader = await admin.key("admin"), new_reader(harness.database)
+    known = await reader.read()
+    await harness.sql("truncate keys cascade")
+    await harness.sql(BUMP)
+    assert (accepts(known, key), accepts(await reader.read(), key)) == (True, False)
+
+
 async def test_bulk_change_is_loaded_in_pages(harness, admin):
     await admin.key("admin")
     await admin.source("hmac", name="unchanged")

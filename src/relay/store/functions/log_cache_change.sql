@@ -3,6 +3,11 @@
 -- This takes no lock, so it adds nothing to the lock order. log_cache_version gives the change its version later.
 create or replace function log_cache_change() returns trigger language plpgsql as $$
 begin
+    if tg_op = 'TRUNCATE' then
+        -- An extra mark makes the log inconsistent, so gateways load everything.
+        insert into cache_changes (counter) values ('credentials'), ('schemas');
+        return null;
+    end if;
     case tg_table_name
     when 'keys' then
         if to_jsonb(old) - 'last_used_at' is distinct from to_jsonb(new) - 'last_used_at' then

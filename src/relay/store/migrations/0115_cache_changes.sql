@@ -38,3 +38,7 @@ execute function log_cache_change();
 
 create trigger tenants_logged after insert or update or delete on tenants for each row
 execute function log_cache_change();
+
+create trigger keys_truncated after truncate on keys execute function log_cache_change();
+create trigger sources_truncated after truncate on sources execute function log_cache_change();
+create trigger schemas_truncated after truncate on schemas execute function log_cache_change();
