@@ -5,17 +5,20 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 
 import asyncpg
+import pytest
 
 from relay.domain.telemetry.events import AppendCommitted
 from relay.gateway.append.groups import MAX_ROWS
 from relay.gateway.routes.batch import BYTES_PER_TURN
 from tests.gateway.harness import MAX_PAYLOAD_BYTES, TENANT, Harness, element
 from tests.store.timeouts import DEADLINE
+from tests.support.installation import eventually
 from tests.support.runtime import real_runtime
 
 OTHER = ("Relay-Tenant", "acct_other")
 ENDPOINTS = 10
 LARGE = MAX_ROWS // ENDPOINTS + 1
+LOCK_WAITS = "select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
 
 
 @asynccontextmanager
@@ -45,6 +48,28 @@ async def test_event_is_stored_while_a_large_batch_is_being_appended(harness):
         assert not any(each.done() for each in batches)
     assert [(await each).status for each in batches] == [202, 202]
     assert [each.events for each in harness.recorder.of_type(AppendCommitted)] == [1, LARGE, LARGE + 1]
+
+
+@pytest.mark.parametrize("shared", ["token bucket", "idempotency key"])
+async def test_request_that_waits_for_its_tenants_large_batch_does_not_hold_up_others(harness, shared):
+    if shared == "token bucket":
+        await harness.sql("update tenants set events_per_second = 10000")
+    headers = [("Idempotency-Key", "0")] if shared == "idempotency key" else []
+    async with partition_locked(harness):
+        batch = asyncio.create_task(harness.post_batch([element(event_id=str(number)) for number in range(LARGE)]))
+        await harness.until_append_blocks()
+        waiting = asyncio.create_task(harness.post(None, *headers))
+
+        async def both_wait():
+            return len(await harness.sql(LOCK_WAITS)) == 2
+
+        await eventually(both_wait, DEADLINE, "the small request waits for the batch")
+        async with asyncio.timeout(DEADLINE):
+            assert (await harness.post(None, OTHER, *headers)).status == 202
+        assert (batch.done(), waiting.done()) == (False, False)
+    assert (await batch).status == 202
+    assert (await waiting).status == (202 if shared == "token bucket" else 409)
+    assert await harness.count("idempotency_keys") == LARGE + len(headers)
 
 
 async def test_drain_fails_the_large_batches_that_it_cannot_store(harness):

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from relay.gateway.append.groups import MAX_BYTES, MAX_ROWS
+from relay.store.db import statements
 from tests.store.harness import TENANT, UNLIMITED, Harness, event, new_id, single_connection
 from tests.store.timeouts import DEADLINE
 from tests.support.installation import eventually
@@ -62,7 +63,7 @@ async def two_lock_waits(harness):
 async def test_only_one_large_append_at_a_time_waits_for_the_partition(harness):
     async with harness.database.transaction() as holder:
         await holder.execute("select from journal_heads for update")
-        appends = [asyncio.create_task(harness.append(event(payload=bytes(MAX_BYTES)))) for _ in range(2)]
+        appends = [asyncio.create_task(harness.append(event(payload=bytes(2 * MAX_BYTES)))) for _ in range(2)]
         kinds = await two_lock_waits(harness)
     await asyncio.gather(*appends)
     assert kinds == ["advisory", "transactionid"]
@@ -130,3 +131,15 @@ async def test_customer_deletion_that_waits_for_an_append_does_not_hold_up_other
         assert await other.fetchval(check, timeout=DEADLINE) == []
         assert not deleting.done()
     await deleting
+
+
+async def test_blocked_key_is_listed_with_its_earliest_dead_letter(harness, ordered):
+    await harness.sql("update endpoints set on_dead_letter = 'block'")
+    await harness.append(event(to=[ordered]))
+    await harness.append(*large(ordered))
+    await harness.sql(
+        "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where endpoint_id = $1",
+        ordered,
+    )
+    (blocked,) = await harness.sql(statements.text("blocked_keys"), TENANT, ordered, 10, 10)
+    assert blocked["receipt_id"] == (await journal_order(harness))[0]

@@ -70,6 +70,9 @@ APPEND_SECONDS = 4.0
 RESPONSE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a client waits for a response while the database hangs."""
 
+LOCK_TIMEOUT = "200ms"
+"""How long the main writer waits for a token bucket or idempotency key. A large request can hold one for seconds."""
+
 MIN_BACKOFF_SECONDS = 0.01
 MAX_BACKOFF_SECONDS = 0.5
 """Minimum and maximum delay before retrying an append after a database lock conflict."""
@@ -329,8 +332,16 @@ class Appender:
         events = [member.event for member in group.members]
         try:
             appended = await self._journal.append(
-                routes.versions, events, quorum=self._barrier.standbys_needed > 0, customers=group.customers
+                routes.versions,
+                events,
+                quorum=self._barrier.standbys_needed > 0,
+                customers=group.customers,
+                lock_timeout=LOCK_TIMEOUT if writer is self._main else None,
             )
+        except StoreBusy:
+            if not (contended := await self._journal.contended_tenants(events)):
+                raise
+            self._let_others_pass(writer, group, contended)
         except CustomersChanged as changed:
             writer.queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
             resolve_all(
@@ -369,6 +380,17 @@ class Appender:
         accepted_after = self._runtime.monotonic() - self._retry_window_seconds
         writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
         resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
+
+    def _let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
+        """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""
+        for submission in group.submissions:
+            submission.max_group_size = len(group.members)
+        self._retry_or_fail(writer, group.submissions, BUSY)
+        for submission in writer.queue.take_requests(
+            lambda request: any(each.envelope.tenant in contended for each in request)
+        ):
+            submission.max_group_size = None
+            writer.queue.append(submission)
 
     def _bisect(self, writer: Writer, group: AppendGroup, error: WriteRejected) -> None:
         """Retry a rejected append in two halves, to find the event that the database rejects.

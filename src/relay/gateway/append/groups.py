@@ -26,7 +26,7 @@ from relay.web.problems import ErrorCode, Problem
 MAX_ROWS = 2_000
 """Maximum deliveries per append. Larger appends would only add latency. An event with no deliveries counts as one."""
 
-MAX_BYTES = 8 * 1024 * 1024
+MAX_BYTES = 4 * 1024 * 1024
 
 MAX_BATCH_ROWS = 20_000
 MAX_BATCH_BYTES = 32 * 1024 * 1024

@@ -65,8 +65,8 @@ class Submission(Struct, eq=False):
     fingerprint: bytes | None
     accepted_at: float  # Monotonic time.
     outcome: asyncio.Future[SubmissionOutcome] = field(default_factory=_future)
-    # Maximum number of events in this event's next append. It is None until the database rejects an append that
-    # contains the event, and halves with each rejection.
+    # Maximum number of events in this event's next append. It is None until an append that contains the event fails,
+    # and halves each time that the database rejects one.
     max_group_size: int | None = None
     # An opaque marker shared by the events of one batch request.
     batch: object | None = None

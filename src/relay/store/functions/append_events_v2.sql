@@ -93,6 +93,9 @@ begin
         end if;
     end if;
 
+    -- The caller's lock_timeout covers only the tenants' own locks. Everyone must wait for the shared ones.
+    set local lock_timeout to default;
+
     if p_unique is not null then
         for ordinal, result, number in
             select d.ordinal, 'conflict', null
@@ -133,7 +136,8 @@ begin
     end if;
 
     -- Large appends take turns in each partition, so that a small one never queues behind several at the head. Their
-    -- ordered deliveries are inserted first. A group of small requests has at most twice a gateway's MAX_ROWS.
+    -- ordered deliveries are inserted first. A group of small requests has at most twice a gateway's MAX_ROWS and
+    -- MAX_BYTES.
     if cardinality(p_deliveries) > 4000 or pg_column_size(p_payloads) > 8 * 1024 * 1024 then
         perform pg_advisory_xact_lock(hashtext('large_appends'), p.partition)
         from (select distinct e.partition from unnest(p_events) e order by e.partition) p;

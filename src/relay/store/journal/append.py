@@ -138,13 +138,19 @@ class Journal:
         self._vendor_key_seconds = max(vendor_key_seconds, key_retention_seconds)
 
     async def append(
-        self, versions: Versions, group: Sequence[NewEvent], *, quorum: bool = False, customers: Sequence[Customer] = ()
+        self,
+        versions: Versions,
+        group: Sequence[NewEvent],
+        *,
+        quorum: bool = False,
+        customers: Sequence[Customer] = (),
+        lock_timeout: str | None = None,
     ) -> list[Appended]:
         """Append a batch of events and return one result per event, in order.
 
         The batch must not repeat an idempotency key for the same tenant and source. Set `quorum` to also read the WAL
         position and timeline that a quorum confirmation needs. `customers` are the events' cached customers, which
-        the append checks.
+        the append checks. `lock_timeout` limits each wait for a token bucket or an idempotency key.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
@@ -154,14 +160,17 @@ class Journal:
         async with self._database.connection() as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(event := group[0]):
                 arguments = _one_event_arguments(versions, event, customers, seconds)
-                if rows := await connection.fetch(*statements.bind("append_one_event", **arguments, quorum=quorum)):
+                one_event = statements.bind("append_one_event", **arguments, quorum=quorum, lock_timeout=lock_timeout)
+                if rows := await connection.fetch(*one_event):
                     number, lsn_before, timeline = rows[0]
                     position = JournalPosition(event.partition, number)
                     return [Appended(AppendResult.APPENDED, position, None, None, lsn_before or 0, timeline or 0)]
             arguments = _batch_arguments(versions, group, customers, seconds)
             longer = [each if each > seconds else None for each in lifetimes]
             arguments["longer_key_seconds"] = longer if any(longer) else None
-            rows = await connection.fetch(*statements.bind("append_events", **arguments, quorum=quorum))
+            rows = await connection.fetch(
+                *statements.bind("append_events", **arguments, quorum=quorum, lock_timeout=lock_timeout)
+            )
         if rows and rows[0]["ordinal"] == 0:
             if rows[0]["result"] == "stale":
                 raise StaleSnapshot
@@ -172,6 +181,17 @@ class Journal:
             index = row["ordinal"] - 1
             results[index] = _appended(row, group[index].partition)
         return results
+
+    async def contended_tenants(self, group: Sequence[NewEvent]) -> set[str]:
+        """Return the tenants whose events would now wait for a token bucket or an idempotency key."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(
+                statements.text("contended_tenants"),
+                [event.envelope.tenant for event in group],
+                [event.envelope.source for event in group],
+                [event.key and event.key.key for event in group],
+            )
+        return {row[0] for row in rows}
 
     def _lifetime(self, key: IdempotencyKey) -> float:
         if key.is_from_vendor:

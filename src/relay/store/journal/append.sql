@@ -4,7 +4,7 @@
 -- parameters: rules_version, credentials_version, schemas_version, events new_event[], payloads,
 --             deliveries new_delivery[], tenants, endpoints, keys new_key[] or null, key_seconds, customers or null,
 --             customer_uids or null, subject_digests or null, has_unique_id boolean[] or null, quorum,
---             retentions integer[] or null, longer_key_seconds double precision[] or null
+--             retentions integer[] or null, longer_key_seconds double precision[] or null, lock_timeout or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- See functions/append_events_v2.sql. The subqueries run once, after the function has finished. `lsn_before` is a WAL
 -- position before the commit. A quorum confirmation covers this append only if it has the same `timeline`.
@@ -15,7 +15,9 @@ select a.ordinal, a.result, a.number, a.answer_head as response_head, a.answer_t
        (select extend_keys($keys, $longer_key_seconds)
         where $longer_key_seconds::double precision[] is not null) as extended
 from append_events_v2(
-    p_rules => $rules_version, p_credentials => $credentials_version, p_schemas => $schemas_version,
+    -- As part of an argument, this takes effect before the function starts.
+    p_rules => case when set_config('lock_timeout', $lock_timeout, true) is not null then $rules_version::bigint end,
+    p_credentials => $credentials_version, p_schemas => $schemas_version,
     p_events => $events, p_payloads => $payloads, p_deliveries => $deliveries, p_tenants => $tenants,
     p_endpoints => $endpoints, p_keys => $keys, p_key_seconds => $key_seconds, p_customers => $customers,
     p_customer_uids => $customer_uids, p_subjects => $subject_digests, p_unique => $has_unique_id
@@ -25,11 +27,12 @@ from append_events_v2(
 -- parameters: receipt, day, partition, tenant, source, event_id or null, type, schema, received_at, content_type,
 --             payload_sha256, forwarded, hops, checked_us, assigned_us, channels, fan_out, payload, deliveries,
 --             endpoints, rules_version, credentials_version, schemas_version, customer or null, customer_uid,
---             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null
+--             key or null, fingerprint, response_head, response_tail, key_seconds, quorum, retention or null,
+--             lock_timeout or null
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- A cheaper form of append_events for the usual batch at light load: one new event that has deliveries. If anything
 -- else needs handling (outdated caches, a rate limit, an ordered endpoint, a used key), write nothing and return no
--- row. The first line labels the statement in pg_stat_activity.
+-- row. `lock_timeout` applies only to the key. The first line labels the statement in pg_stat_activity.
 /* append_events, one event */
 with eligible as materialized (
     select from versions v
@@ -43,8 +46,8 @@ with eligible as materialized (
         (tenant, source, key, fingerprint, receipt_id, journal_day, answer_head, answer_tail, expires_at)
     select $tenant, $source::text, $key::text, $fingerprint, $receipt::uuid, $day::date, $response_head,
            $response_tail, now() + make_interval(secs => $key_seconds)
-    from eligible where $key is not null
-    on conflict do nothing returning true
+    from eligible where $key is not null and set_config('lock_timeout', $lock_timeout, true) is not null
+    on conflict do nothing returning set_config('lock_timeout', null, true)
 ), head as (
     update journal_heads h set next_number = h.next_number + 1 from eligible
     where h.partition = $partition and ($key is null or exists (select from claimed))
@@ -65,6 +68,11 @@ select $receipt, $day, $partition, $tenant, $source, event_id_of($receipt, $even
 from head h
 returning number, case when $quorum then wal_position() end as lsn_before,
           case when $quorum then wal_timeline() else synchronous_epoch() end as timeline;
+
+-- name: contended_tenants
+-- parameters: tenants text[], sources text[], keys text[]
+-- index:
+select * from contended_tenants($1, $2, $3);
 
 -- name: read_payload_starts
 -- parameters: tenant text, receipts uuid[], journal_days date[], bytes integer
