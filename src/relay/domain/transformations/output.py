@@ -74,7 +74,7 @@ def restrict_to_public(output: Transformed, policy: EgressPolicy) -> Transformed
     """Apply the rule for a restricted customer's choice of URL. The sender checks a hostname's addresses."""
     rejection = check_url(replace(policy, public_only=True), output.url)
     if isinstance(rejection, EgressRejection):
-        message = f"A customer's script can change `url` only at a public address ({rejection.reason}). Keep the URL."
+        message = f"A customer's script cannot change this `url` ({rejection.reason}). It must be a public address."
         return ScriptFailure(FailureKind.INVALID_OUTPUT, message)
     return replace(output, public_only=True)
 
