@@ -1,5 +1,7 @@
 """Test recoveries through the API. The tests take the dispatcher's steps themselves."""
 
+import asyncio
+import json
 import os
 from contextlib import suppress
 from datetime import timedelta
@@ -14,12 +16,14 @@ from relay.store.recoveries.steps import RecoverySteps
 from relay.store.recoveries.task import RecoveryLimits
 from tests.api.harness import ENDPOINTS, new_id
 from tests.api.v1.test_disabled_periods import act, disable
+from tests.api.v1.test_operational_events import subscribe
 from tests.api.v1.test_ordering import claim as claim_ordered
 from tests.api.v1.test_ordering import drain
 from tests.api.v1.test_replays import pending
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
+from tests.support.installation import eventually
 
 PATH = "/v1/recoveries"
 SINCE = {"since": "2020-01-01"}
@@ -284,6 +288,27 @@ async def test_list_waits_for_appends_from_before_the_enabling(harness):
             await step(harness)
         assert (await harness.get(path)).json()["examined"] == 0
     assert (await finish(harness, path))["count"] == 2
+
+
+async def test_operational_event_that_was_routed_before_the_enabling_is_recovered(harness):
+    endpoint, _ = await outage(harness, event_types=["invoice.*", "relay.endpoint.deleted"])
+    await subscribe(harness, "relay.endpoint.deleted")
+    other = await harness.create(event_types=["unused"])
+    await harness.sql("update tenants set operational_events = true")
+    event = {"type": "relay.endpoint.deleted", "endpoint_id": other["id"].removeprefix("ep_")}
+    blocked = "select from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
+    async with harness.database.transaction() as large_append:
+        await large_append.execute("select from journal_heads for no key update")
+        append = asyncio.create_task(
+            harness.sql("select append_operational_events($1::text::jsonb)", json.dumps([event]))
+        )
+        await eventually(lambda: harness.sql(blocked), 60.0, "the event waits for its partition")
+        path = await start(harness, endpoint=endpoint["name"])
+        for _ in range(5):
+            await step(harness)
+        assert await state(harness, endpoint) == "active"
+    await append
+    assert (await finish(harness, path))["count"] == 3
 
 
 @pytest.mark.parametrize(

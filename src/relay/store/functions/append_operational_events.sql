@@ -27,7 +27,9 @@ declare
 begin
     for event in
         select n.fields, k.type, e.id as endpoint_id, e.name, e.tenant, t.uid,
-               o.id as owner, o.partition, s.subscribers
+               o.id as owner, o.partition, s.subscribers,
+               -- A recovery finds skipped events by the version that routed them, and waits for readers of `versions`.
+               (select v.rules from versions v) as rules_version
         from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
         -- Force lookups by key, regardless of the planner's row estimate.
         cross join lateral (
@@ -83,9 +85,8 @@ begin
         from unnest(event.subscribers) with ordinality as s (id, ordinal);
 
         insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
-        select receipt::uuid, event.owner, event_day, 'evt_' || receipt, event.type, v.rules,
-               cardinality(event.subscribers)
-        from versions v;
+        values (receipt::uuid, event.owner, event_day, 'evt_' || receipt, event.type, event.rules_version,
+                cardinality(event.subscribers));
 
         insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, received_at,
                              content_type, payload, payload_sha256, hops, checked_us, assigned_us)
