@@ -100,11 +100,12 @@ from relay.web.anonymous import AnonymousLimits
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
+from relay.web.bodies import MAX_BUFFERED_BYTES
 from relay.web.lazy_app import LazyApp
 from relay.web.public_url import PublicUrlMiddleware
 from relay.web.server.connection import ConnectionTimeouts
 from relay.web.server.peers import PeerIdentifier
-from relay.web.server.server import DEFAULT_LIMITS, serve
+from relay.web.server.server import serve
 from relay.web.server.tls import tls_from_settings
 
 NAME = "relay gateway"
@@ -219,9 +220,9 @@ async def _serve(work: WorkerContext, gateway: Gateway, apis: LazyApp, deps: Ser
             tls=tls,
             peers=PeerIdentifier(work.settings.trusted_proxies),
             timeouts=ConnectionTimeouts(keep_alive=work.settings.keep_alive_secs),
-            # A signed batch is anonymous until all of it has arrived.
+            # A signed request is anonymous until all of it has arrived, and needs as much memory as one with a key.
             limits=AnonymousLimits(
-                memory=DEFAULT_LIMITS.memory + 2 * work.settings.max_batch_bytes,
+                memory=MAX_BUFFERED_BYTES + work.settings.max_batch_bytes,
                 has_valid_key=gateway.credential_cache.has_valid_key,
             ),
         )

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import re
+import signal
 import socket
 import ssl
 from concurrent.futures import ThreadPoolExecutor
@@ -17,7 +18,7 @@ from relay.portability.resources import raise_open_file_limit
 from relay.web.server.parser import MAX_HEADERS
 from tests.support.certificates import issue
 from tests.support.credentials import signature_headers
-from tests.support.installation import LOOPBACK, Service, api, free_port
+from tests.support.installation import LOOPBACK, Service, api, free_port, kill
 from tests.support.raw_http import RawConnection, request
 from tests.support.vendor_requests import signed_request, source_fields
 
@@ -130,6 +131,29 @@ async def test_burst_of_new_senders_is_not_shed(installation):
     async with AsyncExitStack() as stack:
         wires = [await stack.enter_async_context(await RawConnection.connect(gateway.url)) for _ in range(CONNECTIONS)]
         replies = await asyncio.gather(*(wire.exchange(event, DEADLINE) for wire in wires))
+    assert {reply.status for reply in replies} == {202}
+
+
+@pytest.mark.slow
+async def test_burst_of_signed_events_that_fits_the_append_queue_is_not_shed(installation):
+    raise_open_file_limit(2 * CONNECTIONS)
+    gateway, authorization = start_gateway(installation)
+    with api(gateway) as client:
+        client.headers.update(authorization)
+        secret = create(client, "/v1/sources", name="signer", auth=["hmac"])["secret"]
+    worker = gateway.worker()
+    async with AsyncExitStack() as stack:
+        wires = [await stack.enter_async_context(await RawConnection.connect(gateway.url)) for _ in range(CONNECTIONS)]
+        assert (await wires[-1].exchange(request("GET", "/healthz"), DEADLINE)).status == 200
+        kill(worker, signal.SIGSTOP)  # The worker then reads every request before it verifies the first.
+        try:
+            for number, wire in enumerate(wires):
+                body = json.dumps({"type": "order.placed", "text": str(number).ljust(60_000)}).encode()
+                headers = JSON | dict(signature_headers("signer", secret, body))
+                await wire.write(request("POST", "/v1/events", headers=headers, body=body))
+        finally:
+            kill(worker, signal.SIGCONT)
+        replies = await asyncio.gather(*(wire.read_response(DEADLINE) for wire in wires))
     assert {reply.status for reply in replies} == {202}
 
 
