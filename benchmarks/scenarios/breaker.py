@@ -27,6 +27,7 @@ PATTERNS: dict[str, list[Step]] = {
     "before 200": [(0, BAD * 7), (35, GOOD + BAD * 200)],
     "amid 1 a second": [(1, BAD)] * 15 + [(1, GOOD)] + [(1, BAD)] * 8,
     "amid 2 a second": [(0.5, BAD)] * 30 + [(0.5, GOOD)] + [(0.5, BAD)] * 30,
+    "10 behind 100": [(0, BAD * 100)] + [(0.5, GOOD)] * 10,
     "steady stream": ([(1, BAD)] * 14 + [(1, GOOD)]) * 4 + [(1, BAD)] * 20,
     "behind 2,000": [(0, BAD * 500)] * 4 + [(0, GOOD), (20, GOOD), (20, GOOD)],
 }
@@ -70,7 +71,7 @@ class Receiver:
 
 
 async def measure(relay: Deployment) -> Figures:
-    await relay.start()
+    await relay.start(dispatchers=1)
     await relay.call("PATCH", f"/v1/tenants/{ORGANIZATION}", {"kind": "organization"})
     cases = {"500, steady stream, organization": (ORGANIZATION, Receiver("500"), PATTERNS["steady stream"])}
     for failure in FAILURES:

@@ -17,6 +17,7 @@ from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 
 STATE_TIMES = ("opened_at", "cooldown_until", "recovered_at", "looked_from", "tokens_at", "failing_since")
+STATE_TIMES += ("newest_first_until",)
 DELIVERY_TIMES = ("due_at", "claimed_at", "generation_started_at", "first_failed_at")
 REFUSED = ErrorClass.CONNECT_REFUSED
 
@@ -155,6 +156,16 @@ async def test_failing_receiver_gets_one_request_per_event_and_the_probes(harnes
         assert len(await customer.send()) == probes
 
 
+@pytest.mark.parametrize(("bad", "tokens", "claimed"), [(30, 100, 12), (8, 100, 3), (30, 7, 7)])
+async def test_one_claim_takes_many_first_attempts(harness, customer, bad, tokens, claimed):
+    await customer.start(bad)
+    await harness.sql("update endpoints set rate_per_second = 0.001")
+    await harness.sql("update endpoint_state set tokens = $1", tokens)
+    claim = await claim_due(harness.queue, batch=12, token=new_id(), lease_seconds=60.0)
+    assert [(each.attempt, each.is_free) for each in claim.deliveries] == [(1, True)] * claimed
+    assert int((await harness.sql("select tokens from endpoint_state"))[0][0]) == tokens - claimed
+
+
 async def test_unreachable_receiver_gets_only_probes(harness, customer):
     customer.error = REFUSED
     await customer.start()
@@ -186,6 +197,63 @@ async def test_no_event_dies_of_an_attempt_while_the_breaker_is_open(harness, cu
         "select generation_attempts, generation_started_at from deliveries where status <> 'dead'"
     )
     assert [tuple(row) for row in pending] == [(0, None)] * 2
+
+
+@pytest.mark.parametrize(("on_dead_letter", "later_key"), [("block", "a"), ("skip", "b")])
+async def test_probes_kill_no_ordered_event_unless_that_frees_another(harness, customer, on_dead_letter, later_key):
+    customer.retry = DEFAULT
+    await customer.create(ordering="key", on_dead_letter=on_dead_letter)
+    await harness.post_event("bad", relay_ordering_key="a")
+    assert await customer.send() == ["bad"] * 5
+    await harness.post_event("bad", relay_ordering_key=later_key)
+    for _ in range(3):
+        await customer.wait(3600)
+        assert await customer.send()
+    assert not await harness.sql("select from deliveries where status = 'dead'")
+
+
+async def test_no_event_dies_of_a_lost_attempt_while_the_breaker_is_open(harness, customer):
+    customer.retry = DEFAULT.with_overrides({"max_attempts": 1})
+    await customer.start(6)
+    assert await customer.claim()
+    await harness.sql("update deliveries set lease_until = now() where lease_token is not null")
+    assert await harness.queue.reap(batch=1) == 1
+    await customer.wait(30)
+    assert await customer.send() == ["bad"]
+    pending = await harness.sql("select generation_attempts from deliveries where status = 'pending'")
+    assert [tuple(row) for row in pending] == [(0,)]
+
+
+async def test_lone_bad_event_runs_out_of_retries_once_another_succeeds(harness, customer):
+    customer.retry = DEFAULT
+    await customer.start(1)
+    await customer.wait(3600)
+    assert await customer.send() == ["bad"]
+    await harness.post_event("good")
+    assert await customer.send() == ["good", "bad"]
+    assert (await customer.show(customer.backlog[0]))["status"] == "dead"
+
+
+async def test_late_success_does_not_stop_first_attempts(harness, customer):
+    await customer.create()
+    await harness.post_event("slow")
+    (slow,) = await customer.claim()
+    await harness.post_batch(5, "bad")
+    assert await customer.send() == ["bad"] * 5
+    await customer.finish(slow)
+    await harness.post_event("good")
+    assert await customer.send(1) == ["good"]
+
+
+@pytest.mark.parametrize("error", [500, ErrorClass.SILENCE_TIMEOUT])
+async def test_one_success_does_not_put_bad_events_first_again(harness, customer, error):
+    customer.error = error
+    await customer.start()
+    await harness.post_batch(4, "good")
+    assert await customer.send(4) == ["good"] * 4
+    await customer.wait(60)
+    await harness.post_event("good")
+    assert await customer.send(1) == ["bad"]
 
 
 async def test_bad_message_does_not_block_its_key_forever(harness, customer):
@@ -252,6 +320,8 @@ async def test_breaker_that_holds_all_sends_nothing_during_its_cooldown(harness,
     assert await own.send() == []
     await own.wait(1)
     assert await own.send(1) == ["good"]
+    await harness.post_event("good")
+    assert await own.send(1) == ["bad"]
 
 
 async def test_probe_takes_the_delivery_that_was_tried_least_recently(harness, customer):

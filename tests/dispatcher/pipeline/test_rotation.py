@@ -68,6 +68,16 @@ def test_full_endpoint_waits_for_one_of_its_own_slots(rotation, in_flight):
     assert take(rotation) == [A]
 
 
+@pytest.mark.parametrize("slots", [1, 3])
+def test_failing_endpoint_is_visited_until_its_first_attempts_fill_their_slots(rotation, in_flight, slots):
+    queues = in_flight.queues
+    queues.on_failure(queues.acquire(A, 0.0), 0.0, at_least=slots)
+    for busy in range(slots):
+        put_back(rotation, {A: Remainder(0.0, 1, DeferralReason.ENDPOINT_CONCURRENCY)}, busy={A: busy})
+        assert rotation.take(9, 300, 0.0).shares == ({A: slots - busy - 1} if busy + 1 < slots else {})
+        queues.acquire(A, 0.0)
+
+
 def test_unknown_endpoint_gets_a_turn_only_if_it_exists(rotation):
     new, missing = UUID(int=4), UUID(int=5)
     rotation.add([new, missing], 0.0)

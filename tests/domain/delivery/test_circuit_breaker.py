@@ -184,4 +184,4 @@ def test_reduced_concurrency_is_below_the_limit_and_capped():
 )
 def test_only_slow_failures_at_a_connected_receiver_keep_slots(status, error_class, total_ms, slots):
     result = SendResult(status_code=status, error_class=error_class, phases=PhaseTimings(total_ms=total_ms))
-    assert slots_after_failure(result, 24) == slots
+    assert slots_after_failure(result, 24, 10) == slots

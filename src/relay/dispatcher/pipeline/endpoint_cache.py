@@ -49,6 +49,7 @@ class CachedEndpoint:
     organization: str | None = None
     adaptive_limit: int | None = None
     failing_limit: int = 1
+    rate_per_second: float = 0.0
     # None if each attempt is one HTTP request.
     connect: ConnectorFactory | None = None
     tls: TlsOptions | None = None
@@ -141,6 +142,7 @@ class EndpointCache:
             found.organization,
             found.adaptive_limit,
             found.failing_limit,
+            found.rate_per_second,
             _connector_factory(prepared, tokens),
             found.tls,
             found.public_only,

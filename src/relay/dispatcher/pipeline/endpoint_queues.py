@@ -58,6 +58,8 @@ class EndpointQueue:
     peak: int = 0
     window: int = INITIAL_WINDOW
     suspect: bool = False
+    # The concurrency that first attempts keep while the endpoint is suspect.
+    failing_slots: int = 1
     # Whether the most recently admitted delivery took the last free slot. The limit grows only if it did.
     limited: bool = False
     # When a send last finished, or when the endpoint stopped being idle.
@@ -176,7 +178,15 @@ class EndpointQueues:
         queue.suspect = True
         self.directory.set_standing(queue.endpoint, Standing.FAILING)
         queue.last_activity_at = now
-        queue.window = max(min(at_least, self._max_window), queue.window // 2)
+        queue.failing_slots = min(at_least, self._max_window)
+        queue.window = max(queue.failing_slots, queue.window // 2)
+
+    def free_failing_slots(self, endpoint: UUID) -> int:
+        """Return how many more first attempts a failing endpoint may have in flight."""
+        queue = self._find(endpoint)
+        if queue is None or not queue.suspect:
+            return 0
+        return max(0, min(queue.failing_slots, queue.window) - queue.in_flight)
 
     def pause(self, endpoint: UUID) -> None:
         self._paused.add(endpoint)

@@ -14,7 +14,7 @@ from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDeli
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.pending_outcome import CANCELED
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.domain.delivery.circuit_breaker import free_attempt_policy, slots_after_failure
+from relay.domain.delivery.circuit_breaker import FIRST_ATTEMPTS_PER_SECOND, free_attempt_policy, slots_after_failure
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
@@ -157,7 +157,8 @@ class Executor:
         elif feedback.responded:
             queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
-            slots = slots_after_failure(result, delivery.endpoint.failing_limit)
+            pace = delivery.endpoint.rate_per_second if delivery.claimed.is_free else FIRST_ATTEMPTS_PER_SECOND
+            slots = slots_after_failure(result, delivery.endpoint.failing_limit, pace)
             queues.on_failure(delivery.queue, now, at_least=slots)
         if feedback.disable or feedback.hold_seconds:
             queues.pause(delivery.claimed.endpoint_id)

@@ -116,10 +116,14 @@ class Rotation:
     ) -> None:
         """Keep the endpoints at which a claim left deliveries. `busy` is from the claim's allowance."""
         for endpoint, (seconds, claimed, blocked_by) in remainders.items():
+            # A claim reports a suspect endpoint as full after one delivery.
+            is_full = blocked_by is DeferralReason.ENDPOINT_CONCURRENCY and not (
+                claimed and self._queues.free_failing_slots(endpoint)
+            )
             if seconds > 0:
                 if seconds <= self._horizon_seconds:
                     self._schedule(endpoint, now + max(seconds, RETRY_SECONDS))
-            elif blocked_by is DeferralReason.ENDPOINT_CONCURRENCY and (limit := busy.get(endpoint, 0) + claimed):
+            elif is_full and (limit := busy.get(endpoint, 0) + claimed):
                 self._full[endpoint] = limit
             elif claimed:
                 # The lower limit keeps the scan moving.

@@ -145,7 +145,9 @@ class Turns:
                 continue
             if has_spare_slots:
                 self._queues.lend_slot(endpoint, now)
-            most = _divide_up(left, len(endpoints) - index) if responds else 1
+            most = _divide_up(left, len(endpoints) - index)
+            if not responds:
+                most = max(1, min(most, self._queues.free_failing_slots(endpoint)))
             plan.shares[endpoint] = granted = min(most, self._queues.free_slots(endpoint, now))
             plan.holders[endpoint] = profile.holder
             left -= granted

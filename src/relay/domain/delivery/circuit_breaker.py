@@ -15,12 +15,13 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from relay.domain.delivery.backoff import RetryPolicy, exponential_delay
+from relay.domain.delivery.internal_failure import MAX_LOST_RESULTS
 from relay.domain.delivery.request import ErrorClass, SendResult
 
 MAX_REDUCED_CONCURRENCY = 32
 
 FIRST_ATTEMPTS_PER_SECOND = 10
-"""The pace to sustain at a receiver that fails slowly. It equals the default rate limit."""
+"""The pace to sustain at a receiver that fails slowly, until its breaker opens. It equals the default rate limit."""
 
 NOT_CONNECTED = frozenset(
     {
@@ -66,7 +67,7 @@ def cooldown(policy: BreakerPolicy, trips: int) -> float:
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
     """Return the retry policy for an attempt that spends no retry budget, so its failure exhausts nothing."""
-    return replace(retry, max_attempts=retry.max_attempts + 1, window_seconds=math.inf)
+    return replace(retry, max_attempts=retry.max_attempts + MAX_LOST_RESULTS, window_seconds=math.inf)
 
 
 def reduced_concurrency(max_in_flight: int) -> int:
@@ -74,11 +75,8 @@ def reduced_concurrency(max_in_flight: int) -> int:
     return max(1, min(max_in_flight * 3 // 4, MAX_REDUCED_CONCURRENCY))
 
 
-def slots_after_failure(result: SendResult, limit: int) -> int:
-    """Return the concurrency, up to `limit`, that first attempts need after this failure.
-
-    A receiver that fails quickly needs only one request at a time. One that hangs on bad messages needs more.
-    """
+def slots_after_failure(result: SendResult, limit: int, per_second: float) -> int:
+    """Return the concurrency, up to `limit`, that sustains `per_second` first attempts that fail as slowly as this."""
     if result.status_code is None and result.error_class in NOT_CONNECTED:
         return 1
-    return max(1, min(limit, int(result.phases.total_ms / 1000 * FIRST_ATTEMPTS_PER_SECOND)))
+    return max(1, min(limit, int(result.phases.total_ms / 1000 * per_second)))

@@ -188,6 +188,7 @@ class Destination:
     adaptive_limit: int | None = None
     # The concurrency that first attempts can keep while the receiver fails.
     failing_limit: int = 1
+    rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
     # The revision of the endpoint's script, or None if it has no enabled script.

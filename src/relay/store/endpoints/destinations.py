@@ -132,6 +132,7 @@ class Destinations:
             had_script=row["transformation_revision"] > 0,
             adaptive_limit=config.max_in_flight if config.adaptive_concurrency else None,
             failing_limit=1 if config.breaker_holds is BreakerHolds.ALL else reduced_concurrency(config.max_in_flight),
+            rate_per_second=config.rate_per_second,
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:

@@ -25,12 +25,14 @@ begin
         where d.lease_token is not null or d.status = 'pending' and d.due_at <= now() + interval '1 second';
     end if;
     first_ids := coalesce(first_ids, case
-        when not p_is_open then least_tried(s.endpoint_id, scan_from, 3, case when fails_messages(s) then newest else 0 end)
-        when newest > 0 then least_tried(s.endpoint_id, scan_from, 0, 1)
-        else array(select d.id from deliveries d
-                   where d.endpoint_id = s.endpoint_id and tries_rank(d.status, d.attempts) = 0
-                     and d.due_at between scan_from and now()
-                   order by d.due_at limit 1) end);
+        when not p_is_open then least_tried(
+            s.endpoint_id, scan_from, 3, case when fails_messages(s) or s.newest_first_until > now() then newest else 0 end)
+        else array(select unnest(least_tried(s.endpoint_id, scan_from, 0, newest))
+                   union
+                   (select d.id from deliveries d
+                    where d.endpoint_id = s.endpoint_id and tries_rank(d.status, d.attempts) = 0
+                      and d.due_at between scan_from and now()
+                    order by d.due_at limit p_count - newest)) end);
     is_free := p_is_open;
     if p_is_probe and first_ids = '{}' then
         first_ids := array(
@@ -42,9 +44,17 @@ begin
             order by q.claimed_at limit 1);
     end if;
     if p_is_probe and s.cooldown_until <= now() then
-        -- At an ordered endpoint, a bad message must run out of retries, or it would block its key forever.
-        select e.breaker_holds = 'retries' and (e.ordering = 'none' or not is_connected(s.last_error)
-                                                or (select d.attempts = 0 from deliveries d where d.id = first_ids[1]))
+        -- A bad message must run out of retries if later events of its key are waiting to skip it.
+        select e.breaker_holds = 'retries' and (e.on_dead_letter = 'skip' and is_connected(s.last_error) and (
+            select last.due_at = parked_at() from deliveries d
+            cross join lateral (
+                select n.due_at from deliveries n
+                where n.endpoint_id = d.endpoint_id and n.order_key = d.order_key
+                  and n.status in ('pending', 'in_flight', 'dead')
+                order by n.status = 'dead' or n.due_at = parked_at() desc, n.order_no desc limit 1
+            ) last
+            where d.id = first_ids[1] and d.attempts > 0
+        )) is not true
         into is_free from endpoints e where e.id = s.endpoint_id;
     end if;
 end $$;

@@ -103,8 +103,11 @@ begin
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
-            generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_free)::integer,
-            generation_started_at = case when c.is_free and d.generation_attempts = 1 then null
+            -- A free attempt also refunds the lost attempts just before it, which the reaper counted.
+            generation_attempts = case when c.is_cut_short then d.generation_attempts - 1
+                                       when c.is_free then greatest(d.generation_attempts - 1 - coalesce(d.cut_short_tries, 0), 0)
+                                       else d.generation_attempts end,
+            generation_started_at = case when c.is_free and d.generation_attempts <= 1 + coalesce(d.cut_short_tries, 0) then null
                                          else d.generation_started_at end,
             first_failed_at = coalesce(d.first_failed_at, case when o.move not in ('ack', 'receive') then o.claimed_at end),
             internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,

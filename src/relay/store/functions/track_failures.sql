@@ -43,6 +43,11 @@ begin
         s := old_state;
         foreach ordinal in array batch.ordinals loop
             if o_class[ordinal] = 'success' then
+                -- The backlog may still have bad messages, which must not delay the next good one either.
+                if fails_messages(s) then
+                    s.newest_first_until := (select now() + interval '1 minute' from endpoints e
+                                             where e.id = s.endpoint_id and e.breaker_holds = 'retries');
+                end if;
                 s.first_failed_at := null;
                 s.last_error := null;
                 s.failing_since := null;
@@ -90,7 +95,7 @@ begin
         update endpoint_state k
         set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
             failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at,
-            first_failed_at = s.first_failed_at, last_error = s.last_error
+            first_failed_at = s.first_failed_at, last_error = s.last_error, newest_first_until = s.newest_first_until
         where k.endpoint_id = batch.endpoint;
     end loop;
     return events;

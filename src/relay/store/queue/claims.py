@@ -164,8 +164,8 @@ class ClaimStore:
         """Lease up to `batch` due deliveries from the given distinct endpoints.
 
         Each endpoint spends one rate limit token per delivery. An endpoint whose circuit breaker has cooled down, or
-        whose probe is overdue, yields one delivery as a probe. One whose breaker holds only retries yields one first
-        attempt. A blocked endpoint is marked once with the limit that blocks it. When the block ends, each delivery
+        whose probe is overdue, yields one delivery as a probe. One whose breaker holds only retries yields first
+        attempts. A blocked endpoint is marked once with the limit that blocks it. When the block ends, each delivery
         gets a `deferred` attempt for every limit that it waited for.
 
         Args:

@@ -92,7 +92,8 @@ left join lateral event_to_claim(current_date, d.receipt_id) j on true;
 -- index: deliveries_pending, deliveries_pkey, endpoints_pkey, endpoint_state_pkey
 -- Lease due deliveries from endpoints in any state, and record which limits block them or made deliveries wait.
 with visited as (
-    -- Read each endpoint's state without a lock. A suspect endpoint gets one slot at most: see is_suspect.
+    -- Read each endpoint's state without a lock. A suspect endpoint gets one slot, except for first attempts that
+    -- pass its open circuit breaker.
     select r.endpoint_id, r.max_rows, v.*
     from unnest($endpoints::uuid[], $busy::integer[], $windows::integer[], $shares::integer[])
         as r (endpoint_id, busy, window_size, max_rows)
@@ -118,7 +119,7 @@ with visited as (
 ), checked as (
     -- Apply this process's concurrency limit for each endpoint.
     select v.endpoint_id, v.due_at, v.seen_from, v.claimed_second, v.marked_block, v.is_suspect, v.claimable_at,
-           case when v.is_suspect then 1 else v.slots end as slots, v.max_rows,
+           case when v.is_suspect then 1 else v.slots end as slots, least(v.max_rows, v.slots) as max_rows,
            coalesce(v.blocked_by, case when v.slots <= 0 then 'endpoint_concurrency' end) as blocked_by
     from visited v
 ), locked as (
@@ -128,7 +129,8 @@ with visited as (
     select c.endpoint_id, c.due_at, c.seen_from, c.claimed_second, c.is_suspect, c.claimable_at, c.slots, c.blocked_by, l.*,
            c.due_at <= now() and c.blocked_by is null and l.tokens is null as is_contended,
            case when c.blocked_by is not null or l.is_blocked is not false then 0
-                when l.is_open then least(c.max_rows, (l.probe_until is not null or l.allows_first_attempts)::integer)
+                when l.probe_until is not null then least(c.max_rows, 1)
+                when l.is_open then least(c.max_rows, floor(l.tokens + 1e-9)) * l.allows_first_attempts::integer
                 else least(c.max_rows, c.slots, floor(l.tokens + 1e-9)) end::integer as share
     from checked c
     left join lateral (
