@@ -9,6 +9,7 @@ import pytest
 
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.rotation import RETRY_SECONDS, Rotation
+from relay.dispatcher.pipeline.turns import TURN_DELIVERIES
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.delivery.shares import Holder, Standing
 from relay.store.queue.claims import Remainder
@@ -88,6 +89,13 @@ def test_unknown_endpoint_gets_a_turn_only_if_it_exists(rotation):
 def test_tenants_alternate_however_many_endpoints_they_have(rotation):
     rotation.add([*MANY[:100], A, B], 0.0)
     assert [take(rotation, 1) for _ in range(4)] == [[MANY[0]], [A], [MANY[1]], [B]]
+
+
+@pytest.mark.parametrize(("has_several_tenants", "planned"), [(True, TURN_DELIVERIES), (False, 300)])
+def test_one_of_several_tenants_gets_only_part_of_a_claim(has_several_tenants, planned):
+    rotation = Rotation(InFlightDeliveries(limit=512, budget_bytes=16 << 20), horizon_seconds=2.0)
+    rotation.identify(MANY[:100], Ownership(dict.fromkeys(MANY[:100], NOISY), has_several_tenants), 0.0)
+    assert sum(rotation.take(100, 300, 0.0).shares.values()) == planned
 
 
 def test_tenant_with_the_fewest_slots_goes_first(rotation, in_flight):

@@ -19,6 +19,9 @@ from relay.domain.delivery.shares import Holder, Standing
 CLAIM_BYTES = 16 << 20
 """The large payloads to plan for one claim. Other tenants wait while they are read and signed."""
 
+TURN_DELIVERIES = 100
+"""For the same reason, one of several tenants gets this many deliveries per claim, or a third of a larger batch."""
+
 
 @dataclass(slots=True)
 class Plan:
@@ -88,10 +91,11 @@ class Turns:
         lines = list(self._eligible(visits, now))
         lines.sort(key=lambda line: (self._slots.held(line.profile.holder), line.ticket))
         del lines[visits:]
+        turn = max(TURN_DELIVERIES, batch // 3) if self._slots.has_several_tenants else batch
         planned: list[tuple[Profile, int]] = []
         for index, line in enumerate(lines):
             profile, lines_left = line.profile, len(lines) - index
-            share = min(self._headroom(profile, now), _divide_up(batch, lines_left))
+            share = min(self._headroom(profile, now), _divide_up(batch, lines_left), turn)
             if profile.payload_bytes:
                 plan.has_large_payloads = True
                 share = min(share, _divide_up(bytes_left, profile.payload_bytes))
