@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import itertools
 import socket
+import subprocess
 import threading
 import zlib
 from collections.abc import Iterator
@@ -183,6 +184,18 @@ async def test_conflicting_framing_cannot_smuggle_response(pause: float) -> None
             second = await harness.post(server.url(), b"2")
     assert (first.status_code, second.status_code) == (500, 204)
     assert server.connections == 2
+
+
+async def test_child_process_inherits_no_connection() -> None:
+    def sockets_of_child() -> int:
+        listing = subprocess.check_output(["ls", "-l", "/proc/self/fd"], close_fds=False)
+        return listing.count(b"socket:")
+
+    with ScriptedServer(responding(OK)) as server:
+        async with sending() as harness:
+            inherited = sockets_of_child()
+            assert (await harness.post(server.url(), b"{}")).status_code == 200
+            assert sockets_of_child() == inherited
 
 
 async def test_stray_bytes_after_response_close_connection() -> None:

@@ -10,6 +10,7 @@ an idle socket without notice, which leaves a stale registration (see `on_new_so
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Callable
 
 import pycurl
@@ -123,6 +124,9 @@ class MultiHandle:
         libcurl can close an idle socket without notice, and the new socket would be mistaken for it.
         """
         self._forget(fd)
+        # pycurl duplicates the descriptor without close-on-exec. A script worker would inherit the connection and keep
+        # it open, and the poller would then report it forever.
+        os.set_inheritable(fd, False)
         return pycurl.SOCKOPT_OK
 
     def close(self) -> None:
