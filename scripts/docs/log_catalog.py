@@ -30,6 +30,7 @@ FIELDS: dict[str, str] = {
     "tenant": "The tenant that owns the event or endpoint.",
     "consumer": "The endpoint's name.",
     "trace_id": "The event's trace ID, if it has one.",
+    "canceled": "True if the endpoint's script canceled the delivery, so nothing was sent.",
     "attempt": "The attempt number, including attempts made before a re-drive.",
     "generation": "A number that increases by one with each re-drive of the delivery.",
     "outcome": "`success`, `retryable`, `permanent` or `deferred`, or a receipt's outcome.",

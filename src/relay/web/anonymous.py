@@ -20,11 +20,13 @@ from collections import OrderedDict, deque
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter
+from typing import TYPE_CHECKING
 from uuid import UUID
 
-from starlette.types import Scope
-
 from relay.portability.resources import return_free_memory
+
+if TYPE_CHECKING:
+    from starlette.types import Scope
 
 ACCOUNT = "relay.account"
 """The key of the `ConnectionAccount` in an ASGI scope."""

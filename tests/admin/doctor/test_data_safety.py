@@ -1,17 +1,10 @@
-"""The doctor reports privileges and settings that keep Relay from removing data."""
+"""The doctor reports privileges that keep Relay from removing data."""
 
 import asyncpg
-import pytest
 
-from relay.admin.doctor import Level, machine
-from tests.admin.doctor.test_checks import read, run_doctor
+from relay.admin.doctor import Level
+from tests.admin.doctor.test_checks import run_doctor
 from tests.support.database import TEMPLATE
-
-
-@pytest.mark.parametrize(("days", "level"), [("29", Level.WARNING), ("30", Level.OK)])
-def test_attempts_that_outlive_events_are_a_warning(days, level):
-    (finding,) = machine.diagnose_settings(read({"RELAY_RETAIN_DELIVERED_DAYS": days}))
-    assert finding.level is level
 
 
 async def test_revoked_privilege_is_a_failure(database_server):

@@ -31,7 +31,6 @@ async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
     """While vacuum is blocked, one sample can take more than a second of CPU time."""
     delays: list[float] = []
     enough = asyncio.Event()
-    clock = itertools.count(0.0, duration)
 
     async def sleep(seconds: float) -> None:
         delays.append(seconds)
@@ -40,7 +39,7 @@ async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
             await asyncio.Event().wait()
 
     recorder = EventRecorder()
-    runtime = replace(real_runtime(), monotonic=lambda: next(clock), sleep=sleep)
+    runtime = replace(real_runtime(), monotonic=lambda: duration * len(recorder.of_type(QueueMeasured)), sleep=sleep)
     reporter = QueueMetricsReporter(
         store=HealthStore(database),
         signals=SignalStore(database),
