@@ -60,6 +60,7 @@ async def test_destination_has_all_send_settings(harness: Harness) -> None:
         headers=(("X-A", "1"), ("X-B", "2")),
         retry=DEFAULT,
         timeout_seconds=4.0,
+        rate_per_second=config.rate_per_second,
     )
 
 
