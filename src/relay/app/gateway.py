@@ -87,8 +87,6 @@ from relay.store.journal.append import Journal
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
-from relay.store.messages.attempts import AttemptStore
-from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
@@ -97,7 +95,9 @@ from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
+from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
+from relay.store.svix.messages import MessageStore
 from relay.store.svix.responses import ResponseStore
 from relay.web.anonymous import AnonymousLimits
 from relay.web.auth.authenticator import Authenticator

@@ -43,15 +43,15 @@ from relay.store.history.signals import SignalStore
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
-from relay.store.messages.attempts import AttemptStore
-from relay.store.messages.listing import MessageStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
 from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
+from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
+from relay.store.svix.messages import MessageStore
 from relay.store.svix.responses import ResponseStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator

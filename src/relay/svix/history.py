@@ -16,7 +16,7 @@ from pydantic import Field
 from relay.domain import ids as uuids
 from relay.domain.svix import ids
 from relay.store.db import paging as stored
-from relay.store.messages.listing import Message, Selection
+from relay.store.svix.messages import Message, Selection
 from relay.svix.errors import invalid
 from relay.svix.models import Identifier, Query, Timestamp, parse_query
 from relay.svix.paging import ListQuery, Page

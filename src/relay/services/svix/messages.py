@@ -8,8 +8,8 @@ from uuid import UUID
 from relay.services.context import Context, command, query
 from relay.services.parsing import not_found
 from relay.store.db.paging import Page
-from relay.store.messages.attempts import Attempt, AttemptedEndpoint, AttemptFilter
-from relay.store.messages.listing import ALL_STATUSES, Message, Selection
+from relay.store.svix.attempts import Attempt, AttemptedEndpoint, AttemptFilter
+from relay.store.svix.messages import ALL_STATUSES, Message, Selection
 
 
 @query(portal=True)

@@ -19,8 +19,8 @@ from relay.services.parsing import not_found
 from relay.services.svix import messages
 from relay.services.svix.endpoints import find_endpoint
 from relay.store.db.paging import Page
-from relay.store.messages.attempts import Attempt, AttemptFilter
-from relay.store.messages.listing import Message, Selection
+from relay.store.svix.attempts import Attempt, AttemptFilter
+from relay.store.svix.messages import Message, Selection
 from relay.svix import responses
 from relay.svix.errors import error
 from relay.svix.history import HistoryQuery, Listing, id_time, message_out

@@ -22,7 +22,7 @@ from relay.services.parsing import not_found
 from relay.services.publisher import NewMessage, Published
 from relay.services.svix import messages
 from relay.services.svix.applications import NO_SUCH_APPLICATION
-from relay.store.messages.listing import Message
+from relay.store.svix.messages import Message
 from relay.svix import responses
 from relay.svix.errors import DECODE_ERROR, error, invalid
 from relay.svix.history import IDENTIFIER, Channel, ContentQuery, HistoryQuery, Listing, message_out

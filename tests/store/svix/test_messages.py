@@ -8,8 +8,8 @@ import pytest
 
 from relay.domain import ids
 from relay.store.journal.append import AppendResult, Journal
-from relay.store.messages.attempts import AttemptFilter, AttemptStore
-from relay.store.messages.listing import MessageStore, Selection
+from relay.store.svix.attempts import AttemptFilter, AttemptStore
+from relay.store.svix.messages import MessageStore, Selection
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
 
 APPENDED, CONFLICT = AppendResult.APPENDED, AppendResult.CONFLICT

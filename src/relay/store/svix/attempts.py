@@ -13,7 +13,7 @@ from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.paging import Page
-from relay.store.messages.listing import LAST_ID, Selection
+from relay.store.svix.messages import LAST_ID, Selection
 
 MAX_DELIVERIES = 2_500
 """Number of an endpoint's latest deliveries in each status whose attempts one request examines."""
