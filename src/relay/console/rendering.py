@@ -10,7 +10,7 @@ from jinja2 import PackageLoader
 from relay.console.links import tenant_url
 from relay.ui.assets import Assets
 from relay.ui.rendering import Renderer
-from relay.web.story.stages import STAGE_NAMES
+from relay.web.wording.stages import STAGE_NAMES
 
 NAVIGATION_GROUPS = (
     (

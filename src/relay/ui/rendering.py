@@ -16,7 +16,7 @@ from relay.ui import payloads, wording
 from relay.ui.assets import Assets
 from relay.ui.bidi import reveal_bidi_controls
 from relay.ui.highlighting import highlight_json
-from relay.web.story.signals import format_count
+from relay.web.wording.signals import format_count
 
 _SHORT_ID_LENGTH = 20
 _TYPE_PREFIX = re.compile(f"[^{SEPARATORS}]+[{SEPARATORS}]")

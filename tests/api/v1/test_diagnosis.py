@@ -13,7 +13,7 @@ from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.receipts.models import DeliveryShown
 from relay.store.queue.acks import AckStore
 from relay.ui.wording import has_failed
-from relay.web.story.durations import format_timestamp
+from relay.web.wording.durations import format_timestamp
 from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
 from tests.api.v1.test_circuit_breaker import Outage

@@ -14,7 +14,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.endpoints.health import MAX_COUNTED
 from relay.ui.rendering import format_capped
-from relay.web.story.signals import format_count
+from relay.web.wording.signals import format_count
 from tests.console.harness import Browser, ConsoleHarness, Page
 
 PATH = "/console/endpoints"

@@ -13,7 +13,7 @@ from relay.console.pages.overview.view import MAX_ROWS, overview
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.signals.service import SignalsShown
-from relay.web.story.signals import format_count, format_dead_letters, format_seconds
+from relay.web.wording.signals import format_count, format_dead_letters, format_seconds
 from tests.api.openapi_document import response_example
 from tests.console.harness import Browser, ConsoleHarness
 from tests.support.credentials import bearer

@@ -28,7 +28,7 @@ from relay.ui import payloads, wording
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.outages import outage_problem
 from relay.web.problems import ProblemError
-from relay.web.story.limits import describe_limit
+from relay.web.wording.limits import describe_limit
 from tests.api.harness import DEADLINE, Harness
 from tests.api.matrix import diagonal
 from tests.console.harness import Browser, ConsoleHarness, Page, parse_receipt

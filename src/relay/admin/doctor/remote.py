@@ -16,7 +16,7 @@ from relay.admin.doctor.limits import limit_findings
 from relay.domain import ids
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db.inspection import FailingEndpoint
-from relay.web.story import signals as story
+from relay.web.wording import signals as wording
 
 CHECKS = ("customers", "endpoints", "backlog", "dead letters")
 """The checks to list as skipped if the API cannot be read."""
@@ -115,15 +115,15 @@ def _count(signals: Sequence[Json], status: str) -> str:
 def _signal_findings(signals: Mapping[str, Json]) -> Findings:
     problems = []
     commit = next(iter(signals.values()))["commit_latency"]  # All tenants share it.
-    if _is_abnormal(commit) and not story.is_commit_inconclusive(commit):
-        latency = story.format_seconds(commit["p99_seconds"])
+    if _is_abnormal(commit) and not wording.is_commit_inconclusive(commit):
+        latency = wording.format_seconds(commit["p99_seconds"])
         problems.append(f"Commits are slow (p99 {latency}). Check the database's disk and load.")
     for tenant, each in signals.items():
         if _is_abnormal(oldest := each["oldest_open_receipt"]):
             command = f"relay events show {oldest['receipt_id']} --tenant {oldest['tenant']}"
-            problems.append(f"An event has waited {story.format_seconds(oldest['seconds'])}. See `{command}`.")
+            problems.append(f"An event has waited {wording.format_seconds(oldest['seconds'])}. See `{command}`.")
         if _is_abnormal(inflow := each["dead_letter_inflow"]):
-            names = [row["consumer"] or story.NO_ROUTE for row in inflow["data"] if _is_abnormal(row)]
+            names = [row["consumer"] or wording.NO_ROUTE for row in inflow["data"] if _is_abnormal(row)]
             listed = ", ".join(names[: failing.MAX_NAMED])
             problems.append(f"In {tenant}, dead letters are rising: {listed}. See `relay dlq list --since 15m`.")
     return tuple(warning("signals", each) for each in problems) or (ok("signals", "None is above its threshold"),)

@@ -19,8 +19,8 @@ from relay.cli.input.options import example
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
-from relay.web.story.limits import deferral_reason, wait_reason
-from relay.web.story.timeline import is_cancellation
+from relay.web.wording.limits import deferral_reason, wait_reason
+from relay.web.wording.timeline import is_cancellation
 
 STATUSES = ("pending", "in_flight", "delivered", "dead")
 

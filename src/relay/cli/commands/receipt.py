@@ -23,11 +23,11 @@ from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_o
 from relay.cli.input.options import FiniteFloat, endpoint_option, options
 from relay.cli.output.blocked import blocked_notes
 from relay.cli.output.receipts import RECEIPT_COLUMNS, is_settled, timeline_lines
-from relay.cli.output.story import ReceiptView, diagnosis_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show, show_list
-from relay.web.story.stages import timeline_deliveries
+from relay.cli.output.timeline import ReceiptView, diagnosis_text
+from relay.web.wording.stages import timeline_deliveries
 
 PATH = "/v1/receipts"
 

@@ -1,4 +1,4 @@
-"""Render receipts from the API's JSON as list rows, headlines and timeline entries. The `story` module renders a
+"""Render receipts from the API's JSON as list rows, headlines and timeline entries. The `timeline` module renders a
 receipt in full.
 """
 
@@ -11,8 +11,8 @@ from typing import Any
 from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
-from relay.web.story.limits import PAUSED, wait_reason
-from relay.web.story.stages import entry_labels, outcome_text
+from relay.web.wording.limits import PAUSED, wait_reason
+from relay.web.wording.stages import entry_labels, outcome_text
 
 Receipt = Mapping[str, Any]
 

@@ -15,8 +15,8 @@ from rich.console import RenderableType
 from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
 from relay.cli.output.tables import ShellCommand, escaped_text, table
-from relay.web.story import signals as story
-from relay.web.story.signals import Json
+from relay.web.wording import signals as wording
+from relay.web.wording.signals import Json
 
 MAX_CONSUMERS = 5
 """The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
@@ -94,8 +94,8 @@ def _limited_backlogs(backlogs: list[Json]) -> Iterator[RenderableType]:
 
 def _customers(customers: Json) -> RenderableType:
     verdict = customers["verdict"]
-    summary = story.describe_customers(customers["active"], customers["failing"], customers["common_error"])
-    return escaped_text(f"{story.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
+    summary = wording.describe_customers(customers["active"], customers["failing"], customers["common_error"])
+    return escaped_text(f"{wording.VERDICTS[verdict]}: {summary}", _STYLES[verdict])
 
 
 def _backlog(totals: Json) -> Iterator[RenderableType]:
@@ -105,7 +105,7 @@ def _backlog(totals: Json) -> Iterator[RenderableType]:
     yield escaped_text(
         f"Including customers: {pending} pending, {dead} dead, {totals['open_breaker_count']:,} open circuit breakers"
     )
-    oldest = story.format_seconds(totals["oldest_open_receipt"]["seconds"]).replace("\N{NARROW NO-BREAK SPACE}", ",")
+    oldest = wording.format_seconds(totals["oldest_open_receipt"]["seconds"]).replace("\N{NARROW NO-BREAK SPACE}", ",")
     yield escaped_text(f"Oldest open receipt including customers: {oldest}")
     yield escaped_text(f"Customers' dead letters in 15 min: {new:,}")
     yield escaped_text("Your organization's own signals", "bold")
@@ -114,16 +114,18 @@ def _backlog(totals: Json) -> Iterator[RenderableType]:
 def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
     consumers = sorted(inflow["data"], key=lambda each: (each["verdict"] != "page", each["verdict"] != "warn"))
     rows = [
-        _row(f"{story.COMMIT} p99", commit["p99_seconds"], commit, story.format_seconds),
-        _row(story.OLDEST, oldest["seconds"], oldest, story.format_seconds),
-        _row(_INFLOW, None if consumers else 0, inflow, story.format_dead_letters),
+        _row(f"{wording.COMMIT} p99", commit["p99_seconds"], commit, wording.format_seconds),
+        _row(wording.OLDEST, oldest["seconds"], oldest, wording.format_seconds),
+        _row(_INFLOW, None if consumers else 0, inflow, wording.format_dead_letters),
     ]
-    if story.is_commit_inconclusive(commit):
+    if wording.is_commit_inconclusive(commit):
         name, _, *values = rows[0]
-        rows[0] = (name, story.TOO_FEW_EVENTS, *values)
+        rows[0] = (name, wording.TOO_FEW_EVENTS, *values)
     for each in consumers[:MAX_CONSUMERS]:
-        marked = {**each, "marks": story.inflow_thresholds(each, inflow["marks"])}
-        rows.append(_row(f"  {each['consumer'] or story.NO_ROUTE}", each["letters"], marked, story.format_dead_letters))
+        marked = {**each, "marks": wording.inflow_thresholds(each, inflow["marks"])}
+        rows.append(
+            _row(f"  {each['consumer'] or wording.NO_ROUTE}", each["letters"], marked, wording.format_dead_letters)
+        )
     yield table(_COLUMNS, rows)
     if more := inflow["more"] + sum(each["letters"] > 0 for each in consumers[MAX_CONSUMERS:]):
         yield escaped_text(f"  and {more} more: relay dlq list")
@@ -137,11 +139,11 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
     cells = (now, _normal(signal, unit), warn, page)
     # Use commas as thousands separators, because the terminal may support only ASCII.
     plain = (cell and cell.replace("\N{NARROW NO-BREAK SPACE}", ",") for cell in cells)
-    return (name, escaped_text(story.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
+    return (name, escaped_text(wording.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
     """Format a health signal's normal range, or return None if the signal has no range."""
     if "normal" not in signal:
         return None
-    return story.NOT_KNOWN_YET if signal["normal"] is None else story.normal_range(signal["normal"], unit)
+    return wording.NOT_KNOWN_YET if signal["normal"] is None else wording.normal_range(signal["normal"], unit)

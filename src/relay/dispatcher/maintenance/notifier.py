@@ -16,7 +16,7 @@ from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loo
 from relay.domain.telemetry.maintenance import poll_delay
 from relay.net.smtp import TIMEOUT_SECONDS, EmailFailed, EmailRejected, Mailer, MailServerUnavailable
 from relay.store.endpoints.notifications import Lease, NotificationStore, Recipient
-from relay.web.story.signals import suggest_remedy
+from relay.web.wording.signals import suggest_remedy
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 3.0, 20.0
 BATCH = 100

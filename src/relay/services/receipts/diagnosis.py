@@ -22,8 +22,8 @@ from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import next_attempt_at
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint
 from relay.store.history.receipts import DeliveryView, ReceiptView
-from relay.web.story.durations import format_duration, format_timestamp, milliseconds_between
-from relay.web.story.limits import describe_limit
+from relay.web.wording.durations import format_duration, format_timestamp, milliseconds_between
+from relay.web.wording.limits import describe_limit
 
 MAX_QUOTED = 200
 

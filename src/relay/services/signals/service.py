@@ -20,7 +20,7 @@ from relay.store.history.signals import DeadLetterInflow, SignalsSnapshot
 from relay.store.history.workload import MAX_COUNTED, BlockedEndpoints, EndpointRef
 from relay.store.queue.limited_backlogs import LimitedBacklog
 from relay.web import timestamps
-from relay.web.story.limits import DISABLED, describe_bottleneck
+from relay.web.wording.limits import DISABLED, describe_bottleneck
 
 _VERDICT = (
     "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."

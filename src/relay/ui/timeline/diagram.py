@@ -12,9 +12,9 @@ from itertools import pairwise, zip_longest
 from typing import Any
 
 from relay.ui.timeline.time_scale import LEFT, TimeScale, fit_scale
-from relay.web.story.durations import format_duration
-from relay.web.story.stages import Stage, is_complete, is_dead, is_outstanding, stages
-from relay.web.story.timeline import Interval, Milestone, Step
+from relay.web.wording.durations import format_duration
+from relay.web.wording.stages import Stage, is_complete, is_dead, is_outstanding, stages
+from relay.web.wording.timeline import Interval, Milestone, Step
 
 Json = Mapping[str, Any]
 

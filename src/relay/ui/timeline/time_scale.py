@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from math import floor, log1p, log10
 
-from relay.web.story.durations import TICKS
+from relay.web.wording.durations import TICKS
 
 LEFT, RIGHT = 2.0, 98.0
 """The two ends of the time axis, as percentages of its width."""

@@ -19,7 +19,7 @@ from relay.services.receipts.models import EndpointDelivery
 from relay.transports.registry import DRIVERS
 from relay.ui import payloads, wording
 from relay.web import timestamps
-from relay.web.story.limits import describe_limit, wait_reason
+from relay.web.wording.limits import describe_limit, wait_reason
 
 PATH = "/console/endpoints"
 

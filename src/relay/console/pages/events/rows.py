@@ -14,7 +14,7 @@ from relay.store.history.lookup import TenantLabel
 from relay.store.history.statuses import EventStatus
 from relay.ui import payloads, wording
 from relay.ui.wording import Status
-from relay.web.story.limits import DISABLED, PAUSED
+from relay.web.wording.limits import DISABLED, PAUSED
 
 _OUTCOMES: Mapping[str, Status] = {
     "delivered": Status("Delivered", "good"),

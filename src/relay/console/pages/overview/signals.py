@@ -10,7 +10,7 @@ from relay.console.links import tenant_url
 from relay.services.signals.service import CommitShown, InflowShown, NormalShown, OldestOpenShown, SignalsShown
 from relay.ui.rendering import as_json
 from relay.ui.wording import Status
-from relay.web.story.signals import (
+from relay.web.wording.signals import (
     NOT_KNOWN_YET,
     Json,
     format_dead_letters,

@@ -26,8 +26,8 @@ from relay.services.signals.service import CustomersShown, InflowShown, LimitedB
 from relay.store.auth.wrong_secrets import SuspectSource
 from relay.store.endpoints.health import EndpointSummary
 from relay.ui.wording import FAILING, Status, endpoint_label
-from relay.web.story.limits import DISABLED, PAUSED
-from relay.web.story.signals import describe_customers, format_count, format_seconds, suggest_remedy
+from relay.web.wording.limits import DISABLED, PAUSED
+from relay.web.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
 
 ENDPOINTS = "/console/endpoints"
 

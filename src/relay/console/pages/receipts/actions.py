@@ -35,8 +35,8 @@ from relay.store.dead_letters.idempotency import RequestKey
 from relay.ui import wording
 from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
-from relay.web.story.limits import describe_limit
-from relay.web.story.stages import has_no_endpoint, is_dead
+from relay.web.wording.limits import describe_limit
+from relay.web.wording.stages import has_no_endpoint, is_dead
 
 MAX_LISTED = 50
 

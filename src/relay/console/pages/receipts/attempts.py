@@ -11,7 +11,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.receipts.models import AttemptShown
 from relay.ui import payloads
 from relay.ui.payloads import escape_controls
-from relay.web.story.durations import format_duration
+from relay.web.wording.durations import format_duration
 
 MAX_CHOICES = 100
 """The menu lists this many attempts around the selected one."""

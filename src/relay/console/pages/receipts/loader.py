@@ -23,7 +23,7 @@ from relay.services.receipts.service import ExplainedReceipt, explain_receipt, g
 from relay.ui import wording
 from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
-from relay.web.story.stages import MAX_TIMELINES, is_outstanding
+from relay.web.wording.stages import MAX_TIMELINES, is_outstanding
 
 FIELDS = ("consumer", "delivery", "attempt", "show", "start")
 

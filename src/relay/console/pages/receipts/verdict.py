@@ -15,7 +15,7 @@ from relay.ui import wording
 from relay.ui.payloads import escape_controls
 from relay.ui.rendering import as_json
 from relay.ui.wording import Status
-from relay.web.story.stages import has_no_endpoint, is_dead
+from relay.web.wording.stages import has_no_endpoint, is_dead
 
 _NEEDS_AN_OPERATOR = (Code.HELD_WHILE_DISABLED, Code.BEHIND_DEAD_LETTER, Code.NO_DISPATCHER)
 _SLOW = (Code.PAUSED, Code.BREAKER, Code.RETRY_AFTER, Code.LEASE_EXPIRED)

@@ -24,9 +24,9 @@ from relay.ui.timeline.diagram import Station, Swimlane, scale_for, stations, sw
 from relay.ui.timeline.time_scale import TimeScale
 from relay.ui.wording import Status
 from relay.web import timestamps
-from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
-from relay.web.story.stages import entry_labels
-from relay.web.story.timeline import steps
+from relay.web.wording.durations import format_duration, milliseconds_between, parse_timestamp
+from relay.web.wording.stages import entry_labels
+from relay.web.wording.timeline import steps
 
 MAX_STEPS = 200
 BACK = "back"

@@ -12,8 +12,8 @@ from enum import StrEnum
 from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
-from relay.web.story.limits import PAUSED, deferral_reason, wait_reason
+from relay.web.wording.durations import format_duration, milliseconds_between, parse_timestamp
+from relay.web.wording.limits import PAUSED, deferral_reason, wait_reason
 
 Json = Mapping[str, Any]
 

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from rich.console import Console
 
-from relay.cli.output.story import MAX_STEPS, ReceiptView, render_receipt
 from relay.cli.output.tables import escaped_text
-from relay.web.story.durations import format_timestamp
-from relay.web.story.stages import MAX_TIMELINES
+from relay.cli.output.timeline import MAX_STEPS, ReceiptView, render_receipt
+from relay.web.wording.durations import format_timestamp
+from relay.web.wording.stages import MAX_TIMELINES
 from tests.support.messages import numbers
 from tests.support.receipts import ID, RECEIPT, RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
 

@@ -20,10 +20,10 @@ from relay.cli.output.blocked import next_commands
 from relay.cli.output.receipts import headline, status
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text
-from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
-from relay.web.story.limits import wait_reason
-from relay.web.story.stages import StageStatus, stages, timeline_deliveries
-from relay.web.story.timeline import Interval, Milestone, Step, steps, waits
+from relay.web.wording.durations import TICKS, format_duration, milliseconds_between, parse_timestamp, with_countdowns
+from relay.web.wording.limits import wait_reason
+from relay.web.wording.stages import StageStatus, stages, timeline_deliveries
+from relay.web.wording.timeline import Interval, Milestone, Step, steps, waits
 
 Json = Mapping[str, Any]
 
@@ -97,32 +97,32 @@ def diagnosis_text(receipt: Json, now: datetime) -> str:
     return f"{text} Run {commands}." if commands else text
 
 
-def render_receipt(story: ReceiptView, width: int) -> Iterator[Text]:
+def render_receipt(view: ReceiptView, width: int) -> Iterator[Text]:
     width = max(width, _MIN_WIDTH)
-    if diagnosis := diagnosis_text(story.receipt, story.now):
+    if diagnosis := diagnosis_text(view.receipt, view.now):
         yield from _wrap(escaped_text(diagnosis).split(" "), width, gap=" ")
         yield Text("")
-    yield from _wrap(headline(story.receipt).split("  "), width, gap="  ")
-    if query := story.receipt.get("query"):
+    yield from _wrap(headline(view.receipt).split("  "), width, gap="  ")
+    if query := view.receipt.get("query"):
         text = f"query  {query}"
         yield from (escaped_text(text[start : start + width]) for start in range(0, len(text), width))
-    yield from _render_stages(story.receipt, width)
-    deliveries = timeline_deliveries(story.receipt)
+    yield from _render_stages(view.receipt, width)
+    deliveries = timeline_deliveries(view.receipt)
     if deliveries:
         steps_by_delivery = {
-            each["id"]: steps(story.receipt, each, story.attempts.get(each["id"], ()), story.now) for each in deliveries
+            each["id"]: steps(view.receipt, each, view.attempts.get(each["id"], ()), view.now) for each in deliveries
         }
         scale = _Scale(
-            width - _INDENT, [step.end for steps in steps_by_delivery.values() for step in steps] + _now(story)
+            width - _INDENT, [step.end for steps in steps_by_delivery.values() for step in steps] + _now(view)
         )
         yield Text("")
         yield from _legend(
-            scale, width, {cell for steps in steps_by_delivery.values() for cell in _strip(steps, scale, story)}
+            scale, width, {cell for steps in steps_by_delivery.values() for cell in _strip(steps, scale, view)}
         )
         for delivery in deliveries:
             yield Text("")
-            yield from _render_delivery(delivery, steps_by_delivery[delivery["id"]], scale, story, width)
-    yield from _summarize_rest(story.receipt, deliveries, width)
+            yield from _render_delivery(delivery, steps_by_delivery[delivery["id"]], scale, view, width)
+    yield from _summarize_rest(view.receipt, deliveries, width)
 
 
 @dataclass(frozen=True)
@@ -146,12 +146,12 @@ class _Scale:
         return line
 
 
-def _now(story: ReceiptView) -> list[float]:
-    return [_elapsed_ms(story)] if story.receipt["state"] == "open" else []
+def _now(view: ReceiptView) -> list[float]:
+    return [_elapsed_ms(view)] if view.receipt["state"] == "open" else []
 
 
-def _elapsed_ms(story: ReceiptView) -> float:
-    return milliseconds_between(parse_timestamp(story.receipt["received_at"]), story.now)
+def _elapsed_ms(view: ReceiptView) -> float:
+    return milliseconds_between(parse_timestamp(view.receipt["received_at"]), view.now)
 
 
 def _render_stages(receipt: Json, width: int) -> Iterator[Text]:
@@ -192,14 +192,14 @@ def _legend(scale: _Scale, width: int, used_cells: set[_Cell]) -> Iterator[Text]
 
 
 def _render_delivery(
-    delivery: Json, timeline: Sequence[Step], scale: _Scale, story: ReceiptView, width: int
+    delivery: Json, timeline: Sequence[Step], scale: _Scale, view: ReceiptView, width: int
 ) -> Iterator[Text]:
     attempts_label = f"{delivery['attempts']} attempt{'' if delivery['attempts'] == 1 else 's'}"
     heading = [escaped_text(delivery["consumer"], "bold"), status(delivery), Text(attempts_label)]
     if delivery["generation"]:
         heading.append(Text(f"resend #{delivery['generation']}"))
     yield from _wrap([*heading, escaped_text(delivery["id"], "dim")], width, gap="  ")
-    cells = _strip(timeline, scale, story)
+    cells = _strip(timeline, scale, view)
     while cells and cells[-1] is Interval.NOTHING:
         cells.pop()
     yield Text.assemble(" " * _INDENT, *(Text(_CHARACTERS.get(cell, " "), _STYLES.get(cell, "")) for cell in cells))
@@ -212,7 +212,7 @@ def _render_delivery(
         yield from _wrap(pieces, width, gap=" ", indent=_INDENT)
 
 
-def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
+def _strip(timeline: Sequence[Step], scale: _Scale, view: ReceiptView) -> list[_Cell]:
     """Return the symbol for each column of a delivery's timeline. If several steps end in one column, the latest is
     shown.
     """
@@ -222,7 +222,7 @@ def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[
             _fill(cells, scale, timeline[number - 1].end, step.start, timeline[number - 1].then)
         _fill(cells, scale, step.start, step.end, step.line)
     if timeline[-1].mark is Milestone.NEXT:
-        cells[min(scale.column(_elapsed_ms(story)), scale.width - 1)] = Milestone.NOW
+        cells[min(scale.column(_elapsed_ms(view)), scale.width - 1)] = Milestone.NOW
     for step in timeline:
         if step.mark:
             cells[scale.column(step.end)] = step.mark

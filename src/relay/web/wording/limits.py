@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from relay.domain.telemetry.maintenance import BacklogLimit, BacklogLimited
-from relay.web.story.durations import format_duration
+from relay.web.wording.durations import format_duration
 
 PAUSED = "paused"
 """The `waiting_for` value of a delivery whose endpoint is paused or disabled."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from relay.domain.telemetry.customers import NO_RESPONSE
-from relay.web.story.durations import format_duration
+from relay.web.wording.durations import format_duration
 
 Json = Mapping[str, Any]
 

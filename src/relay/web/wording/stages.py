@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any
 
-from relay.web.story.durations import format_duration
+from relay.web.wording.durations import format_duration
 
 Json = Mapping[str, Any]
 
