@@ -22,9 +22,9 @@ from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.app.wiring.egress import egress_policy, platform_settings
+from relay.app.wiring.emails import email_loop
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
-from relay.app.wiring.notifier import notifier_loop
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.sender import egress_proxy, log_sender_bug, private_cas
@@ -133,8 +133,8 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
             stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)
             emit = create_emitter(metrics, work.log_writer, spans, stats)
             dispatcher = _dispatcher(installation, work, pools, runtime, emit)
-            if notifier := notifier_loop(work.settings, pools.housekeeping, runtime, emit):
-                dispatcher.add_loop(Loop.NOTIFIER, notifier)
+            if emails := email_loop(work.settings, pools.housekeeping, runtime, emit):
+                dispatcher.add_loop(Loop.NOTIFIER, emails)
             on_created(dispatcher)
             try:
                 async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit):

@@ -17,8 +17,8 @@ from relay.domain.auth.tenants import (
     Unrouted,
     check_stored_uid,
 )
-from relay.domain.email.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
-from relay.domain.email.notices import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
+from relay.domain.emails.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
+from relay.domain.emails.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
 from relay.services.credentials.models import Name, TenantId
 from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown

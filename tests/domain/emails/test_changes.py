@@ -6,17 +6,17 @@ from uuid import UUID, uuid4
 
 import pytest
 
-from relay.domain.email.addresses import check_address
-from relay.domain.email.message import MAX_LISTED, compose
-from relay.domain.email.notices import (
+from relay.domain.emails.addresses import check_address
+from relay.domain.emails.changes import (
     Change,
-    Notice,
+    Item,
     WatchedEndpoint,
     after_sending,
-    due_notices,
+    due_items,
     reported_dead_letters,
     retry_delay,
 )
+from relay.domain.emails.message import MAX_LISTED, compose
 
 NOW = datetime(2026, 1, 1, tzinfo=UTC)
 
@@ -30,7 +30,7 @@ def failing(minutes):
 
 
 def due(endpoints, reported=None, held=10_000):
-    return due_notices(endpoints, reported or {}, after=timedelta(hours=1), held_at=ago(held), now=NOW)
+    return due_items(endpoints, reported or {}, after=timedelta(hours=1), held_at=ago(held), now=NOW)
 
 
 def test_each_change_is_reported_once():
@@ -41,9 +41,9 @@ def test_each_change_is_reported_once():
         (replace(endpoint, disabled_at=ago(1)), Change.DISABLED),
         (WatchedEndpoint(endpoint.id, "ledger", is_ok=True), Change.RECOVERED),
     ):
-        notices = due([state], reported)
-        assert notices == [(change, state)]
-        reported = after_sending(reported, notices)
+        items = due([state], reported)
+        assert items == [(change, state)]
+        reported = after_sending(reported, items)
         assert due([state], reported) == []
 
 
@@ -59,9 +59,9 @@ def test_widespread_failure_is_not_reported_afterward():
 
 def test_dead_letter_is_reported_at_once_and_awaits_no_recovery():
     endpoint, now = replace(failing(1), dead_letter_at=ago(1)), ago(0)
-    notices = due_notices([endpoint], {}, after=timedelta(hours=1), held_at=ago(600), now=now)
-    assert notices == [Notice(Change.UNDELIVERED, endpoint)]
-    assert (after_sending({}, notices), reported_dead_letters(notices)) == ({}, {endpoint.id: ago(1)})
+    items = due_items([endpoint], {}, after=timedelta(hours=1), held_at=ago(600), now=now)
+    assert items == [Item(Change.UNDELIVERED, endpoint)]
+    assert (after_sending({}, items), reported_dead_letters(items)) == ({}, {endpoint.id: ago(1)})
 
 
 def test_retries_back_off():
@@ -70,8 +70,8 @@ def test_retries_back_off():
 
 
 def test_email_is_bounded_and_leads_with_the_worst_news():
-    notices = [Notice(Change.RECOVERED, WatchedEndpoint(uuid4(), "crm")), *due([failing(60)] * 50)]
-    email = compose("Acme", "Ada", notices)
+    items = [Item(Change.RECOVERED, WatchedEndpoint(uuid4(), "crm")), *due([failing(60)] * 50)]
+    email = compose("Acme", "Ada", items)
     assert "50" in email.subject
     assert (email.text.count("ledger"), email.text.count("crm")) == (MAX_LISTED, 1)
 
@@ -87,7 +87,7 @@ def test_email_is_bounded_and_leads_with_the_worst_news():
     ],
 )
 def test_endpoint_is_named_as_its_owner_knows_it(url, description, shown):
-    text = compose("Acme", "Ada", [Notice(Change.FAILING, WatchedEndpoint(uuid4(), "a-9ca10f", url, description))]).text
+    text = compose("Acme", "Ada", [Item(Change.FAILING, WatchedEndpoint(uuid4(), "a-9ca10f", url, description))]).text
     assert all(text.count(each) == 1 for each in shown)
     assert ("a-9ca10f" in text) == ("a-9ca10f" in shown)
     assert max(map(len, text.splitlines())) < 998
@@ -105,10 +105,10 @@ def test_invalid_address_is_rejected(text):
 
 @pytest.mark.parametrize("change", [Change.DISABLED, Change.RECOVERED])
 def test_email_names_the_button_that_sends_missed_events(change):
-    assert "choose Recover" in compose("Acme", "Ada", [Notice(change, replace(failing(60), disabled_at=ago(1)))]).text
+    assert "choose Recover" in compose("Acme", "Ada", [Item(change, replace(failing(60), disabled_at=ago(1)))]).text
 
 
 def test_broken_script_names_its_customer_and_does_not_blame_the_server():
     broken = WatchedEndpoint(UUID(int=1), "shop", last_error="transformation_failed", customer="Globex")
-    text = compose("Acme", "Acme", [Notice(Change.FAILING, broken)]).text
+    text = compose("Acme", "Acme", [Item(Change.FAILING, broken)]).text
     assert ("Globex" in text, "2xx" in text) == (True, False)

@@ -9,8 +9,8 @@ from typing import NamedTuple
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.egress.masking import mask_endpoint_url
-from relay.domain.email.notices import Change, Notice, WatchedEndpoint
-from relay.domain.email.widespread import Stage, WidespreadFailure
+from relay.domain.emails.changes import Change, Item, WatchedEndpoint
+from relay.domain.emails.widespread import Stage, WidespreadFailure
 from relay.domain.endpoints.error_labels import error_label
 from relay.domain.telemetry.customers import CustomerActivity
 
@@ -57,10 +57,10 @@ class Email(NamedTuple):
     text: str
 
 
-def compose(organization: str, tenant: str, notices: Sequence[Notice]) -> Email:
-    """Write one email for the notices. `organization` and `tenant` are names."""
+def compose(organization: str, tenant: str, items: Sequence[Item]) -> Email:
+    """Write one email for the items. `organization` and `tenant` are names."""
     organization, tenant = _one_line(organization), _one_line(tenant)
-    groups = {change: [each.endpoint for each in notices if each.change is change] for change in Change}
+    groups = {change: [each.endpoint for each in items if each.change is change] for change in Change}
     sections = [(change, endpoints) for change, endpoints in groups.items() if endpoints]
     paragraphs = [paragraph for section in sections for paragraph in _section(*section)]
     paragraphs.append(f"{organization} sent you this email about the webhooks of {tenant}.\n")

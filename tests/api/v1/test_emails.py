@@ -6,12 +6,12 @@ import pytest
 
 from relay.admin.doctor.emails import diagnose_emails
 from relay.app.wiring.runtime import system_runtime
-from relay.dispatcher.maintenance.notifier import Notifier
+from relay.dispatcher.maintenance.emails import EmailSender
 from relay.domain.auth.secret import Secret
-from relay.domain.email.notices import BURST, Change
+from relay.domain.emails.changes import BURST, Change
 from relay.domain.telemetry.events import EmailNotSent
 from relay.net.smtp import Mailer, SmtpServer
-from relay.store.endpoints.notifications import NotificationStore
+from relay.store.emails.recipients import EmailStore
 from relay.store.erasure.customers import CustomerDeletions
 from tests.api.v1.test_portal_rights import portal_headers
 from tests.support.credentials import bearer
@@ -26,13 +26,13 @@ KINDS = (*Change, "started", "ended")
 
 
 class Scene:
-    """An organization, a notifier and its mail server."""
+    """An organization, a sender and its mail server."""
 
     def __init__(self, harness, organization):
         self.harness, self.organization, self.inbox, self.events = harness, organization, Inbox(), []
         mailer = Mailer(SmtpServer.from_url(Secret(self.inbox.url())), SENDER, "")
-        store = NotificationStore(harness.database)
-        self.notifier = Notifier(store=store, mailer=mailer, runtime=system_runtime(), emit=self.events.append)
+        store = EmailStore(harness.database)
+        self.sender = EmailSender(store=store, mailer=mailer, runtime=system_runtime(), emit=self.events.append)
 
     async def configure(self, tenant, **fields):
         self.organization.act_in()
@@ -62,7 +62,7 @@ class Scene:
         """Run two checks at once, and return each new email's mailbox and kind."""
         await fail_for(self.harness, after_failing_for)
         self.inbox.messages.clear()
-        await asyncio.gather(self.notifier.check(), self.notifier.check())
+        await asyncio.gather(self.sender.check(), self.sender.check())
         return sorted(
             f"{message['To'].partition('@')[0]} {next(each for each in KINDS if each in message['Subject'])}"
             for message in self.inbox.messages
@@ -234,7 +234,7 @@ async def test_outage_that_the_mail_server_missed_is_reported_afterward(harness,
     assert await scene.emails_after(60) == []
     await scene.skip_delays()
     with scene.inbox.serving():
-        while await scene.notifier.check():
+        while await scene.sender.check():
             pass
     assert [each["Subject"].split()[-1] for each in scene.inbox.messages] == ["started", "ended"]
 
@@ -300,7 +300,7 @@ async def test_removed_addresses_and_customers_leave_no_trace(harness, scene):
     await scene.add_failing("bob")
     assert len(await scene.emails()) == 2
     await scene.configure("ada", notification_emails=[])
-    await scene.notifier.check()
+    await scene.sender.check()
     await harness.send("DELETE", "/v1/tenants/bob")
     while await CustomerDeletions(harness.database).advance():
         pass

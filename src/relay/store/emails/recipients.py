@@ -11,8 +11,8 @@ from uuid import UUID
 import asyncpg
 import msgspec
 
-from relay.domain.email.notices import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
-from relay.domain.email.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
+from relay.domain.emails.changes import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
+from relay.domain.emails.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -57,7 +57,7 @@ class FailingEmails(NamedTuple):
     tenant: str
 
 
-class NotificationStore:
+class EmailStore:
     """Storage for notification emails."""
 
     def __init__(self, database: Database) -> None:

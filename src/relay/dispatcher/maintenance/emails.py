@@ -7,15 +7,15 @@ from datetime import timedelta
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.domain.email.message import Email, compose, compose_widespread
-from relay.domain.email.notices import after_sending, due_notices, reported_dead_letters, retry_delay
-from relay.domain.email.widespread import due_stage
+from relay.domain.emails.changes import after_sending, due_items, reported_dead_letters, retry_delay
+from relay.domain.emails.message import Email, compose, compose_widespread
+from relay.domain.emails.widespread import due_stage
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import poll_delay
 from relay.net.smtp import TIMEOUT_SECONDS, EmailFailed, EmailRejected, Mailer, MailServerUnavailable
-from relay.store.endpoints.notifications import Lease, NotificationStore, Recipient
+from relay.store.emails.recipients import EmailStore, Lease, Recipient
 from relay.web.wording.signals import suggest_remedy
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 3.0, 20.0
@@ -34,10 +34,10 @@ class _DueEmail(NamedTuple):
     record_sent: Callable[[Lease], Awaitable[None]]
 
 
-class Notifier:
+class EmailSender:
     """The loop that sends notification emails for the whole installation. Several can run concurrently."""
 
-    def __init__(self, *, store: NotificationStore, mailer: Mailer, runtime: Runtime, emit: Listener) -> None:
+    def __init__(self, *, store: EmailStore, mailer: Mailer, runtime: Runtime, emit: Listener) -> None:
         self._store = store
         self._mailer = mailer
         self._runtime = runtime
@@ -62,7 +62,7 @@ class Notifier:
         try:
             tried = sum([await self._take_turn(tenants, activity[owner]) for owner, tenants in watched.items()])
         except MailServerUnavailable:
-            tried = 0  # `_notify` has reported it. The other emails wait for the next check.
+            tried = 0  # `_send_due` has reported it. The other emails wait for the next check.
         self._emit(LoopSucceeded(Loop.NOTIFIER, tried))
         return tried > 0
 
@@ -70,7 +70,7 @@ class Notifier:
         tried, ends_at = 0, self._runtime.monotonic() + TURN_SECONDS
         for start in range(0, len(tenants), BATCH):
             for recipient in await self._store.available_recipients(tenants[start : start + BATCH]):
-                tried += await self._notify(recipient, activity)
+                tried += await self._send_due(recipient, activity)
                 if tried and self._runtime.monotonic() > ends_at:
                     return tried
         return tried
@@ -82,20 +82,20 @@ class Notifier:
                 organization, stage, failure, activity, suggest_remedy(failure.peak.shared_symptom)
             )
             return _DueEmail(email, 0, lambda lease: self._store.record_widespread_sent(lease, stage))
-        notices = due_notices(
+        items = due_items(
             recipient.endpoints,
             recipient.reported,
             after=timedelta(seconds=recipient.notify_after_seconds),
             held_at=recipient.held_at,
             now=recipient.read_at,
         )
-        if not notices or recipient.is_rate_limited:
+        if not items or recipient.is_rate_limited:
             return None
-        reported, dead_letters = after_sending(recipient.reported, notices), reported_dead_letters(notices)
-        email = compose(organization, recipient.tenant_name, notices)
-        return _DueEmail(email, len(notices), lambda lease: self._store.record_sent(lease, reported, dead_letters))
+        reported, dead_letters = after_sending(recipient.reported, items), reported_dead_letters(items)
+        email = compose(organization, recipient.tenant_name, items)
+        return _DueEmail(email, len(items), lambda lease: self._store.record_sent(lease, reported, dead_letters))
 
-    async def _notify(self, recipient: Recipient, activity: CustomerActivity) -> bool:
+    async def _send_due(self, recipient: Recipient, activity: CustomerActivity) -> bool:
         """Try to send the recipient's email, and return whether one was due. May raise `MailServerUnavailable`."""
         due = self._due_email(recipient, activity)
         if due is None:

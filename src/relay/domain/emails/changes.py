@@ -58,25 +58,25 @@ class WatchedEndpoint:
     dead_letter_at: datetime | None = None
 
 
-class Notice(NamedTuple):
+class Item(NamedTuple):
     """One item of an email."""
 
     change: Change
     endpoint: WatchedEndpoint
 
 
-def due_notices(
+def due_items(
     endpoints: Sequence[WatchedEndpoint], reported: Reported, *, after: timedelta, held_at: datetime, now: datetime
-) -> list[Notice]:
+) -> list[Item]:
     """Return the items of the email that is due, if any. `held_at` is the last time of a widespread failure."""
 
-    def notices(failing_before: datetime) -> list[Notice]:
+    def items(failing_before: datetime) -> list[Item]:
         changes = ((_change(each, reported, failing_before, held_at, now), each) for each in endpoints)
-        undelivered = [Notice(Change.UNDELIVERED, each) for each in endpoints if each.dead_letter_at is not None]
-        return [Notice(change, each) for change, each in changes if change is not None] + undelivered
+        undelivered = [Item(Change.UNDELIVERED, each) for each in endpoints if each.dead_letter_at is not None]
+        return [Item(change, each) for change, each in changes if change is not None] + undelivered
 
     # Endpoints that are halfway to an email of their own join one that is due anyway.
-    return notices(now - after) and notices(now - after / 2)
+    return items(now - after) and items(now - after / 2)
 
 
 def _change(
@@ -93,17 +93,17 @@ def _change(
     return Change.FAILING if endpoint.failing_since <= failing_before and endpoint.last_failed_at > held_at else None
 
 
-def after_sending(reported: Reported, notices: Sequence[Notice]) -> Reported:
+def after_sending(reported: Reported, items: Sequence[Item]) -> Reported:
     """Return what a recipient knows after an email."""
-    news = {endpoint.id: endpoint.disabled_at for change, endpoint in notices if change is not Change.UNDELIVERED}
+    news = {endpoint.id: endpoint.disabled_at for change, endpoint in items if change is not Change.UNDELIVERED}
     known = {**reported, **news}
-    recovered = {endpoint.id for change, endpoint in notices if change is Change.RECOVERED}
+    recovered = {endpoint.id for change, endpoint in items if change is Change.RECOVERED}
     return {endpoint: disabled_at for endpoint, disabled_at in known.items() if endpoint not in recovered}
 
 
-def reported_dead_letters(notices: Sequence[Notice]) -> dict[UUID, datetime]:
+def reported_dead_letters(items: Sequence[Item]) -> dict[UUID, datetime]:
     """Return the time of the latest dead letter that an email reports, by endpoint."""
-    return {endpoint.id: endpoint.dead_letter_at for _, endpoint in notices if endpoint.dead_letter_at is not None}
+    return {endpoint.id: endpoint.dead_letter_at for _, endpoint in items if endpoint.dead_letter_at is not None}
 
 
 def retry_delay(earlier_failures: int, *, is_rejected: bool) -> timedelta:
