@@ -2,15 +2,16 @@
 
 The loop runs when events arrive and when this process records outcomes. Explicit acks, discards and erasures send no
 notification, so it also polls: often after a release, and less often the longer nothing happens. If no endpoint is
-ordered, it ignores notifications and waits for the poller.
+ordered, it leaves polling to the poller, and follows notifications only a few times a second.
 """
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Sequence
 from uuid import UUID
 
-from relay.dispatcher.maintenance.poller import WorkPoller
+from relay.dispatcher.maintenance.poller import MAX_SUSPENDED_SECONDS, WorkPoller
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
@@ -18,6 +19,9 @@ from relay.store.queue.ordering import OrderingStore
 
 PACE_SECONDS = 0.005
 """The pause after each release, in which more marks collect."""
+
+UNUSED_PACE_SECONDS = 0.25
+"""The pause while no endpoint is ordered. It is the longest that the first ordered endpoint's first event waits."""
 
 POLL_FRACTION = 0.25
 """The poll interval, as a fraction of the time since the last release."""
@@ -47,8 +51,7 @@ class Sequencer:
 
     def notify(self) -> None:
         """Report that a delivery was queued or has finished."""
-        if self.is_used:
-            self._wakeup.notify()
+        self._wakeup.notify()
 
     async def run(self) -> None:
         released_at = float("-inf")
@@ -63,7 +66,21 @@ class Sequencer:
             await self._runtime.sleep(PACE_SECONDS)
             if release.has_more:
                 continue
-            idle_seconds = self._runtime.monotonic() - released_at
-            await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
-            if not self.is_used:
-                await self._poller.wait_for_work(Loop.SEQUENCER)
+            if self.is_used:
+                idle_seconds = self._runtime.monotonic() - released_at
+                await self._wakeup.wait(min(idle_seconds * POLL_FRACTION, self._poll_seconds))
+            else:
+                await self._wait_while_unused()
+
+    async def _wait_while_unused(self) -> None:
+        await self._runtime.sleep(UNUSED_PACE_SECONDS)
+        await self._wakeup.wait(self._poll_seconds - UNUSED_PACE_SECONDS)
+        waits = [
+            asyncio.create_task(self._wakeup.wait(MAX_SUSPENDED_SECONDS)),
+            asyncio.create_task(self._poller.wait_for_work(Loop.SEQUENCER)),
+        ]
+        try:
+            await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for each in waits:
+                each.cancel()

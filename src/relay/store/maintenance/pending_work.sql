@@ -27,7 +27,7 @@ select
         order by d.endpoint_id, d.id limit 1)
     as expirer,
 
-    -- A suspended sequencer ignores notifications, so it keeps running while any endpoint is ordered.
+    -- A suspended sequencer does not poll for acks, so it keeps running while any endpoint is ordered.
     (select true from endpoints e where e.ordering <> 'none' and e.removed_at is null order by e.id limit 1)
     or (select true from order_marks m order by m.id limit 1)
     as sequencer,
