@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 import logging
 from dataclasses import replace
+from types import SimpleNamespace
 from uuid import UUID
 
 import asyncpg
 import pytest
 
 from relay.domain.telemetry.events import AppendCommitted
-from relay.gateway.append.writers import BUSY_REQUESTS
+from relay.gateway.append.writers import BUSY_REQUESTS, SLOW_APPEND_SECONDS
 from relay.store.db.database import Database
 from relay.store.db.errors import DataRejected, StoreUnavailable
 from relay.store.journal.append import Journal
@@ -56,6 +57,24 @@ async def test_busy_gateway_delays_next_append_to_batch_more(database_dsn: str) 
         all_joined.set()
         assert {(await each).status for each in posts} == {202}
         assert [committed.events for committed in harness.recorder.of_type(AppendCommitted)] == [3]
+
+
+async def test_append_after_a_slow_one_asks_for_no_leases(database_dsn: str) -> None:
+    clock, asked = SimpleNamespace(now=100.0), []
+    local = SimpleNamespace(wake=lambda _: True, offer_leases=lambda *_: asked.append(clock.now))
+    runtime = replace(real_runtime(), monotonic=lambda: clock.now)
+    async with Harness.start(database_dsn, runtime=runtime, local_dispatcher=local) as harness:
+        await harness.subscribe("*")
+        async with harness.appends_blocked():
+            slow = asyncio.create_task(harness.post())
+            await harness.until_append_blocks()
+            clock.now += 2 * SLOW_APPEND_SECONDS
+        assert (await slow).status == 202
+        asked.clear()
+        assert (await harness.post()).status == 202
+        assert not asked
+        assert (await harness.post()).status == 202
+        assert len(asked) == 1
 
 
 async def test_drain_timeout_rejects_events_waiting_for_pacing(database_dsn: str) -> None:

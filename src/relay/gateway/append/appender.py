@@ -46,7 +46,7 @@ from relay.gateway.append.groups import (
 from relay.gateway.append.submission import DRAINING, Submission, resolve_all
 from relay.gateway.append.tenant_limits import BlockedTenants, QueueUsage
 from relay.gateway.append.wakeups import DispatcherNotifier
-from relay.gateway.append.writers import MAX_DELAY_SECONDS, AppendPacer, Writer
+from relay.gateway.append.writers import MAX_DELAY_SECONDS, SLOW_APPEND_SECONDS, AppendPacer, Writer
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
@@ -330,7 +330,8 @@ class Appender:
     async def _append(self, writer: Writer, routes: RoutingTable, group: AppendGroup) -> None:
         started = self._runtime.monotonic()
         events = [member.event for member in group.members]
-        offer = self._wakeups.ask_for_offer(events[0]) if len(events) == 1 and writer is self._main else None
+        may_lease = len(events) == 1 and writer is self._main and not writer.was_slow
+        offer = self._wakeups.ask_for_offer(events[0]) if may_lease else None
         try:
             appended = await self._journal.append(
                 routes.versions,
@@ -362,6 +363,7 @@ class Appender:
             else:
                 self._finish(group, appended, is_leased=offer is not None and offer.is_fulfilled)
         finally:
+            writer.was_slow = self._runtime.monotonic() - started >= SLOW_APPEND_SECONDS
             if offer is not None:
                 offer.close()
 

@@ -12,6 +12,9 @@ BUSY_REQUESTS = 4
 
 MAX_DELAY_SECONDS = 0.01
 
+SLOW_APPEND_SECONDS = 0.05
+"""An append that takes this long should not lease deliveries, because the dispatcher's other claims wait for it."""
+
 
 class AppendPacer:
     """Delays appends under load, so that each append writes more events.
@@ -42,3 +45,5 @@ class Writer:
     is_backlogged: bool = False
     was_stale: bool = False
     """Whether the last append failed because the configuration had changed."""
+    was_slow: bool = False
+    """Whether the last append took `SLOW_APPEND_SECONDS`. If so, the next one asks for no leases."""
