@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 from relay.app.connections import check_all_connections
 from relay.app.container import check_data_directory, generate_first_key
 from relay.app.initial_key import apply_initial_key
-from relay.app.installation import Installation, database_errors, find_installation
+from relay.app.installation import database_errors, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.receiver_secrets import SECRETS_FILE
@@ -108,14 +108,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
             database_supervisor = await stack.enter_async_context(
                 local_database(settings, replicas, log=log, warn=warn)
             )
-        installation = find_installation(settings)
-        await check_all_connections(installation, settings)
-        await migrate_database(installation, log)
-        if settings.initial_api_key is not None:
-            await apply_initial_key(installation, settings.initial_api_key, log)
-        elif container:
-            await generate_first_key(installation, data_dir, log)
-        requires_auth = await _requires_auth(installation)
+        requires_auth = await _prepare_database(settings, log, key_directory=data_dir if container else None)
         pools: list[WorkerPool | InProcessWorker] = []
         secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
         overrides = {"RELAY_URL": urls[Role.GATEWAY], "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
@@ -156,7 +149,18 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
         raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {detail}")
 
 
-async def _requires_auth(installation: Installation) -> bool:
+async def _prepare_database(settings: Settings, log: LogMessage, *, key_directory: Path | None) -> bool:
+    """Migrate the database and store its first key, if any. Return whether requests need a credential.
+
+    With a `key_directory`, a key is generated there unless the settings give one.
+    """
+    installation = find_installation(settings)
+    await check_all_connections(installation, settings)
+    await migrate_database(installation, log)
+    if settings.initial_api_key is not None:
+        await apply_initial_key(installation, settings.initial_api_key, log)
+    elif key_directory is not None:
+        await generate_first_key(installation, key_directory, log)
     async with installation.database("relay up", 1) as database:
         with database_errors():
             return not await CredentialStore(database, installation.vault()).is_open()
