@@ -91,6 +91,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.queue.warm_up import warm_up_gateway
 from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
@@ -170,6 +171,8 @@ async def run_gateway(
             await check_quorum(barrier.check)
             await publish_settings(pools.checks, Process.GATEWAY, work.settings)
             await _warn_of_unused_standbys(pools)
+            with database_errors():
+                await warm_up_gateway(pools.appends)
             clocks = monitor_clock_skew(
                 HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
             )

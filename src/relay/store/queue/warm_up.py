@@ -1,0 +1,31 @@
+"""Do a connection's one-time work at startup, so that the first event does not wait for it.
+
+asyncpg looks up each type on its first use, and PostgreSQL plans the claim with cold caches. Each takes about as long
+as ten appends.
+"""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.claims import ClaimStore
+from relay.store.queue.limits import DEFAULT_LIMITS
+
+
+async def warm_up_gateway(appends: Database) -> None:
+    await _prepare(appends, "append_events", "append_one_event")
+
+
+async def warm_up_dispatcher(claims: Database, records: Database) -> None:
+    await ClaimStore(claims, DEFAULT_LIMITS).claim([], batch=1, token=UUID(int=0), lease_seconds=0.0)
+    await _prepare(records, "destinations", "record_successes")
+
+
+async def _prepare(database: Database, *names: str) -> None:
+    """Prepare statements on the connection that the pool lends next. They are unnamed, so a pooler keeps none."""
+    # Preparing takes table locks. Without a commit, the idle connection would keep them.
+    async with database.transaction() as connection:
+        for name in names:
+            await connection.prepare(statements.text(name), name="")

@@ -1,0 +1,33 @@
+"""A warm-up does the first event's one-time work, and leaves nothing behind."""
+
+import pytest
+
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.warm_up import warm_up_dispatcher, warm_up_gateway
+
+LOCKS = "select count(*) from pg_locks join pg_stat_activity using (pid) where application_name = 'warm'"
+TYPE_LOOKUPS = """
+select coalesce(sum(generic_plans + custom_plans), 0) from pg_prepared_statements where statement ~ '^WITH RECURSIVE'"""
+
+
+@pytest.fixture
+async def warm(database_dsn):
+    database = await Database.connect(database_dsn, name="warm", size=1)
+    await warm_up_dispatcher(database, database)
+    await warm_up_gateway(database)
+    yield database
+    await database.close()
+
+
+async def test_warm_connection_holds_no_lock(warm, database):
+    async with database.connection() as connection:
+        assert await connection.fetchval(LOCKS) == 0
+
+
+async def test_first_event_looks_up_no_type(warm):
+    async with warm.connection() as connection:
+        lookups = await connection.fetchval(TYPE_LOOKUPS)
+        for name in ("append_one_event", "append_and_lease", "claim_unblocked", "destinations", "record_successes"):
+            await connection.prepare(statements.text(name))
+        assert 0 < lookups == await connection.fetchval(TYPE_LOOKUPS)
