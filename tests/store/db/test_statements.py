@@ -149,7 +149,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "history/workload.sql",
         "journal/matching.sql",
         "catalog/schemas.sql",
-        "messages/attempts.sql",
+        "svix/attempts.sql",
         "replays/jobs.sql",
     )
     for file in user_facing_files:
@@ -182,6 +182,10 @@ def test_named_statements_are_not_called_by_position() -> None:
     called = {name for path in modules() for name in re.findall(r'statements\.text\("(\w+)"', path.read_text())}
     assert called
     assert [name for name in called if statements.load()[name].parameter_names] == []
+
+
+def test_no_parameter_has_the_name_of_a_call_option() -> None:
+    assert [each.name for each in STATEMENTS if {"into", "timeout"} & set(each.parameter_names)] == []
 
 
 def test_named_parameters_are_numbered_in_declared_order() -> None:

@@ -24,6 +24,7 @@ import asyncpg
 
 from relay.store.db import errors
 from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, connect_through_pooler
+from relay.store.db.calls import StatementRunner
 from relay.store.db.pool import ConnectionPool, is_closed
 from relay.store.db.shared_transaction import SharedTransaction, current_shared, sharing
 from relay.store.db.timelines import is_tracking_timelines, record_timeline
@@ -110,7 +111,7 @@ class CommitMode(Enum):
     """Use the server's setting, which may wait for standbys."""
 
 
-class Database:
+class Database(StatementRunner):
     """A connection pool with one commit mode and one timeout."""
 
     def __init__(

@@ -5,8 +5,8 @@ must use, and whether it must check a lease token. Tests verify those declaratio
 Where statements share SQL that writes or locks, the line `-- include: NAME` stands for the file `fragments/NAME.sql`.
 
 A statement refers to its parameters either by position (`$1`) or by name (`$tenant`). A name is the first word of the
-parameter's declaration, and is replaced with its position on loading. Call a positional statement with `text` and a
-named one with `bind`. A statement with more than eight parameters must name them.
+parameter's declaration, and is replaced with its position on loading. A statement with more than eight parameters must
+name them. `relay.store.db.calls` runs statements.
 """
 
 from __future__ import annotations
@@ -110,14 +110,16 @@ def text(name: str) -> str:
     return load()[name].text
 
 
-def bind(name: str, /, **arguments: object) -> tuple[str, *tuple[Any, ...]]:
+def bind(name: str, /, *positional: object, **arguments: object) -> tuple[str, *tuple[Any, ...]]:
     """Return a statement's SQL followed by its arguments in order, for `connection.fetch(*bind(...))`.
 
-    Raise `TypeError` if an argument is missing or unknown.
+    Raise `TypeError` if a named argument is missing or unknown.
     """
     statement = load()[name]
+    if positional and statement.parameter_names:
+        raise TypeError(f"statement {name} takes its arguments by name")
     try:
-        values = tuple(map(arguments.pop, statement.parameter_names))
+        values = positional or tuple(map(arguments.pop, statement.parameter_names))
     except KeyError as error:
         raise TypeError(f"statement {name} needs the argument {error}") from None
     if arguments:

@@ -1,0 +1,144 @@
+"""Run a named statement, and map its rows to a dataclass, `NamedTuple` or `Struct`.
+
+    await database.fetch_one("get_job", tenant, job_id, into=Job)
+    await on(connection).execute("insert_job", tenant=tenant, id=job_id)
+
+Each field takes the column of the same name, even if the field has a default. Other columns are ignored. A missing
+column, or a value that does not have the field's type, raises `TypeError`. Text becomes an enum, an array becomes the
+field's collection, and a number becomes a float where the field says so. Nothing is parsed, so JSON stays text.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+from abc import ABC, abstractmethod
+from collections.abc import AsyncIterator, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from functools import cache
+from operator import itemgetter
+from types import GenericAlias
+from typing import TYPE_CHECKING, Any, TypeVar, overload
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.store.db import statements
+
+if TYPE_CHECKING:
+    from relay.store.db.database import Connection
+
+T = TypeVar("T")
+
+_DECODED_BY_DRIVER = (bytes, date, datetime, time, timedelta, Decimal, UUID)
+"""The types that msgspec must not parse from text."""
+
+
+class StatementRunner(ABC):
+    """A pool or a connection that runs statements by name.
+
+    Pass arguments by position or by name, as the statement refers to them. `timeout` can shorten the pool's time limit,
+    in seconds.
+    """
+
+    @abstractmethod
+    def connection(self, timeout: float | None = None) -> AbstractAsyncContextManager[Connection]: ...
+
+    @overload
+    async def fetch(
+        self, name: str, /, *args: object, into: type[T], timeout: float | None = None, **named: object
+    ) -> list[T]: ...
+
+    @overload
+    async def fetch(
+        self, name: str, /, *args: object, into: None = None, timeout: float | None = None, **named: object
+    ) -> list[asyncpg.Record]: ...
+
+    async def fetch(
+        self, name: str, /, *args: object, into: type | None = None, timeout: float | None = None, **named: object
+    ) -> list[Any]:
+        """Return all rows."""
+        async with self.connection(timeout) as connection:
+            rows = await connection.fetch(*statements.bind(name, *args, **named))
+        return rows if into is None else read_rows(rows, into)
+
+    @overload
+    async def fetch_one(
+        self, name: str, /, *args: object, into: type[T], timeout: float | None = None, **named: object
+    ) -> T | None: ...
+
+    @overload
+    async def fetch_one(
+        self, name: str, /, *args: object, into: None = None, timeout: float | None = None, **named: object
+    ) -> asyncpg.Record | None: ...
+
+    async def fetch_one(
+        self, name: str, /, *args: object, into: type | None = None, timeout: float | None = None, **named: object
+    ) -> object:
+        """Return the first row, or None if there is none."""
+        async with self.connection(timeout) as connection:
+            row = await connection.fetchrow(*statements.bind(name, *args, **named))
+        return row if row is None or into is None else read_row(row, into)
+
+    async def fetch_value(self, name: str, /, *args: object, timeout: float | None = None, **named: object) -> Any:  # noqa: ANN401 - the statement decides
+        """Return the first column of the first row, or None if there is no row."""
+        async with self.connection(timeout) as connection:
+            return await connection.fetchval(*statements.bind(name, *args, **named))
+
+    async def execute(self, name: str, /, *args: object, timeout: float | None = None, **named: object) -> None:
+        async with self.connection(timeout) as connection:
+            await connection.execute(*statements.bind(name, *args, **named))
+
+
+class _Borrowed(StatementRunner):
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+
+    @asynccontextmanager
+    async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
+        async with asyncio.timeout(timeout):
+            yield self._connection
+
+
+def on(connection: Connection) -> StatementRunner:
+    """Return a runner for a borrowed connection, such as that of a transaction."""
+    return _Borrowed(connection)
+
+
+def read_rows(rows: Sequence[asyncpg.Record], into: type[T]) -> list[T]:
+    """Map the rows of one statement by column name."""
+    if not rows:
+        return []
+    row_type: type = into
+    names, list_type = _shape(row_type)
+    if missing := set(names).difference(rows[0].keys()):
+        raise TypeError(f"the rows lack columns that {into.__name__} needs: {', '.join(sorted(missing))}")
+    values: list[object]
+    if not issubclass(into, tuple):
+        values = [dict(row.items()) for row in rows]
+    elif len(names) == 1:
+        values = [(row[names[0]],) for row in rows]
+    else:
+        values = list(map(itemgetter(*names), rows))
+    try:
+        mapped: list[T] = msgspec.convert(values, list_type, builtin_types=_DECODED_BY_DRIVER)
+    except msgspec.ValidationError as error:
+        raise TypeError(f"a row does not match {into.__name__}: {error}") from error
+    return mapped
+
+
+def read_row(row: asyncpg.Record, into: type[T]) -> T:
+    return read_rows((row,), into)[0]
+
+
+@cache
+def _shape(into: Any) -> tuple[tuple[str, ...], Any]:  # noqa: ANN401 - three kinds of class with no common base
+    """Return the names of a type's fields, and the type of a list of it."""
+    if dataclasses.is_dataclass(into):
+        names = tuple(field.name for field in dataclasses.fields(into))
+    else:
+        names = into._fields if issubclass(into, tuple) else into.__struct_encode_fields__
+    return names, GenericAlias(list, into)
