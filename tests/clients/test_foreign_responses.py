@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import httpx
 import pytest
 
-from relay.cli.api import recognition as cli
+from relay.api_client import recognition as cli
 from relay_client import APIError, AsyncRelay, Event, NotFoundError, Relay, _recognition
 from tests.api.openapi_document import DOCUMENT, operations
 from tests.clients.test_client import done, scripted

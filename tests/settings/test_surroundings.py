@@ -6,9 +6,9 @@ import pytest
 
 from relay.admin.doctor.findings import warning
 from relay.admin.doctor.machine import diagnose_settings
-from relay.cli.errors import CommandFailed
 from relay.cli.input.settings import CLIENT, DATABASE, read_settings
 from relay.cli.main import main
+from relay.command_errors import CommandFailed
 from relay.settings import SettingsError, read
 from relay.settings.loader import unknown_variable_warnings, without_unused
 

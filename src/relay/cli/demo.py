@@ -13,12 +13,12 @@ from typing import Any
 
 import httpx
 
+from relay.api_client import TIMEOUT, ApiClient, connect
 from relay.app.up import LocalStack
-from relay.cli.api.client import TIMEOUT, ApiClient, connect
-from relay.cli.errors import CommandFailed
 from relay.cli.output.receipts import headline, is_settled, timeline_lines
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show
+from relay.command_errors import CommandFailed
 from relay.settings import Settings
 
 NAME = "demo"

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from relay.api_client import ApiClient, connect
 from relay.app.up import LocalStack
-from relay.cli.api.client import ApiClient, connect
-from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 from relay.settings import Settings
 
 ORGANIZATION = "acct_demo"

@@ -14,11 +14,11 @@ from pathlib import Path
 import click
 
 from relay import __version__
-from relay.cli.errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
 from relay.cli.groups import ROOT, Group, warn_of_unknown_variables
 from relay.cli.input.tenant import tenant_option
 from relay.cli.output.streams import Streams, open_streams
 from relay.cli.spellings import SECTIONS
+from relay.command_errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
 
 
 @click.command(

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from relay.api_client import NoResponse, Unreachable, connect
 from relay.cli.api import idempotency
-from relay.cli.api.client import NoResponse, Unreachable, connect
 from relay.settings import read
 from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import DROP_RESPONSE, Call, ScriptedResponse, scripted

@@ -14,9 +14,9 @@ from uuid import uuid4
 import httpx
 import pytest
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.forwarding import MAX_BODY_BYTES, receipts_since
-from relay.cli.errors import CommandFailed
+from relay.command_errors import CommandFailed
 from relay_client import verify
 from tests.cli.conftest import only_line
 from tests.support.installation import RELAY, START_SECONDS, Service, eventually

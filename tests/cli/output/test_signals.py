@@ -10,7 +10,7 @@ import httpx
 import pytest
 from rich.console import Console, Group
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.output.signals import MAX_CONSUMERS, SignalsView, follow_signals
 from relay.web.wording.signals import COMMIT, NO_ROUTE, NOT_KNOWN_YET, OLDEST, VERDICTS
 from tests.api.openapi_document import response_example

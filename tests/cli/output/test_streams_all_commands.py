@@ -17,7 +17,7 @@ from typing import Any
 
 import pytest
 
-from relay.cli.api.recognition import PROBE_PATH
+from relay.api_client.recognition import PROBE_PATH
 from scripts.docs.cli_reference import commands
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.cli.output.test_streams import ASCII, UNUSUAL_TEXT

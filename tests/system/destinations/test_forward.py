@@ -10,9 +10,9 @@ from uuid import uuid4
 import pika
 import pytest
 
-from relay.cli.forward.broker import BrokerError
-from relay.cli.forward.queues import find_queue
-from relay.cli.forward.rabbitmq import MAX_REDELIVERIES, PREFETCH_BYTES, PREFETCH_MESSAGES
+from relay.forwarder.broker import BrokerError
+from relay.forwarder.queues import find_queue
+from relay.forwarder.rabbitmq import MAX_REDELIVERIES, PREFETCH_BYTES, PREFETCH_MESSAGES
 from tests.support.forwarding import (
     DEADLINE,
     KafkaTopic,

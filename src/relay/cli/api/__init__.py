@@ -1,1 +1,1 @@
-"""The HTTP client that commands use to call a running Relay."""
+"""Helpers for the commands that call a running Relay."""

@@ -10,7 +10,7 @@ from typing import Any
 
 import click
 
-from relay.cli.api.client import connect
+from relay.api_client import connect
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings

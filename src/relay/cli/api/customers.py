@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from typing import Any
 
-from relay.cli.api.client import ApiClient, ApiError
-from relay.cli.errors import CommandFailed
+from relay.api_client import ApiClient, ApiError
 from relay.cli.input.settings import read_settings
 from relay.cli.input.tenant import select_tenant
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 MAX_NAMED = 200
 """Maximum number of customers to name. Each takes one request."""

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from types import MappingProxyType
 
-from relay.cli.api.client import ApiError
+from relay.api_client import ApiError
 
 CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
     {

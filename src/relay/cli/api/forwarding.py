@@ -15,9 +15,9 @@ from uuid import UUID
 import httpx
 
 from relay import __version__
-from relay.cli.api.client import ApiClient, ApiError, NoResponse
-from relay.cli.errors import CommandFailed
+from relay.api_client import ApiClient, ApiError, NoResponse
 from relay.cli.output.suggestions import suggest
+from relay.command_errors import CommandFailed
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery import backoff

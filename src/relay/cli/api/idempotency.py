@@ -6,8 +6,8 @@ import time
 from typing import Any
 from uuid import uuid4
 
-from relay.cli.api.client import ApiClient, ApiError, NoResponse, Unreachable
-from relay.cli.errors import CommandFailed
+from relay.api_client import ApiClient, ApiError, NoResponse, Unreachable
+from relay.command_errors import CommandFailed
 
 RETRY_DELAYS_SECONDS = (0.5, 1.0, 2.0, 4.0)
 

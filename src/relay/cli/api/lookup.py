@@ -9,9 +9,9 @@ import re
 from itertools import islice
 from typing import Any
 
-from relay.cli.api.client import ApiClient, ApiError
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api.customers import narrow_to
-from relay.cli.errors import CommandFailed
+from relay.command_errors import CommandFailed
 
 ENDPOINTS = "/v1/endpoints"
 

@@ -13,8 +13,8 @@ from contextlib import ExitStack, contextmanager
 import httpx
 
 from relay import __version__
-from relay.cli.api.client import is_loopback_url, tls_verification
-from relay.cli.api.recognition import describe
+from relay.api_client import is_loopback_url, tls_verification
+from relay.api_client.recognition import describe
 from relay.observability.metrics.parser import InvalidMetrics, MetricsSnapshot, parse_metrics
 
 STEP_TIMEOUT_SECONDS, TOTAL_TIMEOUT_SECONDS = 2.0, 5.0

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
 
-from relay.cli.errors import CommandFailed
 from relay.cli.input.stdin import confirm, is_interactive
+from relay.command_errors import CommandFailed
 
 
 def check_overlap(resource: Mapping[str, Any], verb: str) -> None:

@@ -12,17 +12,17 @@ import click
 import httpx
 import msgspec
 
-from relay.cli.api.client import TIMEOUT, ApiError, connect
+from relay.api_client import TIMEOUT, ApiError, connect
 from relay.cli.config_file import openapi, yaml_text
 from relay.cli.config_file.scripts import insert_scripts
 from relay.cli.config_file.variables import Variables
-from relay.cli.errors import CommandFailed
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 from relay.domain.egress.masking import MASK
 from relay.domain.files.text import InvalidFile
 

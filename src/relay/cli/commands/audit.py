@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from relay.cli.api.client import connect
+from relay.api_client import connect
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 
 @api_command(None, "aws-identity", "relay admin aws-identity | jq .trust_policy > trust-policy.json")

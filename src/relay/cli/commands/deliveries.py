@@ -8,17 +8,17 @@ from typing import Any
 import click
 from rich.console import RenderableType
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import include_customers
 from relay.cli.api.lookup import DELIVERY_ID, locate_endpoint
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, escaped_text, key_values, show, show_list, table
+from relay.command_errors import CommandFailed
 from relay.web.wording.limits import deferral_reason, wait_reason
 from relay.web.wording.timeline import is_cancellation
 

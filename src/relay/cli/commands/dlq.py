@@ -13,12 +13,11 @@ from typing import NamedTuple
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import endpoint_name
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
 from relay.cli.input.options import endpoint_option, example, options, yes_option
@@ -26,6 +25,7 @@ from relay.cli.input.stdin import confirm_unless, is_interactive, require_termin
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show_list
+from relay.command_errors import CommandFailed
 
 PATH = "/v1/dead-letters"
 

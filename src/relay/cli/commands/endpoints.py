@@ -11,12 +11,11 @@ from typing import Any
 import click
 import msgspec
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.api.rotation import check_overlap
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.endpoint_options import (
     FIELD_FLAGS,
@@ -37,6 +36,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, show_fields, show_list, table
+from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.transports.registry import CREDENTIALS
 

@@ -8,13 +8,13 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.command_errors import WRONG_USAGE, CommandFailed
 
 POLL_SECONDS = 0.5
 STALLED_SECONDS = 60.0

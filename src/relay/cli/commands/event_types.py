@@ -7,10 +7,9 @@ from urllib.parse import quote
 
 import click
 
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api import exact_json
-from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.api.command import api_command
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
@@ -19,6 +18,7 @@ from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
+from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
 

@@ -10,13 +10,12 @@ from typing import Any
 
 import click
 
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api import exact_json
-from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import include_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import DELIVERY_ID, ENDPOINTS, endpoint_name, only_endpoint
 from relay.cli.commands import dlq, erase, receipt, redrive, replays
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, take, type_option
 from relay.cli.input.options import endpoint_option, example, yes_option
@@ -26,6 +25,7 @@ from relay.cli.output.receipts import event_status
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
+from relay.command_errors import CommandFailed
 from relay.web import timestamps
 
 MAX_SKIPPED = 2_000

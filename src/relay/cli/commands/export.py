@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from relay.api_client import ApiClient
 from relay.cli.api import exact_json
-from relay.cli.api.client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.config_file import variables, yaml_text
 from relay.cli.output.streams import Streams

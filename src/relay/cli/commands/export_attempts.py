@@ -9,14 +9,14 @@ from tempfile import TemporaryDirectory
 import click
 import httpx
 
-from relay.cli.api.client import TIMEOUT, connect
+from relay.api_client import TIMEOUT, connect
 from relay.cli.api.customers import note_omitted_customers
-from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
 from relay.cli.input.options import example
 from relay.cli.input.settings import read_settings
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 # Relay sends nothing while it passes over deliveries that have no attempt in the period.
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)

@@ -11,18 +11,19 @@ from contextlib import contextmanager
 
 import click
 
-from relay.cli.api.client import connect
-from relay.cli.forward.forwarder import Forwarder
-from relay.cli.forward.items import MessageFormat
-from relay.cli.forward.outbox import forward_outbox, is_outbox_url
-from relay.cli.forward.progress import Progress
-from relay.cli.forward.queues import find_queue
-from relay.cli.forward.window import MIB, Capacity
+from relay.api_client import connect
+from relay.cli.bundled_client import use_bundled_client
 from relay.cli.input.options import example, json_option, text_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.type_from import TypeHeader, parse_type_from
+from relay.forwarder.forwarder import Forwarder
+from relay.forwarder.items import MessageFormat
+from relay.forwarder.outbox import forward_outbox, is_outbox_url
+from relay.forwarder.progress import Progress
+from relay.forwarder.queues import find_queue
+from relay.forwarder.window import MIB, Capacity
 
 MAX_PREFIX_CHARACTERS = 100
 
@@ -73,6 +74,7 @@ def command(
     if is_outbox_url(url):
         if id_prefix or any(each is not None for each in (event_type, type_from, dead_letter, group)):
             raise click.UsageError("An outbox takes no --type, --type-from, --dead-letter, --id-prefix or --group.")
+        use_bundled_client()
         with connect(read_settings()) as relay:
             forward_outbox(url, relay, streams)
         return

@@ -7,19 +7,19 @@ import os
 
 import click
 
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.interruptible import run_interruptible
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
-from relay.cli.svix_import.client import Json, Server, connect
-from relay.cli.svix_import.copies import Options
-from relay.cli.svix_import.importer import Importer
-from relay.cli.svix_import.report import OUTCOMES, Report
+from relay.command_errors import CommandFailed
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
+from relay.svix_import.client import Json, Server, connect
+from relay.svix_import.copies import Options
+from relay.svix_import.importer import Importer
+from relay.svix_import.report import OUTCOMES, Report
 
 PROGRESS_SECONDS = 2.0
 MAX_SHOWN_WARNINGS = 20

@@ -11,11 +11,10 @@ from uuid import uuid4
 import click
 
 from relay.admin.local_key import create_local_key
-from relay.cli.api.client import ApiClient, connect
+from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import TimestampType
 from relay.cli.input.options import example, json_option, yes_option
@@ -24,6 +23,7 @@ from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, show_fields, show_list
+from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id

@@ -14,7 +14,7 @@ from typing import Any
 import click
 import httpx
 
-from relay.cli.api.client import ApiClient, ApiError, connect, is_loopback_url, tls_verification
+from relay.api_client import ApiClient, ApiError, connect, is_loopback_url, tls_verification
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.forwarding import (
     PATH,
@@ -26,7 +26,6 @@ from relay.cli.api.forwarding import (
     receipts_since,
     stored_event,
 )
-from relay.cli.errors import CommandFailed
 from relay.cli.input.endpoint_options import secret_option
 from relay.cli.input.files import read_secret
 from relay.cli.input.keyboard import Keyboard, keyboard
@@ -35,6 +34,7 @@ from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import SignatureProfile

@@ -8,15 +8,15 @@ from typing import Any
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.commands.tenants import tenant_path
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.files import read_bytes
 from relay.cli.input.options import example
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show_fields
+from relay.command_errors import CommandFailed
 from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECONDS
 
 _SETTINGS = {

@@ -14,11 +14,10 @@ from urllib.parse import quote, urlencode
 
 import click
 
-from relay.cli.api.client import ApiClient, ApiError
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import name_owner, narrow_to, note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import endpoint_name
-from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
 from relay.cli.input.options import FiniteFloat, endpoint_option, options
 from relay.cli.output.blocked import blocked_notes
@@ -27,6 +26,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, show, show_list
 from relay.cli.output.timeline import ReceiptView, diagnosis_text
+from relay.command_errors import CommandFailed
 from relay.web.wording.stages import timeline_deliveries
 
 PATH = "/v1/receipts"

@@ -8,14 +8,14 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show
+from relay.command_errors import CommandFailed
 
 PATH = "/v1/recoveries"
 POLL_SECONDS = 0.25

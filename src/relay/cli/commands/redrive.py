@@ -11,16 +11,16 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient, ApiError
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api.command import api_command
 from relay.cli.api.idempotency import post_idempotent
 from relay.cli.api.lookup import DELIVERY_ID, endpoint_name
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import endpoint_option
 from relay.cli.output.blocked import best_effort, blocked_notes
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, table
+from relay.command_errors import CommandFailed
 
 
 @api_command(None, "redrive", "relay events resend rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1 --endpoint ledger")

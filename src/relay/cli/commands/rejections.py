@@ -6,7 +6,7 @@ from collections import Counter
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.lookup import find_id
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless

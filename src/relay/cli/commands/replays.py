@@ -8,10 +8,9 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
 from relay.cli.api.lookup import endpoint_path
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example
@@ -20,6 +19,7 @@ from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, show_list
+from relay.command_errors import CommandFailed
 from relay.domain.delivery.replay import ReplayMode
 
 POLL_SECONDS = 0.25

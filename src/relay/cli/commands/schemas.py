@@ -9,9 +9,8 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient
+from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
-from relay.cli.errors import CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
@@ -22,6 +21,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show_list
+from relay.command_errors import CommandFailed
 from relay.domain.files.json_text import decode_json
 from relay.domain.files.text import InvalidFile
 

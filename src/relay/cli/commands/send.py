@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import click
 
-from relay.cli.api.client import ApiError, connect
+from relay.api_client import ApiError, connect
 from relay.cli.input.batch import send_batch
 from relay.cli.input.files import read_file
 from relay.cli.input.options import example, json_option

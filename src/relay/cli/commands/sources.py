@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 import click
 
-from relay.cli.api.client import ApiClient, connect
+from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.lookup import find_id, find_resource

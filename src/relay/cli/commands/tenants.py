@@ -10,9 +10,8 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient, ApiError, Unreachable
+from relay.api_client import ApiClient, ApiError, Unreachable
 from relay.cli.api.command import api_command
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.groups import Group
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
@@ -21,6 +20,7 @@ from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body, settings_options
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import Columns, key_values, show, show_list
+from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.source_names import InvalidName
 from relay.domain.auth.tenants import ID_PREFIX, check_reference
 

@@ -16,9 +16,8 @@ import click
 from rich.console import Console, Group, RenderableType
 from rich.live import Live
 
-from relay.cli.api.client import connect
+from relay.api_client import connect
 from relay.cli.api.metrics import TOTAL_TIMEOUT_SECONDS, ScrapeError, Scraper, open_scraper
-from relay.cli.errors import DONE, FAILED
 from relay.cli.input.keyboard import keyboard
 from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.input.settings import CLIENT, read_settings
@@ -26,6 +25,7 @@ from relay.cli.output.overview import Overview, ProcessMetrics, build_overview, 
 from relay.cli.output.signals import SignalsView, follow_signals
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show
+from relay.command_errors import DONE, FAILED
 from relay.settings import Settings, parsers
 
 ANY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - only compared, never bound

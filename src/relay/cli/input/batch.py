@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from relay.cli.api.client import ApiClient
-from relay.cli.errors import CommandFailed
+from relay.api_client import ApiClient
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 PATH = "/v1/events/batch"
 

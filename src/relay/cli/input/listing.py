@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.api.client import PAGE_SIZE, ApiClient
+from relay.api_client import PAGE_SIZE, ApiClient
 from relay.cli.output.streams import Streams
 
 F = TypeVar("F", bound=Callable[..., Any])

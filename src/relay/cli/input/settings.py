@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from types import MappingProxyType
 
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.tenant import selected_tenant
+from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError, read
 from relay.settings.definitions import setting_definitions

@@ -9,8 +9,8 @@ import sys
 
 import click
 
-from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 STDIN = 0
 

@@ -10,11 +10,11 @@ from contextlib import contextmanager
 from typing import Any
 from urllib.parse import quote
 
-from relay.cli.api.client import ApiClient, ApiError
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api.customers import name_owner
-from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
+from relay.command_errors import CommandFailed
 from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.web.wording.limits import DISABLED, PAUSED, blocked_note
 from relay.web.wording.stages import has_no_endpoint, is_outstanding

@@ -12,9 +12,9 @@ from itertools import repeat
 
 from rich.console import RenderableType
 
-from relay.cli.api.client import ApiClient, ApiError
-from relay.cli.errors import CommandFailed
+from relay.api_client import ApiClient, ApiError
 from relay.cli.output.tables import ShellCommand, escaped_text, table
+from relay.command_errors import CommandFailed
 from relay.web.wording import signals as wording
 from relay.web.wording.signals import Json
 

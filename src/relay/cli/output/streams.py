@@ -14,8 +14,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TextIO
 
-from relay.cli.errors import DONE, FAILED
 from relay.cli.output.escaping import printable
+from relay.command_errors import DONE, FAILED
 
 
 class Streams:

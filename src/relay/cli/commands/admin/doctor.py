@@ -9,11 +9,11 @@ from collections import Counter, defaultdict
 import click
 
 from relay.admin.doctor import Findings, Level, failure, run_checks
-from relay.cli.api.client import is_loopback_url, tls_verification
-from relay.cli.errors import DONE, FAILED, CommandFailed
+from relay.api_client import is_loopback_url, tls_verification
 from relay.cli.input.options import example, json_option, text_option
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, show
+from relay.command_errors import DONE, FAILED, CommandFailed
 from relay.settings import SettingsError, read
 
 _STYLES = {Level.FAULT: "bold red", Level.WARNING: "yellow", Level.OK: "green", Level.SKIPPED: "dim"}

@@ -7,9 +7,9 @@ from pathlib import Path
 import click
 
 from relay.admin.ops import FilesDiffer, FilesMissing, write_ops_files
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 
 @click.command("ops-files", epilog=example("relay admin ops-files relay-ops"))

@@ -5,9 +5,9 @@ from __future__ import annotations
 import click
 
 from relay.cli.bundled_client import use_bundled_client
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 
 
 @click.command(

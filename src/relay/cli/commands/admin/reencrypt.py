@@ -13,12 +13,12 @@ import click
 
 from relay.admin.reencryption import ReencryptionResult, reencrypt
 from relay.app.wiring.key_warnings import describe_key
-from relay.cli.errors import DONE, FAILED
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
+from relay.command_errors import DONE, FAILED
 from relay.domain import ids
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 

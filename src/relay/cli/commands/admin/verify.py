@@ -11,13 +11,13 @@ import click
 
 from relay.admin.verify import verify
 from relay.app.installation import find_installation
-from relay.cli.errors import DONE, FAILED
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.restores import describe_restore, restore_document
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.command_errors import DONE, FAILED
 from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
 
 _MAX_EXAMPLES = 5

@@ -11,9 +11,9 @@ from typing import Any, TypedDict, TypeVar, Unpack
 
 import click
 
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.output.streams import Streams
+from relay.command_errors import CommandFailed
 from relay.domain.auth.credentials import Proof
 from relay.tools.embedded import EmbeddedError
 from relay.tools.loadtest.backlog import BacklogShape

@@ -9,7 +9,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from relay.cli.api.client import certificate_error_message
+from relay.api_client import certificate_error_message
 
 CALL_SECONDS = 45.0
 CLOSE_SECONDS = 5.0

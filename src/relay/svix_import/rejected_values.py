@@ -9,10 +9,10 @@ from __future__ import annotations
 import json
 from collections.abc import Collection
 
-from relay.cli.svix_import.client import Json, Rejected
-from relay.cli.svix_import.copies import Copies
 from relay.domain.svix.endpoints import digest
 from relay.domain.svix.urls import split_url
+from relay.svix_import.client import Json, Rejected
+from relay.svix_import.copies import Copies
 
 PLACEHOLDER_URL = "https://not-imported.invalid/"
 PLACEHOLDER_NAME = "not-imported"

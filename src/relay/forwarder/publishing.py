@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from relay.cli.api.client import ApiClient, ApiError
-from relay.cli.errors import CommandFailed
-from relay.cli.forward.items import Item, Rejected
+from relay.api_client import ApiClient, ApiError
+from relay.command_errors import CommandFailed
+from relay.forwarder.items import Item, Rejected
 from relay.web.problems import ErrorCode
 
 _BAD_BODY = (ErrorCode.MALFORMED, ErrorCode.PAYLOAD_TOO_LARGE)

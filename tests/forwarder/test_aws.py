@@ -8,7 +8,7 @@ from contextlib import AsyncExitStack
 import httpx
 import pytest
 
-from relay.cli.forward import queues
+from relay.forwarder import queues
 from tests.net.certificate_authority import CertificateAuthority
 
 QUEUE = "sqs://us-east-2/123456789012/orders"

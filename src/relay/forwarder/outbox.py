@@ -8,13 +8,11 @@ from __future__ import annotations
 import logging
 import re
 
-from relay.cli.api.client import ApiClient, ApiError
-from relay.cli.bundled_client import use_bundled_client
-from relay.cli.errors import CommandFailed
-from relay.cli.forward.forwarder import WRONG_SETTING_STATUSES
-from relay.cli.forward.progress import Progress
-from relay.cli.forward.publishing import check_relay
-from relay.cli.output.streams import Streams
+from relay.api_client import ApiClient, ApiError
+from relay.command_errors import CommandFailed
+from relay.forwarder.forwarder import WRONG_SETTING_STATUSES
+from relay.forwarder.progress import Output, Progress
+from relay.forwarder.publishing import check_relay
 
 # libpq gives a failed connection no SQLSTATE. If the server's messages are not in English, the forwarder keeps trying.
 _WRONG_LOGIN = re.compile(
@@ -25,21 +23,23 @@ _WRONG_LOGIN = re.compile(
 class _Notes(logging.Handler):
     """A handler that prints the forwarder's warnings and errors on stderr."""
 
-    def __init__(self, streams: Streams) -> None:
+    def __init__(self, output: Output) -> None:
         super().__init__(logging.WARNING)
-        self._streams = streams
+        self._output = output
 
     def emit(self, record: logging.LogRecord) -> None:
-        self._streams.note(" ".join(record.getMessage().split()))
+        self._output.note(" ".join(record.getMessage().split()))
 
 
 def is_outbox_url(url: str) -> bool:
     return re.match(r"\s*postgres(ql)?(\+\w+)?://", url, re.IGNORECASE) is not None
 
 
-def forward_outbox(url: str, api: ApiClient, streams: Streams) -> None:
-    """Forward until SIGTERM or SIGINT. Raise `CommandFailed` for a wrong setting or a missing table."""
-    use_bundled_client()
+def forward_outbox(url: str, api: ApiClient, output: Output) -> None:
+    """Forward until SIGTERM or SIGINT. Raise `CommandFailed` for a wrong setting or a missing table.
+
+    The caller must first put the bundled `relay_client` on the import path.
+    """
     # The client is not on the path until now, and the other sources do not need psycopg.
     import psycopg  # noqa: PLC0415 - see above
 
@@ -49,7 +49,7 @@ def forward_outbox(url: str, api: ApiClient, streams: Streams) -> None:
     failure = check_relay(api)
     if isinstance(failure, ApiError) and failure.status in WRONG_SETTING_STATUSES:
         raise failure
-    progress = Progress(streams, "relay_outbox")
+    progress = Progress(output, "relay_outbox")
     if failure is not None:
         progress.report_failure(str(failure))
     has_started = False
@@ -68,7 +68,7 @@ def forward_outbox(url: str, api: ApiClient, streams: Streams) -> None:
             raise error
         progress.report_failure(cause.rstrip("?"))
 
-    logging.getLogger("relay_client").addHandler(_Notes(streams))
+    logging.getLogger("relay_client").addHandler(_Notes(output))
     relay = Relay(str(api.http.base_url), http_client=api.http)  # The HTTP client adds the API key and the tenant.
     stop = _forwarder.stop_on_signals()
     try:

@@ -13,10 +13,10 @@ from uuid import uuid4
 
 import msgspec
 
-from relay.cli.forward.broker import Message
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
 from relay.domain.events.ordering_key import nearest_ordering_key
 from relay.domain.events.type_from import TypeFrom
+from relay.forwarder.broker import Message
 from relay.gateway.parsing.payload import read_source_type
 from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
 from relay.web.problems import ErrorCode, ProblemError

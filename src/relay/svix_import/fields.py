@@ -7,9 +7,9 @@ from collections.abc import Collection
 from datetime import datetime
 from urllib.parse import urlsplit
 
-from relay.cli.svix_import.client import Json
 from relay.domain.svix.endpoints import digest
 from relay.domain.svix.urls import split_url
+from relay.svix_import.client import Json
 
 
 def event_type_fields(item: Json) -> Json:

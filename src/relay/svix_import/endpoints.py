@@ -12,13 +12,13 @@ from __future__ import annotations
 
 import secrets
 
-from relay.cli.svix_import import fields
-from relay.cli.svix_import.client import Forbidden, Json, Rejected, SvixClient
-from relay.cli.svix_import.copies import Copies
-from relay.cli.svix_import.rejected_values import PLACEHOLDER_URL, RejectedValues
-from relay.cli.svix_import.report import Item
 from relay.domain.endpoints.ed25519 import PUBLIC_PREFIX, SEED_BYTES, PrivateKey
 from relay.domain.svix.endpoints import digest, patch_headers
+from relay.svix_import import fields
+from relay.svix_import.client import Forbidden, Json, Rejected, SvixClient
+from relay.svix_import.copies import Copies
+from relay.svix_import.rejected_values import PLACEHOLDER_URL, RejectedValues
+from relay.svix_import.report import Item
 
 _NO_PRIVATE_KEY = "Svix hides its private signing key. Rotate its secret to that whsk_ key, then enable the endpoint."
 _TRANSFORMED = "Its transformation was not copied. Set a script, then enable the endpoint."

@@ -10,9 +10,9 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from urllib.parse import quote
 
-from relay.cli.svix_import import fields
-from relay.cli.svix_import.client import Json, Rejected, SvixClient
-from relay.cli.svix_import.report import Kind
+from relay.svix_import import fields
+from relay.svix_import.client import Json, Rejected, SvixClient
+from relay.svix_import.report import Kind
 
 
 @dataclass(frozen=True)

@@ -15,8 +15,9 @@ from uuid import uuid4
 
 import httpx
 
-from relay.cli.api.client import is_loopback_url, tls_verification
-from relay.cli.forward.broker import (
+from relay.api_client import is_loopback_url, tls_verification
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
+from relay.forwarder.broker import (
     CALL_SECONDS,
     BrokerError,
     Message,
@@ -27,7 +28,6 @@ from relay.cli.forward.broker import (
     Writer,
     broker_call,
 )
-from relay.domain.delivery.request import ErrorClass, OutboundRequest, SendResult
 from relay.transports.aws.calls import ILLEGAL_IN_XML, group_id, sqs_call
 from relay.transports.aws.connector.client import Attempt, Client, KeySource
 from relay.transports.aws.resources import Resource

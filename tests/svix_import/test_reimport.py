@@ -9,11 +9,11 @@ from itertools import count
 import httpx
 import pytest
 
-from relay.cli.errors import CommandFailed
-from relay.cli.svix_import.rejected_values import PLACEHOLDER_NAME, PLACEHOLDER_URL
+from relay.command_errors import CommandFailed
+from relay.svix_import.rejected_values import PLACEHOLDER_NAME, PLACEHOLDER_URL
 from tests.svix.deliveries import SECRET, URL, change_natively, eventually, native_endpoint, post_event, recover
 from tests.svix.harness import DEADLINE
-from tests.svix.import_source import CREATED_AT, Source
+from tests.svix_import.source import CREATED_AT, Source
 
 REJECTED_URL = "ftp://127.0.0.1/hook"
 NEW_SECRET = "whsec_" + base64.b64encode(bytes(range(24))).decode()

@@ -14,14 +14,14 @@ from collections.abc import Callable, Collection
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
-from relay.cli.errors import CommandFailed
-from relay.cli.svix_import import fields
-from relay.cli.svix_import.client import PAGE_SIZE, Json, Rejected, SvixClient
-from relay.cli.svix_import.copies import Copies, Options
-from relay.cli.svix_import.endpoints import EndpointImport
-from relay.cli.svix_import.report import Item, Report
-from relay.cli.svix_import.sources import own_applications, similar_applications, source_label
+from relay.command_errors import CommandFailed
 from relay.store.catalog.event_types import MAX_EVENT_TYPES
+from relay.svix_import import fields
+from relay.svix_import.client import PAGE_SIZE, Json, Rejected, SvixClient
+from relay.svix_import.copies import Copies, Options
+from relay.svix_import.endpoints import EndpointImport
+from relay.svix_import.report import Item, Report
+from relay.svix_import.sources import own_applications, similar_applications, source_label
 
 WORKERS = 4
 """The number of applications whose endpoints are copied at the same time."""

@@ -6,10 +6,10 @@ from datetime import UTC, datetime
 
 import httpx
 
-from relay.cli.svix_import.client import PREFIX, Server, SvixClient
-from relay.cli.svix_import.copies import Options
-from relay.cli.svix_import.importer import Importer
 from relay.domain.svix import ids
+from relay.svix_import.client import PREFIX, Server, SvixClient
+from relay.svix_import.copies import Options
+from relay.svix_import.importer import Importer
 from tests.svix.deliveries import SECRET, URL
 
 CREATED_AT = "2021-03-04T05:06:07Z"

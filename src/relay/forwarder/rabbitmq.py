@@ -22,8 +22,10 @@ import aiormq
 from aiormq import exceptions, spec
 from aiormq.abc import AbstractChannel, AbstractConnection, DeliveredMessage
 
-from relay.cli.forward import rabbitmq_decoding
-from relay.cli.forward.broker import (
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.events import ordering_key
+from relay.forwarder import rabbitmq_decoding
+from relay.forwarder.broker import (
     REASON_HEADER,
     BrokerError,
     Message,
@@ -34,8 +36,6 @@ from relay.cli.forward.broker import (
     Unsupported,
     Writer,
 )
-from relay.domain.delivery.request import ErrorClass
-from relay.domain.events import ordering_key
 from relay.portability.tls import client_context
 from relay.transports.login import Login
 from relay.transports.rabbitmq.connector import PERSISTENT, channel_failure, connection_failure, if_short

@@ -9,11 +9,11 @@ from collections.abc import Mapping
 from importlib.util import find_spec
 from urllib.parse import parse_qs
 
-from relay.cli.forward.broker import Queue
-from relay.cli.forward.sqs import SqsQueue
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
+from relay.forwarder.broker import Queue
+from relay.forwarder.sqs import SqsQueue
 from relay.transports.aws.connector import identity
 from relay.transports.aws.connector.client import KeySource
 from relay.transports.aws.connector.keys import OWN_KEY_SECONDS, CachedKey, StaticKey
@@ -56,7 +56,7 @@ def _kafka(url: str, environ: Mapping[str, str], group: str | None) -> Queue:
             raise ValueError(detail)
         case topic:
             _require_extra("Kafka", "kafka", "aiokafka", "cramjam")
-    from relay.cli.forward.kafka import KafkaTopic, MskTokens
+    from relay.forwarder.kafka import KafkaTopic, MskTokens
 
     mechanism = (environ.get("KAFKA_SASL_MECHANISM") or LoginMechanism.PLAIN).upper()
     group = group or f"relay-forward.{topic.topic}"
@@ -83,7 +83,7 @@ def _rabbitmq(url: str, environ: Mapping[str, str], *, is_source: bool) -> Queue
     if is_source and exchange.name:
         raise ValueError(f"name a queue, as in {_RABBITMQ_FORMAT}")
     _require_extra("RabbitMQ", "rabbitmq", "aiormq")
-    from relay.cli.forward.rabbitmq import RabbitMqQueue
+    from relay.forwarder.rabbitmq import RabbitMqQueue
 
     pair = _read_pair(environ, "RABBITMQ_USERNAME", "RABBITMQ_PASSWORD")
     return RabbitMqQueue(exchange, Login(*pair or ("guest", Secret("guest"))))

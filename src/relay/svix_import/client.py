@@ -14,9 +14,9 @@ from typing import Any
 import httpx
 
 from relay import __version__
-from relay.cli.api.client import TIMEOUT, is_loopback_url, tls_verification
-from relay.cli.api.recognition import describe, json_object
-from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.api_client import TIMEOUT, is_loopback_url, tls_verification
+from relay.api_client.recognition import describe, json_object
+from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.delivery import retry_after
 from relay.domain.delivery.backoff import exponential_delay
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from contextlib import AsyncExitStack
 
-from relay.cli.forward.broker import BrokerError, Message, Note, Queue, Unsupported, Writer, broker_call, disconnect
+from relay.forwarder.broker import BrokerError, Message, Note, Queue, Unsupported, Writer, broker_call, disconnect
 
 MAX_REASON_CHARACTERS = 500
 

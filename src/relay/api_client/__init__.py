@@ -20,8 +20,8 @@ from urllib.parse import urlencode, urlsplit
 import httpx
 
 from relay import __version__
-from relay.cli.api.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
-from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.api_client.recognition import PROBE_PATH, describe, is_relays_success, parse_problem
+from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.portability.tls import client_context
 from relay.settings import Settings

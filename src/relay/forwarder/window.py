@@ -10,8 +10,8 @@ import pickle
 import sqlite3
 from typing import NamedTuple
 
-from relay.cli.forward.broker import Message
-from relay.cli.forward.items import Item, Rejected
+from relay.forwarder.broker import Message
+from relay.forwarder.items import Item, Rejected
 
 BATCH_ITEMS = 500
 BATCH_BYTES = 4 * 1024 * 1024

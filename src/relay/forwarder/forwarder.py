@@ -16,9 +16,9 @@ import sqlite3
 import time
 from contextlib import AsyncExitStack, closing, suppress
 
-from relay.cli.api.client import ApiClient, ApiError
-from relay.cli.errors import CommandFailed
-from relay.cli.forward.broker import (
+from relay.api_client import ApiClient, ApiError
+from relay.command_errors import CommandFailed
+from relay.forwarder.broker import (
     BrokerError,
     Message,
     Misconfigured,
@@ -29,11 +29,11 @@ from relay.cli.forward.broker import (
     broker_call,
     disconnect,
 )
-from relay.cli.forward.dead_letters import DeadLetters
-from relay.cli.forward.items import MessageFormat, Rejected
-from relay.cli.forward.progress import Progress
-from relay.cli.forward.publishing import Accepted, Deferred, Outcome, Throttled, check_relay, publish
-from relay.cli.forward.window import MIB, PAUSE_SECONDS, Capacity, Window
+from relay.forwarder.dead_letters import DeadLetters
+from relay.forwarder.items import MessageFormat, Rejected
+from relay.forwarder.progress import Progress
+from relay.forwarder.publishing import Accepted, Deferred, Outcome, Throttled, check_relay, publish
+from relay.forwarder.window import MIB, PAUSE_SECONDS, Capacity, Window
 
 MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.25, 10.0
 STOP_SECONDS = 10.0

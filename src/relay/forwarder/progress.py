@@ -5,21 +5,28 @@ from __future__ import annotations
 import re
 import time
 from math import inf
-
-from relay.cli.output.streams import Streams
+from typing import Protocol
 
 TOTALS_SECONDS = 2.0
 REPEAT_SECONDS = 30.0
 _COUNTDOWN = re.compile(r" in [\d.,]+ s\b")
 
 
+class Output(Protocol):
+    """A destination for status lines and notes, such as a command's stdout and stderr."""
+
+    def status(self, value: object, text: str) -> None: ...
+
+    def note(self, text: str) -> None: ...
+
+
 class Progress:
     """The counts of one run. `forwarded` includes redelivered messages that Relay already had."""
 
-    def __init__(self, streams: Streams, source: str) -> None:
+    def __init__(self, output: Output, source: str) -> None:
         self.forwarded = self.dead_lettered = 0
-        self.note = streams.note
-        self._streams = streams
+        self.note = output.note
+        self._output = output
         self._source = source
         self._status = ""
         self._shown = (0, 0)
@@ -30,7 +37,7 @@ class Progress:
         self._status = status
         self._shown, self._shown_at = (self.forwarded, self.dead_lettered), time.monotonic()
         totals = {"forwarded": self.forwarded, "dead_lettered": self.dead_lettered}
-        self._streams.status(
+        self._output.status(
             {"status": status, "source": self._source, **totals},
             f"{time.strftime('%H:%M:%S')}  {self._source}  {status}: "
             f"{self.forwarded:,} forwarded, {self.dead_lettered:,} dead-lettered",

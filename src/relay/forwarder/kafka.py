@@ -21,8 +21,8 @@ from aiokafka.abc import AbstractTokenProvider
 from aiokafka.partitioner import DefaultPartitioner
 
 from relay import __version__
-from relay.cli.forward import kafka_decoding
-from relay.cli.forward.broker import (
+from relay.forwarder import kafka_decoding
+from relay.forwarder.broker import (
     BrokerError,
     Message,
     Misconfigured,

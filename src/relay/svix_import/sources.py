@@ -13,8 +13,8 @@ import base64
 import json
 from collections.abc import Collection, Mapping
 
-from relay.cli.svix_import.client import Server
 from relay.domain.svix.endpoints import digest
+from relay.svix_import.client import Server
 
 
 def source_label(server: Server) -> str:
