@@ -28,8 +28,9 @@ def test_diagram_matches_state_table(draw: Callable[[], str]) -> None:
 
 
 def packages() -> set[str]:
-    package = Path(relay.__file__).parent
-    return {entry.stem for entry in package.iterdir() if entry.is_dir() and any(entry.glob("*.py"))}
+    """Return the top-level packages and modules."""
+    entries = Path(relay.__file__).parent.glob("[!_]*")
+    return {entry.stem for entry in entries if entry.suffix == ".py" or any(entry.glob("*.py"))}
 
 
 def test_every_package_is_described() -> None:
