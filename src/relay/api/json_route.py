@@ -24,6 +24,21 @@ from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, reject
 
 
+class JsonRequest(Request):
+    """A request whose body has already been read and decoded."""
+
+    def __init__(self, request: Request, body: bytes = b"", value: object = None) -> None:
+        super().__init__(request.scope, request.receive)
+        self._content = body
+        self._value = value
+
+    async def body(self) -> bytes:
+        return self._content
+
+    async def json(self) -> object:
+        return self._value
+
+
 class JsonRoute(APIRoute):
     """An API route that validates its JSON body before FastAPI handles the request.
 
@@ -45,21 +60,19 @@ class JsonRoute(APIRoute):
         is_required = self.body_field.field_info.is_required()
 
         async def read_and_handle(request: Request) -> Response:
-            await self._read(request, is_required=is_required)
-            return await handle(request)
+            return await handle(await self._read(request, is_required=is_required))
 
         return read_and_handle
 
     def _decode(self, body: bytes) -> object:
         return decode_rounded(body)
 
-    async def _read(self, request: Request, *, is_required: bool) -> None:
+    async def _read(self, request: Request, *, is_required: bool) -> JsonRequest:
         request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
         if request_body.ended:
             if is_required:
                 raise reject(ErrorCode.MALFORMED, self.NO_BODY)
-            request._body = b""
-            return
+            return JsonRequest(request)
         error = json_content_type_error(request.headers.get("content-type", "").encode("latin-1"))
         if error is not None:
             raise reject(ErrorCode.CONTENT_TYPE, error)
@@ -77,9 +90,7 @@ class JsonRoute(APIRoute):
         if value is None and (not is_required or self.NO_OBJECT is ErrorCode.BAD_FILTER):
             # FastAPI would treat null as a missing body and apply the defaults.
             raise reject(self.NO_OBJECT, "The body must be a JSON object.")
-        # Starlette caches a request's parsed body in these attributes.
-        request._body = body
-        request._json = value
+        return JsonRequest(request, body, value)
 
 
 class ExactJsonRoute(JsonRoute):
@@ -102,11 +113,10 @@ class LenientJsonRoute(JsonRoute, ABC):
     async def ignores_body(self, request: Request) -> bool:
         """Return whether to handle this request as if it had no body."""
 
-    async def _read(self, request: Request, *, is_required: bool) -> None:
+    async def _read(self, request: Request, *, is_required: bool) -> JsonRequest:
         if request.scope[ErrorMiddleware.REQUEST_BODY].ended or await self.ignores_body(request):
-            request._body = b""
-        else:
-            await super()._read(request, is_required=is_required)
+            return JsonRequest(request)
+        return await super()._read(request, is_required=is_required)
 
 
 class FilterRoute(JsonRoute):

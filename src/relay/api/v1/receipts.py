@@ -8,7 +8,7 @@ from typing import Annotated
 from fastapi import Depends, Header, Query, Request, Response
 from pydantic import BaseModel
 
-from relay.api.json_route import FilterRoute
+from relay.api.json_route import FilterRoute, JsonRequest
 from relay.api.openapi.problems import IDEMPOTENCY_KEY, REPLAY, Responses
 from relay.api.routing import (
     BODY_ERRORS,
@@ -186,8 +186,8 @@ async def _idempotency_key(
     lines = request.headers.getlist("idempotency-key")
     if not lines:
         return None
-    # `JsonRoute` sets `_body` only for operations that take a request body.
-    body: bytes = getattr(request, "_body", b"")
+    # An operation that takes no request body never reads one.
+    body = await request.body() if isinstance(request, JsonRequest) else b""
     return redrive.request_key(", ".join(lines), request.method.encode(), request.url.path.encode(), body)
 
 
