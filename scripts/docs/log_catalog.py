@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import fields
 
 from relay.domain.telemetry import events as t
-from relay.observability.logs.listener import LEVELS, LOOP_RESUMED
+from relay.observability.logs.listener import LOOP_RESUMED
 
 FIELDS: dict[str, str] = {
     "at": "The time by the local clock, in RFC 3339 format, UTC, with milliseconds.",
@@ -198,7 +198,7 @@ def events() -> dict[str, tuple[str, str]]:
     table = {name: (level, description) for name, (level, description) in ATTEMPT_EVENTS.items()}
     table[LOOP_RESUMED[0]] = ("info", LOOP_RESUMED[1])
     table |= {
-        event_name(kind): (_level(LEVELS[kind]), _description(kind))
+        kind.log_name: (_level(kind.log_level), _description(kind))
         for kind in t.EVENT_TYPES
         if kind not in _LOGGED_PER_ITEM
     }
@@ -207,10 +207,6 @@ def events() -> dict[str, tuple[str, str]]:
 
 _LOGGED_PER_ITEM = frozenset({t.AttemptsRecorded, t.DeliveriesAcked})
 """Batch events that produce one log line per item, under other event names."""
-
-
-def event_name(kind: type[t.TelemetryEvent]) -> str:
-    return t.LOG_EVENT_NAMES[kind]
 
 
 def event_fields(kind: type[t.TelemetryEvent]) -> set[str]:

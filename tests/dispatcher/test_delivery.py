@@ -15,7 +15,7 @@ from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeadLettered,
     EndpointDisabled,
-    LaneHeld,
+    EndpointThrottled,
     ReceiptsClosed,
     RetriesScheduled,
 )
@@ -107,11 +107,11 @@ async def test_429_holds_endpoint_for_retry_after(harness: DispatchHarness, rece
     endpoint = await harness.endpoint(receiver.url("/429?retry_after=600"), max_in_flight=1)
     async with harness.dispatching():
         receipts = await harness.events(3, endpoint)
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
         # A delivery to a healthy endpoint proves that the claimer has run again.
         await harness.event(await harness.endpoint(receiver.url("/ok")))
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
-    assert harness.emitted(LaneHeld)[0].seconds == 600
+    assert harness.emitted(EndpointThrottled)[0].seconds == 600
     assert len(receiver.received("/429")) == 1
     views = [await harness.delivery(receipt) for receipt in receipts]
     assert sorted(view.attempts for view in views) == [0, 0, 1]

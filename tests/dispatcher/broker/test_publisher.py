@@ -20,7 +20,7 @@ from relay.dispatcher.broker.mode import BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, LaneFoundClosed, Loop, LoopSucceeded
+from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, EndpointBlocked, Loop, LoopSucceeded
 from relay.store.db.database import Database
 from relay.store.queue.announcements import LEADER_IDLE_TIMEOUT_SECONDS, PublisherElection, PublisherSession, ReadyScan
 from tests.support.dispatching import TUNING, DispatchHarness
@@ -366,4 +366,4 @@ async def test_blocked_endpoint_is_reported_in_broker_mode(
     await harness.execute("update endpoints set status = 'paused'")
     broker = MemoryBroker(stream, consumer="one", emit=harness.recorder)
     async with harness.dispatching(replace(TUNING, sweep_seconds=60.0), broker=broker):
-        await harness.until(lambda: bool(harness.emitted(LaneFoundClosed)))
+        await harness.until(lambda: bool(harness.emitted(EndpointBlocked)))

@@ -11,7 +11,7 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.endpoints.config import Ordering
-from relay.domain.telemetry.events import DeadLettered, DeliveriesHandedBack, LaneHeld, ReceiptsClosed
+from relay.domain.telemetry.events import DeadLettered, DeliveriesHandedBack, EndpointThrottled, ReceiptsClosed
 from relay.store.auth.tenants import TenantStore
 from relay.store.queue.deliveries import Queue
 from tests.dispatcher.pipeline.test_chats import HOOK, configure_chat, platforms
@@ -92,7 +92,7 @@ async def test_global_chat_limit_does_not_wait_for_a_locked_endpoint(harness, re
         harness.endpoints.shared_transaction(TENANT, [locked]),
     ):
         await asyncio.create_task(harness.event(limited))
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
 
 
 @pytest.mark.usefixtures("housekeeping")

@@ -10,7 +10,7 @@ import pytest
 from relay.dispatcher import ClaimConfig
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.telemetry.events import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
+from relay.domain.telemetry.events import DeliveriesClaimed, EndpointThrottled, LoopCrashed, ReceiptsClosed
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.outcomes import RecordResult
@@ -85,7 +85,7 @@ async def test_throttled_endpoint_stays_paused_until_hold_is_written(
         await harness.until(lambda: recording.failed >= 4 and len(receiver.received("/ok")) == 1)
         assert len(receiver.received("/429")) == 1
         recording.fault = None
-        await harness.until(lambda: closed(harness) == 1 and bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: closed(harness) == 1 and bool(harness.emitted(EndpointThrottled)))
     assert len(receiver.received("/429")) == 1
 
 
@@ -98,7 +98,7 @@ async def test_endpoint_resumes_when_recorded_hold_expires(harness: DispatchHarn
             for _ in range(2):
                 (await gate.next_request(DEADLINE)).respond(200)
             await harness.until(lambda: closed(harness) == 2)
-    assert [each.seconds for each in harness.emitted(LaneHeld)] == [RETRY.base_seconds]
+    assert [each.seconds for each in harness.emitted(EndpointThrottled)] == [RETRY.base_seconds]
 
 
 async def test_endpoint_resumes_when_database_rejects_its_hold(

@@ -19,7 +19,7 @@ from relay.domain.telemetry.events import (
     AttemptsRecorded,
     DeadLettered,
     EndpointDisabled,
-    LaneHeld,
+    EndpointThrottled,
     ReceiptsClosed,
     RetriesScheduled,
 )
@@ -210,10 +210,10 @@ async def test_retry_after_in_body_holds_endpoint(
     configure_chat(receiver, f"{CONTROL[url]}?error={error}&retry_after=34.2&header={header}")
     async with harness.dispatching(platforms=platforms(receiver)):
         receipts = await harness.events(3, endpoint)
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
         await harness.event(await harness.endpoint(receiver.url("/ok")))
         await harness.until(lambda: closed(harness) == 1)
-    assert (harness.emitted(LaneHeld)[0].seconds, harness.emitted(RetriesScheduled)[0].count) == (35, 1)
+    assert (harness.emitted(EndpointThrottled)[0].seconds, harness.emitted(RetriesScheduled)[0].count) == (35, 1)
     views = [await harness.delivery(receipt) for receipt in receipts]
     assert sorted(view.attempts for view in views) == [0, 0, 1]
     assert {view.held_reason for view in views} == {"retry_after"}
@@ -241,7 +241,7 @@ async def test_429_holds_only_endpoints_with_same_token(
     configure_chat(receiver, f"{CONTROL[chat[0]]}?error={error}&retry_after=600&times=1")
     async with harness.dispatching(platforms=platforms(receiver)):
         first = await harness.event(held)
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
         second = await harness.event(same, other)
         await harness.until(lambda: attempts(harness) == 2)
         waiting = {each.endpoint_id: each for each in (await harness.receipt(second)).deliveries}
@@ -259,7 +259,7 @@ async def test_discord_global_limit_holds_every_discord_endpoint(harness, receiv
     configure_chat(receiver, "/discord/4711?error=global_limit&retry_after=600&times=1")
     async with harness.dispatching(platforms=platforms(receiver)):
         await harness.event(limited)
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
         receipt = await harness.event(sibling, telegram)
         await harness.until(lambda: attempts(harness) == 2)
         deliveries = {each.endpoint_id: each for each in (await harness.receipt(receipt)).deliveries}
@@ -292,7 +292,7 @@ async def test_rotated_token_is_not_held_with_old_one(harness: DispatchHarness, 
     configure_chat(receiver, f"{CONTROL[GROUP]}?error=too_many&retry_after=600")
     async with harness.dispatching(platforms=platforms(receiver)):
         await harness.event(held)
-        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
         await harness.event(moved)
         await harness.until(lambda: closed(harness) == 1)
 

@@ -13,12 +13,13 @@ from relay.domain.telemetry import events, maintenance
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import (
     EVENT_TYPES,
+    EndpointBlocked,
+    EndpointThrottled,
     LeasesReaped,
     Loop,
     LoopStarted,
     TelemetryEvent,
     attempts_recorded,
-    log_event_name,
 )
 from tests.support.attempt_facts import attempt
 
@@ -32,13 +33,13 @@ DEAD = ACKED._replace(
 )
 
 
-def test_every_event_class_is_in_union() -> None:
+def test_every_event_class_is_declared() -> None:
     modules = [import_module(each.name) for each in iter_modules(events.__path__, f"{events.__name__}.")]
     records = {
         value
         for module in (*modules, maintenance)
         for value in vars(module).values()
-        if isinstance(value, type) and dataclasses.is_dataclass(value) and value.__module__ == module.__name__
+        if isinstance(value, type) and issubclass(value, TelemetryEvent) and value.__module__ == module.__name__
     }
 
     assert set(EVENT_TYPES) == records
@@ -54,8 +55,12 @@ def test_events_are_immutable() -> None:
 
 
 def test_log_event_name_is_derived_from_class() -> None:
-    assert log_event_name(LeasesReaped(1)) == "leases_reaped"
-    assert log_event_name(LoopStarted(Loop.REAPER)) == "loop_started"
+    assert LeasesReaped.log_name == "leases_reaped"
+    assert LoopStarted.log_name == "loop_started"
+
+
+def test_renamed_events_keep_their_released_log_names() -> None:
+    assert (EndpointBlocked.log_name, EndpointThrottled.log_name) == ("lane_found_closed", "lane_held")
 
 
 def test_attempt_batch_keeps_its_attempts_in_order() -> None:

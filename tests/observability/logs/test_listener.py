@@ -2,6 +2,7 @@
 
 import logging
 from collections.abc import Iterator
+from dataclasses import asdict
 from uuid import UUID
 
 import pytest
@@ -21,7 +22,7 @@ from relay.domain.delivery.outcome import (
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.telemetry import events as t
 from relay.observability.logs.formatting import LogEntry
-from relay.observability.logs.listener import LEVELS, MAX_LIST_ITEMS, log_listener
+from relay.observability.logs.listener import MAX_LIST_ITEMS, log_listener
 from tests.support.attempt_facts import DELIVERY, RECEIPT, attempt
 
 
@@ -69,10 +70,6 @@ DEAD_LETTERED = attempt(
     status=503,
 )
 HANDED_BACK = attempt(verdict=HandBack(HandBackReason.LOCAL), outcome=OutcomeClass.DEFERRED, status=None)
-
-
-def test_every_event_type_has_a_level() -> None:
-    assert set(LEVELS) == set(t.EVENT_TYPES)
 
 
 def test_successes_are_not_logged_at_warning_level(logger: logging.Logger, recorded: RecordingHandler) -> None:
@@ -190,15 +187,15 @@ def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: Recor
         (t.DeliveriesHandedBack(3, HandBackReason.DRAINING), "INFO"),
         (t.ProcessStarted(t.Process.GATEWAY, "127.0.0.1:8080"), "INFO"),
     ],
-    ids=lambda value: repr(value) if isinstance(value, t.EVENT_TYPES) else "",
+    ids=lambda value: repr(value) if isinstance(value, t.TelemetryEvent) else "",
 )
 def test_notable_event_is_logged_with_its_fields(
     logger: logging.Logger, recorded: RecordingHandler, telemetry_event: t.TelemetryEvent, level: str
 ) -> None:
     log_listener(logger)(telemetry_event)
-    assert recorded.events() == [(level, t.log_event_name(telemetry_event))]
+    assert recorded.events() == [(level, telemetry_event.log_name)]
     fields = vars(recorded.records[0])["fields"]
-    assert fields == {name: getattr(telemetry_event, name) for name in telemetry_event.__dataclass_fields__}
+    assert fields == asdict(telemetry_event)
 
 
 @pytest.mark.parametrize(

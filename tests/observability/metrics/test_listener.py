@@ -1,6 +1,6 @@
 """Tests for the metrics that each telemetry event updates."""
 
-from collections.abc import Callable
+from dataclasses import fields, replace
 from math import inf, isnan, nan
 from uuid import UUID
 
@@ -14,10 +14,8 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import Metrics, definitions
-from relay.observability.metrics.collector import MetricsListener
-from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import Metric, MetricType
-from relay.observability.metrics.layout import build_layout, label_combinations
+from relay.observability.metrics.layout import label_combinations
 from tests.observability.metrics.scraping import scrape
 from tests.support.attempt_facts import attempt
 
@@ -30,7 +28,7 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
         t.DeliveriesClaimed,
         t.SendsFailedHere,  # Counted as hand-backs.
         t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
-        t.LaneHeld,
+        t.EndpointThrottled,
         t.EndpointDisabled,
         t.LoopCrashed,
         t.DeliveryMetBug,
@@ -95,7 +93,7 @@ def _test_id(value: object) -> str:
         (DISPATCHER, t.EmailNotSent("acct_a", "451", 5), {"relay_emails_failed_total": 1}),
         (DISPATCHER, t.RetriesScheduled(4), {"relay_retries_scheduled_total": 4}),
         (DISPATCHER, t.DeferralsRecorded(3), {"relay_delivery_attempts_total{outcome=deferred}": 3}),
-        (DISPATCHER, t.LaneFoundClosed("crm", DeferralReason.PAUSED),
+        (DISPATCHER, t.EndpointBlocked("crm", DeferralReason.PAUSED),
          {"relay_deliveries_deferred_total{reason=paused}": 1}),
         (DISPATCHER, t.DeliveriesHandedBack(4, HandBackReason.LOCAL),
          {"relay_deliveries_handed_back_total{reason=local}": 4}),
@@ -148,11 +146,20 @@ def test_event_changes_only_its_own_metrics(
 
 
 def test_every_event_type_is_counted_or_explicitly_excluded() -> None:
-    layout = build_layout(DISPATCHER, 1)
-    cells = memoryview(bytearray(layout.size * 8)).cast("d")
-    counted = set(MetricsListener(layout, cells, ConsumerLabels(1), lambda: NOW).handler_table())
+    counted = {kind for process in t.Process for kind in filter(Metrics(process).listener.handles, t.EVENT_TYPES)}
     assert counted | NOT_COUNTED == set(t.EVENT_TYPES)
     assert not counted & NOT_COUNTED
+
+
+@pytest.mark.parametrize(
+    "metric", [each for each in definitions.ALL_METRICS if each.trigger], ids=lambda each: each.name
+)
+def test_trigger_has_the_fields_that_its_metric_reads(metric: Metric) -> None:
+    read = {label.name for label in metric.labels} | {metric.trigger.field} - {""}
+    assert read <= {field.name for field in fields(metric.trigger.event)}
+    if metric.kind is not MetricType.COUNTER:
+        assert metric.trigger.field
+        assert not metric.labels
 
 
 @pytest.mark.parametrize("process", t.Process)
@@ -166,7 +173,7 @@ def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.Telem
         t.DeliveriesClaimed: t.DeliveriesClaimed(1, 1, 0.1),
         t.SendsFailedHere: t.SendsFailedHere(3, "billing", "Too many open files"),
         t.BreakerMoved: t.BreakerMoved("billing", BreakerState.OPEN, 1, 30.0),
-        t.LaneHeld: t.LaneHeld("billing", 1),
+        t.EndpointThrottled: t.EndpointThrottled("billing", 1),
         t.EndpointDisabled: t.EndpointDisabled("billing", "410 Gone"),
         t.LoopHeldUp: t.LoopHeldUp(t.Loop.REAPER, "away", 1),
         t.LoopCrashed: t.LoopCrashed(t.Loop.REAPER, ValueError(), 1),
@@ -311,9 +318,7 @@ def test_loop_restart_does_not_count_as_success() -> None:
 
 
 def _report(**changed: object) -> h.QueueMeasured:
-    fields = {name: getattr(REPORT, name) for name in REPORT.__dataclass_fields__}
-    make: Callable[..., h.QueueMeasured] = h.QueueMeasured
-    return make(**(fields | changed))
+    return replace(REPORT, **changed)
 
 
 def test_example_report_sets_every_reported_gauge() -> None:

@@ -31,7 +31,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     DeferralsRecorded,
     DeliveriesClaimed,
-    LaneFoundClosed,
+    EndpointBlocked,
     Listener,
     Loop,
     LoopSucceeded,
@@ -370,7 +370,7 @@ class Claimer:
 
     def _emit_blocked(self, claim: Claim) -> None:
         for consumer, reason in claim.newly_blocked:
-            self._emit(LaneFoundClosed(consumer, reason))
+            self._emit(EndpointBlocked(consumer, reason))
         if claim.deferrals:
             self._emit(DeferralsRecorded(claim.deferrals))
 

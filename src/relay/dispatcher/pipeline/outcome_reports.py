@@ -18,7 +18,7 @@ from relay.domain.telemetry.events import (
     BreakerMoved,
     DeadLettered,
     EndpointDisabled,
-    LaneHeld,
+    EndpointThrottled,
     LeasesLost,
     Listener,
     ReceiptsClosed,
@@ -85,7 +85,7 @@ def _report_endpoint_changes(
         if seconds == math.inf:
             emit(EndpointDisabled(names[endpoint], disable_reasons[endpoint]))
         else:
-            emit(LaneHeld(names[endpoint], seconds))
+            emit(EndpointThrottled(names[endpoint], seconds))
             wakeup.notify_after(seconds)
 
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
 from enum import StrEnum
+
+from relay.domain.telemetry.declaration import DEBUG, INFO, WARNING, TelemetryEvent, telemetry_event
 
 
 class DayTable(StrEnum):
@@ -35,8 +36,8 @@ def poll_delay(duration: float, *, interval: float, maximum: float, previous_dur
     return min(max(interval, IDLE_TO_WORK_RATIO * min(duration, previous_duration)), maximum)
 
 
-@dataclass(frozen=True, slots=True)
-class QueueMeasured:
+@telemetry_event(DEBUG)
+class QueueMeasured(TelemetryEvent):
     """The queue's depth and age were measured."""
 
     pending: int
@@ -62,8 +63,8 @@ class QueueMeasured:
     widespread_failures: int = 0
 
 
-@dataclass(frozen=True, slots=True)
-class ReportingEnded:
+@telemetry_event(INFO)
+class ReportingEnded(TelemetryEvent):
     """Another process took over measuring the queue, so this process's measurements are out of date."""
 
 
@@ -75,8 +76,8 @@ class BacklogLimit(StrEnum):
     DISPATCHER_CAPACITY = "dispatcher_capacity"
 
 
-@dataclass(frozen=True, slots=True)
-class BacklogLimited:
+@telemetry_event(WARNING)
+class BacklogLimited(TelemetryEvent):
     """One of Relay's own limits is causing an endpoint's backlog. `command` raises the limit from its current `value`.
 
     `drain_seconds` assumes that no more events arrive.
@@ -95,16 +96,16 @@ class BacklogLimited:
 # Retention events.
 
 
-@dataclass(frozen=True, slots=True)
-class DaysDropped:
+@telemetry_event(INFO)
+class DaysDropped(TelemetryEvent):
     """`count` daily partitions of a table were dropped because their retention period ended."""
 
     table: DayTable
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class EventsPruned:
+@telemetry_event(INFO)
+class EventsPruned(TelemetryEvent):
     """Retention deleted `count` of the events that were received on `day`.
 
     `kept` is the number of that day's events that remain because they are pending, dead-lettered or too recent.
@@ -115,8 +116,8 @@ class EventsPruned:
     kept: int
 
 
-@dataclass(frozen=True, slots=True)
-class RetentionMeasured:
+@telemetry_event(DEBUG)
+class RetentionMeasured(TelemetryEvent):
     """The days of events, attempts and payloads whose deletion is overdue were counted."""
 
     event_days: int
@@ -127,8 +128,8 @@ class RetentionMeasured:
 # Broker events.
 
 
-@dataclass(frozen=True, slots=True)
-class BrokerStrangersFound:
+@telemetry_event(WARNING)
+class BrokerStrangersFound(TelemetryEvent):
     """The broker's stream contained deliveries that are not in this database.
 
     This means that another Relay installation uses or used the same stream. Installations that share a stream consume

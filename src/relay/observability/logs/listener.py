@@ -1,7 +1,7 @@
 """Turn telemetry events into log entries.
 
-Every event class has a log level, and an entry is built only if that level is enabled. Each delivery attempt produces
-one line at `info` or above. Logging never blocks the caller.
+Every event class declares its log level, and an entry is built only if that level is enabled. Each delivery attempt
+produces one line at `info` or above. Logging never blocks the caller.
 
 A lock or a database outage can block a background loop. This is logged when it starts, at most once a minute while it
 lasts, and when the loop resumes.
@@ -13,114 +13,24 @@ import logging
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import fields
-from typing import Any, assert_never
+from typing import assert_never
 
 from relay.domain import ids
 from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
-from relay.domain.delivery.circuit_breaker import BreakerState
-from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
     Acked,
     HandBack,
-    HandBackReason,
     MoveToDeadLetters,
     OutcomeClass,
     Received,
     Retry,
 )
 from relay.domain.telemetry import events as t
-from relay.domain.telemetry import maintenance as h
+from relay.domain.telemetry.declaration import DEBUG, INFO, WARNING
 from relay.observability.logs.formatting import LogEntry
-
-DEBUG, INFO, WARNING, ERROR = logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR
 
 REPEAT_LOG_SECONDS = 60.0
 """Minimum interval between repeated log lines about a blocked background loop or about dropped spans."""
-
-_LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
-"""Dead-letter reasons that already appear in the log line for the delivery attempt."""
-
-_LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL, HandBackReason.SCRIPT})
-"""Reasons for requeuing a delivery that are logged only at `debug`, because another event or a metric reports them."""
-
-
-def _dead_letter_level(event: t.DeadLettered) -> int:
-    """debug if already logged with the delivery attempt, otherwise warning"""
-    return DEBUG if event.reason in _LOGGED_WITH_ATTEMPT and not event.delivery_ids else WARNING
-
-
-def _hand_back_level(event: t.DeliveriesHandedBack) -> int:
-    """debug for a blocked endpoint, a waiting script or a local error, otherwise info"""
-    return DEBUG if event.reason in _LOGGED_ELSEWHERE else INFO
-
-
-def _breaker_level(event: t.BreakerMoved) -> int:
-    """warning when the circuit breaker opens, otherwise info"""
-    return WARNING if event.state is BreakerState.OPEN else INFO
-
-
-def _broker_level(event: t.BrokerModeChanged) -> int:
-    """warning when the broker becomes unavailable, info when it recovers"""
-    return INFO if event.active else WARNING
-
-
-LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
-    t.RequestRefused: DEBUG,  # Any client can trigger these, so they are only counted.
-    t.VendorRequestRejected: DEBUG,
-    t.RequestFailed: DEBUG,  # The underlying cause is logged separately.
-    t.RequestServed: DEBUG,
-    t.EventsAccepted: DEBUG,
-    t.IdempotentReplay: DEBUG,
-    t.AppendCommitted: DEBUG,
-    t.JournalCouldNotWrite: DEBUG,  # The failed append is logged separately.
-    t.QuorumFailed: DEBUG,  # The start and end of an outage are logged separately.
-    t.QuorumLost: ERROR,
-    t.QuorumRegained: WARNING,
-    t.DurabilityKnown: INFO,
-    t.DeliveriesClaimed: DEBUG,
-    t.AttemptsRecorded: INFO,  # One line per attempt.
-    t.RetriesScheduled: DEBUG,
-    t.LaneFoundClosed: DEBUG,
-    t.DeferralsRecorded: DEBUG,
-    t.DeliveriesHandedBack: _hand_back_level,
-    t.SendsFailedHere: WARNING,
-    t.DeliveryMetBug: ERROR,
-    t.PermitsAwaited: DEBUG,
-    t.InFlightChanged: DEBUG,
-    t.ClockCompared: DEBUG,
-    t.LeasesLost: WARNING,
-    t.LeasesReaped: WARNING,
-    t.DeadLettered: _dead_letter_level,
-    t.DeliveriesAcked: INFO,  # One line per acknowledgment.
-    t.ReceiptsClosed: DEBUG,
-    t.ReceiptsRedriven: INFO,
-    t.BreakerMoved: _breaker_level,
-    t.LaneHeld: INFO,
-    t.EndpointDisabled: WARNING,
-    t.EmailSent: INFO,
-    t.EmailNotSent: WARNING,
-    h.QueueMeasured: DEBUG,
-    h.BacklogLimited: WARNING,
-    h.ReportingEnded: INFO,
-    t.BrokerModeChanged: _broker_level,
-    t.BrokerEmptied: WARNING,
-    t.BrokerEntriesDropped: WARNING,
-    h.BrokerStrangersFound: WARNING,
-    h.DaysDropped: INFO,
-    h.EventsPruned: INFO,
-    h.RetentionMeasured: DEBUG,
-    t.LoopStarted: DEBUG,
-    t.LoopSucceeded: DEBUG,
-    t.LoopHeldUp: WARNING,
-    t.LoopCrashed: ERROR,
-    t.LoopStopped: DEBUG,
-    t.SpansDropped: WARNING,  # At most one line a minute.
-    t.LogLinesDropped: DEBUG,  # The writer inserts its own line at the gap.
-    t.ProcessStarted: INFO,
-    t.ProcessDraining: INFO,
-    t.ProcessStopped: INFO,
-}
-
 
 LOOP_RESUMED = ("loop_resumed", "A background loop resumed after being blocked by a lock or a database outage.")
 
@@ -159,7 +69,7 @@ class _LogListener:
 
     def handles(self, kind: type[t.TelemetryEvent]) -> bool:
         """Return False for an event class that is logged only at `debug`, if that level is disabled."""
-        return LEVELS[kind] != DEBUG or kind is t.LoopSucceeded or self._logger.isEnabledFor(DEBUG)
+        return kind.log_level != DEBUG or kind is t.LoopSucceeded or self._logger.isEnabledFor(DEBUG)
 
     def __call__(self, event: t.TelemetryEvent) -> None:
         if type(event) is t.AttemptsRecorded:
@@ -178,7 +88,7 @@ class _LogListener:
                 return
         elif type(event) is t.LoopSucceeded and event.whole and event.loop in self._blocked_since:
             self._log_resumed(event.loop)
-        level = LEVELS[type(event)]
+        level = type(event).log_level
         level = level if isinstance(level, int) else level(event)
         if self._logger.isEnabledFor(level):
             self._log(level, event)
@@ -191,7 +101,7 @@ class _LogListener:
             if isinstance(value, tuple) and len(value) > MAX_LIST_ITEMS:
                 values[column] = value[:MAX_LIST_ITEMS]
         error = values.get("error")
-        self._write(level, t.log_event_name(event), values, error if isinstance(error, BaseException) else None)
+        self._write(level, event.log_name, values, error if isinstance(error, BaseException) else None)
 
     def _should_log_blocked(self, loop: t.Loop) -> bool:
         """Return whether enough time has passed to log this blocked loop again."""

@@ -1,14 +1,13 @@
 """Update metrics from telemetry events.
 
-This code runs on the hot path, so it writes directly to the array of metric values and never blocks or raises. Every
-event class either has a handler or is listed in `NOT_COUNTED` in the tests. Events are ignored if their metrics belong
-to another process role.
+This code runs on the hot path, so it writes directly to the array of metric values and never blocks or raises. A metric
+with a `Trigger` needs no code here. Events are ignored if their metrics belong to another process role.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
@@ -20,8 +19,7 @@ from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import Merge, Metric, MetricType
 from relay.observability.metrics.layout import CellLayout, Labels
 
-_Handler = tuple[Callable[[Any], None], frozenset[Metric]]
-"""A function that handles a telemetry event, and the metrics that the function updates."""
+_Handler = Callable[[Any], None]
 
 
 class MetricsListener:
@@ -34,17 +32,14 @@ class MetricsListener:
         self._values = values
         self._consumer_labels = labels_index
         self._clock = clock
-        self._metrics = definitions.exported_by(layout.process)
-        self._handlers = {
-            kind: handler
-            for kind, (handler, updated) in self.handler_table().items()
-            if not updated.isdisjoint(self._metrics)
-        }
+        self._handlers: dict[type[t.TelemetryEvent], list[_Handler]] = {}
+        for kind, metric, handler in self._all_handlers():
+            if layout.process in metric.processes:
+                self._handlers.setdefault(kind, []).append(handler)
         reset_live_gauges(layout, values)
 
     def __call__(self, event: t.TelemetryEvent) -> None:
-        handler = self._handlers.get(type(event))
-        if handler is not None:
+        for handler in self._handlers.get(type(event), ()):
             handler(event)
 
     def handles(self, kind: type[t.TelemetryEvent]) -> bool:
@@ -61,63 +56,34 @@ class MetricsListener:
                 break
             self._consumer_labels.index(consumer)
 
-    def handler_table(self) -> dict[type[t.TelemetryEvent], _Handler]:
-        return {
-            t.RequestRefused: self._count_by_reason(definitions.GATEWAY_REJECTS),
-            t.VendorRequestRejected: (self._on_vendor_rejection, frozenset({definitions.VENDOR_REJECTS})),
-            t.RequestFailed: self._count_by_reason(definitions.GATEWAY_FAILURES),
-            t.RequestServed: (self._on_request_served, frozenset({definitions.GATEWAY_REQUEST})),
-            t.IdempotentReplay: self._count_each(definitions.IDEMPOTENT_REPLAYS),
-            t.AppendCommitted: (self._on_commit, frozenset({definitions.JOURNAL_COMMIT, definitions.JOURNAL_BATCH})),
-            t.QuorumFailed: self._count_each(definitions.JOURNAL_QUORUM_FAILURES),
-            t.JournalCouldNotWrite: self._count_each(definitions.JOURNAL_CANNOT_WRITE),
-            t.DurabilityKnown: (self._on_durability, frozenset({definitions.JOURNAL_DURABILITY})),
-            t.AttemptsRecorded: (
-                self._on_attempts,
-                frozenset({definitions.ATTEMPTS, definitions.SEND, definitions.DELIVERY}),
-            ),
-            t.RetriesScheduled: self._add_count(definitions.RETRIES),
-            t.DeferralsRecorded: (self._on_deferrals, frozenset({definitions.ATTEMPTS})),
-            t.LaneFoundClosed: self._count_by_reason(definitions.DEFERRED),
-            t.DeliveriesHandedBack: (self._on_hand_back, frozenset({definitions.HANDED_BACK})),
-            t.PermitsAwaited: (self._on_slot_wait, frozenset({definitions.GLOBAL_WAIT})),
-            t.InFlightChanged: (self._on_in_flight, frozenset({definitions.IN_FLIGHT})),
-            t.ClockCompared: (self._on_clock_skew, frozenset({definitions.CLOCK_SKEW})),
-            t.LeasesLost: self._add_count(definitions.LEASES_LOST),
-            t.LeasesReaped: self._add_count(definitions.LEASES_REAPED),
-            t.DeadLettered: (
-                self._on_dead_letter,
-                frozenset({definitions.DLQ_INFLOW, definitions.CUSTOMER_DLQ_INFLOW}),
-            ),
-            t.DeliveriesAcked: (self._on_acks, frozenset({definitions.DELIVERY})),
-            t.ReceiptsClosed: (self._on_receipts_closed, frozenset({definitions.RECEIPTS_CLOSED})),
-            t.ReceiptsRedriven: self._add_count(definitions.RECEIPTS_REDRIVEN),
-            t.EmailSent: self._count_each(definitions.EMAILS_SENT),
-            t.EmailNotSent: self._count_each(definitions.EMAILS_FAILED),
-            h.QueueMeasured: (self._on_queue_measured, _REPORTED),
-            h.ReportingEnded: (self._on_reporting_ended, _REPORTED),
-            t.SpansDropped: self._add_count(definitions.SPANS_DROPPED),
-            t.LogLinesDropped: self._add_count(definitions.LOG_LINES_DROPPED),
-            t.BrokerModeChanged: (self._on_broker_mode, frozenset({definitions.BROKER_MODE})),
-            t.BrokerEmptied: self._count_each(definitions.BROKER_EMPTIED),
-            t.BrokerEntriesDropped: self._add_count(definitions.BROKER_ENTRIES_DROPPED),
-            h.BrokerStrangersFound: self._add_count(definitions.BROKER_UNKNOWN_DELIVERIES),
-            h.DaysDropped: (self._on_partitions_dropped, frozenset({definitions.DAYS_DROPPED})),
-            h.EventsPruned: self._add_count(definitions.EVENTS_PRUNED),
-            h.RetentionMeasured: (self._on_retention_measured, frozenset({definitions.RETENTION_OVERDUE})),
-            t.LoopHeldUp: (self._on_loop_blocked, frozenset({definitions.LOOP_BLOCKED})),
-            t.LoopStarted: (self._on_loop_started, frozenset({definitions.LOOP_SUCCESS})),
-            t.LoopSucceeded: (self._on_loop_succeeded, frozenset({definitions.LOOP_SUCCESS})),
-        }
+    def _all_handlers(self) -> Iterator[tuple[type[t.TelemetryEvent], Metric, _Handler]]:
+        """Yield each handler with its event, and a metric that it updates, which decides where it runs."""
+        for metric in definitions.ALL_METRICS:
+            if metric.trigger is not None:
+                yield metric.trigger.event, metric, self._trigger_handler(metric, metric.trigger.field)
+        yield t.AppendCommitted, definitions.JOURNAL_COMMIT, self._on_commit
+        yield t.DurabilityKnown, definitions.JOURNAL_DURABILITY, self._on_durability
+        yield t.AttemptsRecorded, definitions.ATTEMPTS, self._on_attempts
+        yield t.DeferralsRecorded, definitions.ATTEMPTS, self._on_deferrals
+        yield t.DeadLettered, definitions.DLQ_INFLOW, self._on_dead_letter
+        yield t.DeliveriesAcked, definitions.DELIVERY, self._on_acks
+        yield h.QueueMeasured, definitions.QUEUE_DEPTH, self._on_queue_measured
+        yield h.ReportingEnded, definitions.QUEUE_DEPTH, self._on_reporting_ended
+        yield h.RetentionMeasured, definitions.RETENTION_OVERDUE, self._on_retention_measured
+        yield t.LoopStarted, definitions.LOOP_SUCCESS, self._on_loop_started
+        yield t.LoopSucceeded, definitions.LOOP_SUCCESS, self._on_loop_succeeded
 
-    def _count_each(self, metric: Metric) -> _Handler:
-        return lambda _: self._add(metric, 1), frozenset({metric})
+    def _trigger_handler(self, metric: Metric, field: str) -> _Handler:
+        if metric.kind is MetricType.GAUGE:
+            return lambda event: self._set(metric, getattr(event, field))
+        if metric.kind is MetricType.HISTOGRAM:
+            return lambda event: self._observe(metric, (getattr(event, field),))
 
-    def _count_by_reason(self, metric: Metric) -> _Handler:
-        return lambda event: self._add(metric, 1, (event.reason,)), frozenset({metric})
+        def count(event: t.TelemetryEvent) -> None:
+            labels = [getattr(event, label.name) for label in metric.labels]
+            self._values[self._layout.cell(metric, tuple(labels))] += getattr(event, field) if field else 1
 
-    def _add_count(self, metric: Metric) -> _Handler:
-        return lambda event: self._add(metric, event.count), frozenset({metric})
+        return count
 
     def _add(self, metric: Metric, count: float, labels: Labels = ()) -> None:
         self._values[self._layout.cell(metric, labels)] += count
@@ -144,12 +110,6 @@ class MetricsListener:
                 values[first] += 1
         values[first + len(bounds) + 1] += total
 
-    def _on_vendor_rejection(self, event: t.VendorRequestRejected) -> None:
-        self._add(definitions.VENDOR_REJECTS, 1, (event.provider,))
-
-    def _on_request_served(self, event: t.RequestServed) -> None:
-        self._observe(definitions.GATEWAY_REQUEST, (event.seconds,))
-
     def _on_commit(self, event: t.AppendCommitted) -> None:
         self._observe(definitions.JOURNAL_COMMIT, event.seconds)
         self._set(definitions.JOURNAL_BATCH, event.events)
@@ -175,18 +135,6 @@ class MetricsListener:
     def _on_deferrals(self, event: t.DeferralsRecorded) -> None:
         self._add(definitions.ATTEMPTS, event.count, (OutcomeClass.DEFERRED,))
 
-    def _on_hand_back(self, event: t.DeliveriesHandedBack) -> None:
-        self._add(definitions.HANDED_BACK, event.count, (event.reason,))
-
-    def _on_slot_wait(self, event: t.PermitsAwaited) -> None:
-        self._observe(definitions.GLOBAL_WAIT, (event.seconds,))
-
-    def _on_in_flight(self, event: t.InFlightChanged) -> None:
-        self._set(definitions.IN_FLIGHT, event.count)
-
-    def _on_clock_skew(self, event: t.ClockCompared) -> None:
-        self._set(definitions.CLOCK_SKEW, event.ahead_seconds)
-
     def _on_dead_letter(self, event: t.DeadLettered) -> None:
         if event.reason is DeadReason.NO_ROUTE:
             self._add(definitions.DLQ_INFLOW, event.count, ("", event.reason))
@@ -199,9 +147,6 @@ class MetricsListener:
 
     def _on_acks(self, event: t.DeliveriesAcked) -> None:
         self._observe(definitions.DELIVERY, [ack.seconds for ack in event.acks])
-
-    def _on_receipts_closed(self, event: t.ReceiptsClosed) -> None:
-        self._add(definitions.RECEIPTS_CLOSED, event.count, (event.outcome,))
 
     def _on_queue_measured(self, event: h.QueueMeasured) -> None:
         self._set(definitions.QUEUE_DEPTH, event.pending, ("pending",))
@@ -236,9 +181,6 @@ class MetricsListener:
     def _on_reporting_ended(self, _: h.ReportingEnded) -> None:
         self._values[self._layout.reported_at] = 0.0
 
-    def _on_broker_mode(self, event: t.BrokerModeChanged) -> None:
-        self._set(definitions.BROKER_MODE, event.active)
-
     def _on_retention_measured(self, event: h.RetentionMeasured) -> None:
         for table, days in (
             (h.DayTable.JOURNAL, event.event_days),
@@ -246,12 +188,6 @@ class MetricsListener:
             ("payloads", event.payload_days),
         ):
             self._set(definitions.RETENTION_OVERDUE, days * 86_400, (table,))
-
-    def _on_partitions_dropped(self, event: h.DaysDropped) -> None:
-        self._add(definitions.DAYS_DROPPED, event.count, (event.table,))
-
-    def _on_loop_blocked(self, event: t.LoopHeldUp) -> None:
-        self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
     def _on_loop_started(self, event: t.LoopStarted) -> None:
         """Set the loop's last-success timestamp when it starts. A timestamp of 0 would make the loop look stalled."""
@@ -268,6 +204,3 @@ def reset_live_gauges(layout: CellLayout, values: memoryview[float]) -> None:
         if metric.kind is MetricType.GAUGE and metric.merge is Merge.SUM:
             values[layout.cell(metric)] = 0.0
     values[layout.reported_at] = 0.0
-
-
-_REPORTED = frozenset(metric for metric in definitions.ALL_METRICS if metric.merge is Merge.REPORT)

@@ -14,8 +14,9 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry import events as t
 from relay.domain.telemetry.events import Loop, Process, RejectReason
-from relay.domain.telemetry.maintenance import DayTable
+from relay.domain.telemetry.maintenance import BrokerStrangersFound, DaysDropped, DayTable, EventsPruned
 from relay.domain.vendors.providers import PROVIDERS
 
 CONSUMER = "consumer"
@@ -51,6 +52,17 @@ class Label:
 
 
 @dataclass(frozen=True, slots=True)
+class Trigger:
+    """The telemetry event that updates a metric, and the field that holds the value.
+
+    A counter without a field counts the events. A counter's labels come from the fields with the same names.
+    """
+
+    event: type[t.TelemetryEvent]
+    field: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class Metric:
     """A metric definition. `description` is its help text, without a final period."""
 
@@ -66,6 +78,8 @@ class Metric:
     extra: tuple[tuple[str, ...], ...] = ()
     # The value of a `Merge.REPORT` gauge on dispatchers that are not currently measuring the queue.
     unreported: float = 0.0
+    # None if `MetricsListener` computes the value.
+    trigger: Trigger | None = None
 
     @property
     def has_consumer(self) -> bool:
@@ -97,20 +111,35 @@ def _per_consumer(*labels: Label) -> tuple[Label, ...]:
     return (Label(CONSUMER, None), *labels)
 
 
-def _counter(name: str, processes: frozenset[Process], description: str, *labels: Label) -> Metric:
-    return Metric(name, MetricType.COUNTER, description, processes, labels)
+def _counter(
+    name: str, processes: frozenset[Process], description: str, *labels: Label, trigger: Trigger | None = None
+) -> Metric:
+    return Metric(name, MetricType.COUNTER, description, processes, labels, trigger=trigger)
 
 
-def _gauge(name: str, processes: frozenset[Process], merge: Merge, description: str, *labels: Label) -> Metric:
-    return Metric(name, MetricType.GAUGE, description, processes, labels, merge)
+def _gauge(
+    name: str,
+    processes: frozenset[Process],
+    merge: Merge,
+    description: str,
+    *labels: Label,
+    trigger: Trigger | None = None,
+) -> Metric:
+    return Metric(name, MetricType.GAUGE, description, processes, labels, merge, trigger=trigger)
 
 
 def _reported_gauge(name: str, description: str, *labels: Label) -> Metric:
     return _gauge(name, _DISPATCHER, Merge.REPORT, description, *labels)
 
 
-def _histogram(name: str, processes: frozenset[Process], bounds: tuple[float, ...], description: str) -> Metric:
-    return Metric(name, MetricType.HISTOGRAM, description, processes, bounds=bounds)
+def _histogram(
+    name: str,
+    processes: frozenset[Process],
+    bounds: tuple[float, ...],
+    description: str,
+    trigger: Trigger | None = None,
+) -> Metric:
+    return Metric(name, MetricType.HISTOGRAM, description, processes, bounds=bounds, trigger=trigger)
 
 
 GATEWAY_REJECTS = _counter(
@@ -118,21 +147,28 @@ GATEWAY_REJECTS = _counter(
     _GATEWAY,
     "Requests rejected because of a client error, before anything was stored",
     _enum_label("reason", RejectReason),
+    trigger=Trigger(t.RequestRefused),
 )
 VENDOR_REJECTS = _counter(
     "gateway_vendor_rejects_total",
     _GATEWAY,
     "Error responses at the ingest URLs of vendor sources. A source's `last_rejection` has the cause",
     _enum_label("provider", PROVIDERS),
+    trigger=Trigger(t.VendorRequestRejected),
 )
 GATEWAY_FAILURES = _counter(
     "gateway_failures_total",
     _GATEWAY,
     "Events not accepted because of a server-side error, by error code",
     _enum_label("reason", IngestFailureReason),
+    trigger=Trigger(t.RequestFailed),
 )
 GATEWAY_REQUEST = _histogram(
-    "gateway_request_seconds", _GATEWAY, _REQUEST, "Duration of ingest requests, for all response statuses"
+    "gateway_request_seconds",
+    _GATEWAY,
+    _REQUEST,
+    "Duration of ingest requests, for all response statuses",
+    trigger=Trigger(t.RequestServed, "seconds"),
 )
 JOURNAL_COMMIT = _histogram(
     "journal_commit_seconds",
@@ -144,16 +180,15 @@ JOURNAL_QUORUM_FAILURES = _counter(
     "journal_quorum_failures_total",
     _GATEWAY,
     "Journal writes that were not replicated to the required number of database servers in time",
+    trigger=Trigger(t.QuorumFailed),
 )
 JOURNAL_CANNOT_WRITE = _counter(
     "journal_cannot_write_total",
     _GATEWAY,
     "Journal writes that the database rejected because its disk is full or it is a standby",
+    trigger=Trigger(t.JournalCouldNotWrite),
 )
 JOURNAL_BATCH = _gauge("journal_batch_size", _GATEWAY, Merge.LATEST, "Number of events in the latest journal write")
-IDEMPOTENT_REPLAYS = _counter(
-    "idempotent_replays_total", _GATEWAY, "Duplicate requests that received the original request's response"
-)
 JOURNAL_DURABILITY = _gauge(
     "journal_durability",
     _GATEWAY,
@@ -163,6 +198,12 @@ JOURNAL_DURABILITY = _gauge(
         "and the total (what=of)"
     ),
     _enum_label("what", ("confirmed", "of")),
+)
+IDEMPOTENT_REPLAYS = _counter(
+    "idempotent_replays_total",
+    _GATEWAY,
+    "Duplicate requests that received the original request's response",
+    trigger=Trigger(t.IdempotentReplay),
 )
 
 QUEUE_DEPTH = _reported_gauge(
@@ -192,6 +233,7 @@ DEFERRED = _counter(
     _DISPATCHER,
     "Number of times that an endpoint's limits postponed a delivery, by reason",
     _enum_label("reason", DeferralReason),
+    trigger=Trigger(t.EndpointBlocked),
 )
 HANDED_BACK = _counter(
     "relay_deliveries_handed_back_total",
@@ -201,6 +243,7 @@ HANDED_BACK = _counter(
         "attempts"
     ),
     _enum_label("reason", HandBackReason),
+    trigger=Trigger(t.DeliveriesHandedBack, "count"),
 )
 DELIVERY = _histogram(
     "relay_delivery_seconds",
@@ -212,11 +255,30 @@ DELIVERY = _histogram(
     ),
 )
 SEND = _histogram("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
-IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Outgoing requests in flight")
-GLOBAL_WAIT = _histogram(
-    "relay_global_wait_seconds", _DISPATCHER, _WAIT, "Time spent waiting for a concurrency slot in a dispatcher process"
+IN_FLIGHT = _gauge(
+    "relay_in_flight",
+    _DISPATCHER,
+    Merge.SUM,
+    "Outgoing requests in flight",
+    trigger=Trigger(t.InFlightChanged, "count"),
 )
-RETRIES = _counter("relay_retries_scheduled_total", _DISPATCHER, "Retries scheduled")
+CLOCK_SKEW = _gauge(
+    "relay_clock_skew_seconds",
+    _BOTH,
+    Merge.LATEST,
+    "Seconds by which the local clock is ahead of the database's; negative if it is behind",
+    trigger=Trigger(t.ClockCompared, "ahead_seconds"),
+)
+GLOBAL_WAIT = _histogram(
+    "relay_global_wait_seconds",
+    _DISPATCHER,
+    _WAIT,
+    "Time spent waiting for a concurrency slot in a dispatcher process",
+    trigger=Trigger(t.PermitsAwaited, "seconds"),
+)
+RETRIES = _counter(
+    "relay_retries_scheduled_total", _DISPATCHER, "Retries scheduled", trigger=Trigger(t.RetriesScheduled, "count")
+)
 BREAKER_OPEN = _reported_gauge(
     "relay_breaker_open", "1 while the endpoint's circuit breaker is open or half-open", *_per_consumer()
 )
@@ -229,7 +291,12 @@ WIDESPREAD_FAILURES = _reported_gauge(
         "that is true only of all organizations together"
     ),
 )
-LEASES_REAPED = _counter("relay_leases_reaped_total", _DISPATCHER, "Deliveries requeued after their lease expired")
+LEASES_REAPED = _counter(
+    "relay_leases_reaped_total",
+    _DISPATCHER,
+    "Deliveries requeued after their lease expired",
+    trigger=Trigger(t.LeasesReaped, "count"),
+)
 LEASES_EXPIRED = _reported_gauge(
     "relay_leases_expired", "In-flight deliveries whose lease has expired and that have not been requeued yet"
 )
@@ -237,6 +304,7 @@ LEASES_LOST = _counter(
     "relay_leases_lost_total",
     _DISPATCHER,
     "Attempt results that had no effect because the dispatcher no longer held the delivery's lease",
+    trigger=Trigger(t.LeasesLost, "count"),
 )
 DEFAULT_PARTITION = _reported_gauge(
     "relay_attempt_default_partition_rows",
@@ -262,9 +330,13 @@ DAYS_DROPPED = _counter(
     _DISPATCHER,
     "Daily partitions dropped by retention",
     _enum_label("table", DayTable),
+    trigger=Trigger(DaysDropped, "count"),
 )
 EVENTS_PRUNED = _counter(
-    "relay_events_pruned_total", _DISPATCHER, "Events deleted by retention, with their receipts and deliveries"
+    "relay_events_pruned_total",
+    _DISPATCHER,
+    "Events deleted by retention, with their receipts and deliveries",
+    trigger=Trigger(EventsPruned, "count"),
 )
 RETENTION_OVERDUE = _gauge(
     "relay_retention_overdue_seconds",
@@ -278,6 +350,7 @@ LOOP_BLOCKED = _counter(
     _DISPATCHER,
     "Iterations of a background loop that were skipped because of lock contention, a database outage or a failing job",
     _enum_label("loop", Loop),
+    trigger=Trigger(t.LoopHeldUp),
 )
 LOOP_SUCCESS = _gauge(
     "relay_loop_last_success_timestamp_seconds",
@@ -286,25 +359,30 @@ LOOP_SUCCESS = _gauge(
     "Unix time of the loop's last success, or of its start if it has not succeeded yet; 0 if it is not running",
     _enum_label("loop", Loop),
 )
-CLOCK_SKEW = _gauge(
-    "relay_clock_skew_seconds",
-    _BOTH,
-    Merge.LATEST,
-    "Seconds by which the local clock is ahead of the database's; negative if it is behind",
-)
 BROKER_MODE = _gauge(
-    "relay_broker_mode", _DISPATCHER, Merge.LATEST, "1 while the dispatcher uses the broker, 0 while it polls"
+    "relay_broker_mode",
+    _DISPATCHER,
+    Merge.LATEST,
+    "1 while the dispatcher uses the broker, 0 while it polls",
+    trigger=Trigger(t.BrokerModeChanged, "active"),
 )
 BROKER_EMPTIED = _counter(
-    "relay_broker_emptied_total", _DISPATCHER, "Number of times that this process detected data loss in the broker"
+    "relay_broker_emptied_total",
+    _DISPATCHER,
+    "Number of times that this process detected data loss in the broker",
+    trigger=Trigger(t.BrokerEmptied),
 )
 BROKER_ENTRIES_DROPPED = _counter(
-    "relay_broker_entries_dropped_total", _DISPATCHER, "Invalid entries removed from the broker's stream"
+    "relay_broker_entries_dropped_total",
+    _DISPATCHER,
+    "Invalid entries removed from the broker's stream",
+    trigger=Trigger(t.BrokerEntriesDropped, "count"),
 )
 BROKER_UNKNOWN_DELIVERIES = _counter(
     "relay_broker_strangers_total",
     _DISPATCHER,
     "Sampled broker messages that refer to a delivery that does not exist in this database",
+    trigger=Trigger(BrokerStrangersFound, "count"),
 )
 UNACCOUNTED = _reported_gauge(
     "relay_unaccounted_deliveries",
@@ -341,78 +419,46 @@ RECEIPTS_OPEN_AGE = _reported_gauge(
     _enum_label("stat", ("max",)),
 )
 RECEIPTS_CLOSED = _counter(
-    "receipts_closed_total", _BOTH, "Receipts closed, by outcome", _enum_label("outcome", ReceiptOutcome)
+    "receipts_closed_total",
+    _BOTH,
+    "Receipts closed, by outcome",
+    _enum_label("outcome", ReceiptOutcome),
+    trigger=Trigger(t.ReceiptsClosed, "count"),
+)
+RECEIPTS_REDRIVEN = _counter(
+    "receipts_redriven_total",
+    _BOTH,
+    "Receipts re-driven, either on request or automatically by a dispatcher",
+    trigger=Trigger(t.ReceiptsRedriven, "count"),
+)
+EMAILS_SENT = _counter(
+    "relay_emails_sent_total",
+    _DISPATCHER,
+    "Notification emails that the mail server accepted",
+    trigger=Trigger(t.EmailSent),
+)
+EMAILS_FAILED = _counter(
+    "relay_emails_failed_total",
+    _DISPATCHER,
+    "Failed attempts to send a notification email",
+    trigger=Trigger(t.EmailNotSent),
 )
 WORKERS_LOST = _counter("relay_workers_lost_total", _BOTH, "Workers that exited unexpectedly and were replaced")
-RECEIPTS_REDRIVEN = _counter(
-    "receipts_redriven_total", _BOTH, "Receipts re-driven, either on request or automatically by a dispatcher"
-)
-EMAILS_SENT = _counter("relay_emails_sent_total", _DISPATCHER, "Notification emails that the mail server accepted")
-EMAILS_FAILED = _counter("relay_emails_failed_total", _DISPATCHER, "Failed attempts to send a notification email")
-SPANS_DROPPED = _counter(
-    "relay_spans_dropped_total", _BOTH, "Spans dropped because the collector was unavailable or too slow"
-)
 LOG_LINES_DROPPED = _counter(
     "relay_log_lines_dropped_total",
     _BOTH,
     "Log lines dropped because the reader was too slow or the disk was full",
+    trigger=Trigger(t.LogLinesDropped, "count"),
+)
+SPANS_DROPPED = _counter(
+    "relay_spans_dropped_total",
+    _BOTH,
+    "Spans dropped because the collector was unavailable or too slow",
+    trigger=Trigger(t.SpansDropped, "count"),
 )
 
-ALL_METRICS: tuple[Metric, ...] = (
-    GATEWAY_REJECTS,
-    VENDOR_REJECTS,
-    GATEWAY_FAILURES,
-    GATEWAY_REQUEST,
-    JOURNAL_COMMIT,
-    JOURNAL_QUORUM_FAILURES,
-    JOURNAL_CANNOT_WRITE,
-    JOURNAL_BATCH,
-    JOURNAL_DURABILITY,
-    IDEMPOTENT_REPLAYS,
-    QUEUE_DEPTH,
-    QUEUE_AGE,
-    ATTEMPTS,
-    DEFERRED,
-    HANDED_BACK,
-    DELIVERY,
-    SEND,
-    IN_FLIGHT,
-    CLOCK_SKEW,
-    GLOBAL_WAIT,
-    RETRIES,
-    BREAKER_OPEN,
-    CUSTOMERS_ACTIVE,
-    CUSTOMERS_FAILING,
-    WIDESPREAD_FAILURES,
-    LEASES_REAPED,
-    LEASES_EXPIRED,
-    LEASES_LOST,
-    DEFAULT_PARTITION,
-    JOURNAL_DEFAULT_PARTITION,
-    PARTITIONS_AHEAD,
-    DAYS_DROPPED,
-    EVENTS_PRUNED,
-    RETENTION_OVERDUE,
-    LOOP_BLOCKED,
-    LOOP_SUCCESS,
-    BROKER_MODE,
-    BROKER_EMPTIED,
-    BROKER_ENTRIES_DROPPED,
-    BROKER_UNKNOWN_DELIVERIES,
-    UNACCOUNTED,
-    DLQ_DEPTH,
-    DLQ_INFLOW,
-    CUSTOMER_DLQ_INFLOW,
-    RECEIPTS_OPEN_AGE,
-    RECEIPTS_CLOSED,
-    RECEIPTS_REDRIVEN,
-    EMAILS_SENT,
-    EMAILS_FAILED,
-    WORKERS_LOST,
-    LOG_LINES_DROPPED,
-    SPANS_DROPPED,
-)
-"""Every metric, in documentation order."""
+ALL_METRICS = tuple(value for value in globals().values() if isinstance(value, Metric))
+"""Every metric above. The reference lists them in this order."""
 
 
 def exported_by(process: Process) -> tuple[Metric, ...]:

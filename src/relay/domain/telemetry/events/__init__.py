@@ -3,18 +3,18 @@
 Code emits these values, and listeners format them. Per-delivery events are batched: one `AttemptsRecorded` covers a
 whole transaction.
 
-Class and field names are public, because they become log event names and log fields. The first sentence of each
-docstring appears in the log reference. Metric labels come only from enums and endpoint names, and no event contains a
-credential.
+Log names and field names are public. The first sentence of each docstring appears in the log reference. Metric labels
+come only from enums and endpoint names, and no event contains a credential.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable
-from typing import get_args
 
 from relay.domain.delivery.attempt import AttemptTelemetry
+from relay.domain.telemetry import maintenance as maintenance  # Importing it declares its events.
+from relay.domain.telemetry.declaration import EVENT_TYPES as EVENT_TYPES
+from relay.domain.telemetry.declaration import TelemetryEvent as TelemetryEvent
 from relay.domain.telemetry.events.broker import BrokerEmptied as BrokerEmptied
 from relay.domain.telemetry.events.broker import BrokerEntriesDropped as BrokerEntriesDropped
 from relay.domain.telemetry.events.broker import BrokerModeChanged as BrokerModeChanged
@@ -26,8 +26,8 @@ from relay.domain.telemetry.events.deliveries import DeliveriesAcked as Deliveri
 from relay.domain.telemetry.events.deliveries import DeliveriesClaimed as DeliveriesClaimed
 from relay.domain.telemetry.events.deliveries import DeliveriesHandedBack as DeliveriesHandedBack
 from relay.domain.telemetry.events.deliveries import DeliveryMetBug as DeliveryMetBug
+from relay.domain.telemetry.events.deliveries import EndpointBlocked as EndpointBlocked
 from relay.domain.telemetry.events.deliveries import InFlightChanged as InFlightChanged
-from relay.domain.telemetry.events.deliveries import LaneFoundClosed as LaneFoundClosed
 from relay.domain.telemetry.events.deliveries import LeasesLost as LeasesLost
 from relay.domain.telemetry.events.deliveries import LeasesReaped as LeasesReaped
 from relay.domain.telemetry.events.deliveries import PermitsAwaited as PermitsAwaited
@@ -39,7 +39,7 @@ from relay.domain.telemetry.events.endpoints import BreakerMoved as BreakerMoved
 from relay.domain.telemetry.events.endpoints import EmailNotSent as EmailNotSent
 from relay.domain.telemetry.events.endpoints import EmailSent as EmailSent
 from relay.domain.telemetry.events.endpoints import EndpointDisabled as EndpointDisabled
-from relay.domain.telemetry.events.endpoints import LaneHeld as LaneHeld
+from relay.domain.telemetry.events.endpoints import EndpointThrottled as EndpointThrottled
 from relay.domain.telemetry.events.gateway import AppendCommitted as AppendCommitted
 from relay.domain.telemetry.events.gateway import DurabilityKnown as DurabilityKnown
 from relay.domain.telemetry.events.gateway import EventsAccepted as EventsAccepted
@@ -65,74 +65,6 @@ from relay.domain.telemetry.events.processes import ProcessDraining as ProcessDr
 from relay.domain.telemetry.events.processes import ProcessStarted as ProcessStarted
 from relay.domain.telemetry.events.processes import ProcessStopped as ProcessStopped
 from relay.domain.telemetry.events.processes import SpansDropped as SpansDropped
-from relay.domain.telemetry.maintenance import (
-    BacklogLimited,
-    BrokerStrangersFound,
-    DaysDropped,
-    EventsPruned,
-    QueueMeasured,
-    ReportingEnded,
-    RetentionMeasured,
-)
-
-TelemetryEvent = (
-    RequestRefused
-    | VendorRequestRejected
-    | RequestFailed
-    | RequestServed
-    | EventsAccepted
-    | IdempotentReplay
-    | AppendCommitted
-    | QuorumFailed
-    | JournalCouldNotWrite
-    | QuorumLost
-    | QuorumRegained
-    | DurabilityKnown
-    | DeliveriesClaimed
-    | AttemptsRecorded
-    | RetriesScheduled
-    | LaneFoundClosed
-    | DeferralsRecorded
-    | DeliveriesHandedBack
-    | SendsFailedHere
-    | DeliveryMetBug
-    | PermitsAwaited
-    | InFlightChanged
-    | ClockCompared
-    | LeasesLost
-    | LeasesReaped
-    | DeadLettered
-    | DeliveriesAcked
-    | ReceiptsClosed
-    | ReceiptsRedriven
-    | BreakerMoved
-    | LaneHeld
-    | EndpointDisabled
-    | EmailSent
-    | EmailNotSent
-    | QueueMeasured
-    | BacklogLimited
-    | ReportingEnded
-    | BrokerModeChanged
-    | BrokerEmptied
-    | BrokerEntriesDropped
-    | BrokerStrangersFound
-    | DaysDropped
-    | EventsPruned
-    | RetentionMeasured
-    | LoopStarted
-    | LoopSucceeded
-    | LoopHeldUp
-    | LoopCrashed
-    | LoopStopped
-    | LogLinesDropped
-    | SpansDropped
-    | ProcessStarted
-    | ProcessDraining
-    | ProcessStopped
-)
-
-EVENT_TYPES: tuple[type[TelemetryEvent], ...] = get_args(TelemetryEvent)
 
 Listener = Callable[[TelemetryEvent], None]
 """A callback that receives telemetry events in order. The emitting task calls it, so it must not block or raise."""
@@ -140,11 +72,3 @@ Listener = Callable[[TelemetryEvent], None]
 
 def attempts_recorded(attempts: Iterable[AttemptTelemetry], seconds: float) -> AttemptsRecorded:
     return AttemptsRecorded(tuple(attempts), seconds)
-
-
-LOG_EVENT_NAMES = {kind: re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower() for kind in EVENT_TYPES}
-"""The log event name of each class, such as `leases_reaped` for `LeasesReaped`."""
-
-
-def log_event_name(event: TelemetryEvent) -> str:
-    return LOG_EVENT_NAMES[type(event)]

@@ -2,24 +2,29 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from relay.domain.telemetry.declaration import INFO, WARNING, TelemetryEvent, telemetry_event
 
 
-@dataclass(frozen=True, slots=True)
-class BrokerModeChanged:
+def _broker_level(event: BrokerModeChanged) -> int:
+    """warning when the broker becomes unavailable, info when it recovers"""
+    return INFO if event.active else WARNING
+
+
+@telemetry_event(_broker_level)
+class BrokerModeChanged(TelemetryEvent):
     """The dispatcher switched between receiving work from the Redis broker (`active`) and polling the database."""
 
     active: bool
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
-class BrokerEmptied:
+@telemetry_event(WARNING)
+class BrokerEmptied(TelemetryEvent):
     """The broker lost its data in a restart, flush, eviction or failover. Due deliveries are published to it again."""
 
 
-@dataclass(frozen=True, slots=True)
-class BrokerEntriesDropped:
+@telemetry_event(WARNING)
+class BrokerEntriesDropped(TelemetryEvent):
     """Entries that are corrupt or were not written by Relay were removed from the broker's stream."""
 
     count: int

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
+
+_LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
+"""Dead-letter reasons that already appear in the log line for the delivery attempt."""
+
+_LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL, HandBackReason.SCRIPT})
+"""Reasons for requeuing a delivery that are logged only at `debug`, because another event or a metric reports them."""
 
 
-@dataclass(frozen=True, slots=True)
-class DeliveriesClaimed:
+@telemetry_event(DEBUG)
+class DeliveriesClaimed(TelemetryEvent):
     """A dispatcher claimed `count` deliveries from `lanes` endpoint queues in `seconds`."""
 
     count: int
@@ -21,23 +27,23 @@ class DeliveriesClaimed:
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class AttemptsRecorded:
+@telemetry_event(INFO)  # One line per attempt.
+class AttemptsRecorded(TelemetryEvent):
     """A batch of attempts was recorded in one transaction, which took `seconds`."""
 
     attempts: tuple[AttemptTelemetry, ...]
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class RetriesScheduled:
+@telemetry_event(DEBUG)
+class RetriesScheduled(TelemetryEvent):
     """Retries were scheduled for `count` deliveries."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class LaneFoundClosed:
+@telemetry_event(DEBUG, log_name="lane_found_closed")
+class EndpointBlocked(TelemetryEvent):
     """An endpoint's due deliveries are being postponed, for example by its rate limit or circuit breaker.
 
     This event is emitted once each time the endpoint becomes blocked.
@@ -47,15 +53,20 @@ class LaneFoundClosed:
     reason: DeferralReason
 
 
-@dataclass(frozen=True, slots=True)
-class DeferralsRecorded:
+@telemetry_event(DEBUG)
+class DeferralsRecorded(TelemetryEvent):
     """Relay added `deferred` entries to the attempt history to record that deliveries were postponed."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class DeliveriesHandedBack:
+def _hand_back_level(event: DeliveriesHandedBack) -> int:
+    """debug for a blocked endpoint, a waiting script or a local error, otherwise info"""
+    return DEBUG if event.reason in _LOGGED_ELSEWHERE else INFO
+
+
+@telemetry_event(_hand_back_level)
+class DeliveriesHandedBack(TelemetryEvent):
     """Claimed deliveries were returned to the queue unsent, which does not count as an attempt."""
 
     count: int
@@ -63,8 +74,8 @@ class DeliveriesHandedBack:
     delivery_ids: tuple[UUID, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class SendsFailedHere:
+@telemetry_event(WARNING)
+class SendsFailedHere(TelemetryEvent):
     """Errors on this machine, such as running out of file descriptors, prevented `count` sends since the last report.
 
     `consumer` (the endpoint's name) and `detail` describe the last error.
@@ -76,8 +87,8 @@ class SendsFailedHere:
     delivery_id: UUID | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class DeliveryMetBug:
+@telemetry_event(ERROR)
+class DeliveryMetBug(TelemetryEvent):
     """An unexpected exception interrupted a delivery.
 
     The delivery is requeued, or dead-lettered if it has failed for too long.
@@ -88,29 +99,29 @@ class DeliveryMetBug:
     error: BaseException
 
 
-@dataclass(frozen=True, slots=True)
-class PermitsAwaited:
+@telemetry_event(DEBUG)
+class PermitsAwaited(TelemetryEvent):
     """The dispatcher waited `seconds` for a free concurrency slot before claiming more deliveries."""
 
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class InFlightChanged:
+@telemetry_event(DEBUG)
+class InFlightChanged(TelemetryEvent):
     """The number of in-flight requests in this process changed."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class ClockCompared:
+@telemetry_event(DEBUG)
+class ClockCompared(TelemetryEvent):
     """The local clock was compared with the database's. `ahead_seconds` is negative if the local clock is behind."""
 
     ahead_seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class LeasesLost:
+@telemetry_event(WARNING)
+class LeasesLost(TelemetryEvent):
     """Attempts finished after the dispatcher had lost its leases, so their results did not change the deliveries.
 
     The attempts were still added to the attempt history.
@@ -120,15 +131,20 @@ class LeasesLost:
     delivery_ids: tuple[UUID, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class LeasesReaped:
+@telemetry_event(WARNING)
+class LeasesReaped(TelemetryEvent):
     """Deliveries were requeued because their leases expired before a dispatcher recorded a result."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class DeadLettered:
+def _dead_letter_level(event: DeadLettered) -> int:
+    """debug if already logged with the delivery attempt, otherwise warning"""
+    return DEBUG if event.reason in _LOGGED_WITH_ATTEMPT and not event.delivery_ids else WARNING
+
+
+@telemetry_event(_dead_letter_level)
+class DeadLettered(TelemetryEvent):
     """Deliveries were moved to the dead-letter queue.
 
     `consumer` is the endpoint's name, or empty if the event matched no endpoint. `delivery_ids` is empty if the log
@@ -142,23 +158,23 @@ class DeadLettered:
     is_customer: bool = False
 
 
-@dataclass(frozen=True, slots=True)
-class ReceiptsClosed:
+@telemetry_event(DEBUG)
+class ReceiptsClosed(TelemetryEvent):
     """Receipts were closed with the given outcome."""
 
     outcome: ReceiptOutcome
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class DeliveriesAcked:
+@telemetry_event(INFO)  # One line per acknowledgment.
+class DeliveriesAcked(TelemetryEvent):
     """Endpoints acknowledged deliveries by calling the API."""
 
     acks: Sequence[AckTelemetry]
 
 
-@dataclass(frozen=True, slots=True)
-class ReceiptsRedriven:
+@telemetry_event(INFO)
+class ReceiptsRedriven(TelemetryEvent):
     """Receipts were re-driven, either on request or because an explicit acknowledgment timed out."""
 
     count: int

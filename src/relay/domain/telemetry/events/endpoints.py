@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from relay.domain.delivery.circuit_breaker import BreakerState
+from relay.domain.telemetry.declaration import INFO, WARNING, TelemetryEvent, telemetry_event
 
 
-@dataclass(frozen=True, slots=True)
-class BreakerMoved:
+def _breaker_level(event: BreakerMoved) -> int:
+    """warning when the circuit breaker opens, otherwise info"""
+    return WARNING if event.state is BreakerState.OPEN else INFO
+
+
+@telemetry_event(_breaker_level)
+class BreakerMoved(TelemetryEvent):
     """An endpoint's circuit breaker changed state.
 
     `trips` is the number of times that it has opened since it was last closed, and `seconds` is the latest cooldown.
@@ -20,32 +24,32 @@ class BreakerMoved:
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class LaneHeld:
+@telemetry_event(INFO, log_name="lane_held")
+class EndpointThrottled(TelemetryEvent):
     """An endpoint returned 429, so sending to it is paused for `seconds`."""
 
     consumer: str
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class EndpointDisabled:
+@telemetry_event(WARNING)
+class EndpointDisabled(TelemetryEvent):
     """An endpoint reported that it no longer exists, or failed for too long. It is disabled until you resume it."""
 
     consumer: str
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
-class EmailSent:
+@telemetry_event(INFO)
+class EmailSent(TelemetryEvent):
     """The mail server accepted a notification email about `count` endpoints, or 0 for a widespread failure."""
 
     tenant: str
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class EmailNotSent:
+@telemetry_event(WARNING)
+class EmailNotSent(TelemetryEvent):
     """A notification email failed. It is retried in `retry_seconds` if it is still needed."""
 
     tenant: str

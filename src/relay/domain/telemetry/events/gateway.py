@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import StrEnum
 
 from relay.domain.delivery.trace_context import RequestTrace
 from relay.domain.events.ingest_failure import IngestFailureReason
+from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
 
 
 class RejectReason(StrEnum):
@@ -24,37 +24,37 @@ class RejectReason(StrEnum):
     RATE_LIMIT = "rate_limit"
 
 
-@dataclass(frozen=True, slots=True)
-class RequestRefused:
+@telemetry_event(DEBUG)  # Any client can trigger these, so they are only counted.
+class RequestRefused(TelemetryEvent):
     """A request was rejected before anything was stored."""
 
     reason: RejectReason
 
 
-@dataclass(frozen=True, slots=True)
-class VendorRequestRejected:
+@telemetry_event(DEBUG)
+class VendorRequestRejected(TelemetryEvent):
     """A request to a known ingest URL got an error response."""
 
     provider: str
 
 
-@dataclass(frozen=True, slots=True)
-class RequestFailed:
+@telemetry_event(DEBUG)  # The underlying cause is logged separately.
+class RequestFailed(TelemetryEvent):
     """A request, or one event in a batch, failed because of a server-side error."""
 
     reason: IngestFailureReason
 
 
-@dataclass(frozen=True, slots=True)
-class RequestServed:
+@telemetry_event(DEBUG)
+class RequestServed(TelemetryEvent):
     """An ingest request finished, successfully or not, after `seconds`. `trace` is used only to build spans."""
 
     seconds: float
     trace: RequestTrace | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class EventsAccepted:
+@telemetry_event(DEBUG)
+class EventsAccepted(TelemetryEvent):
     """The new events in a request were stored durably. `unrouted` counts those that matched no routing rule."""
 
     count: int
@@ -62,13 +62,13 @@ class EventsAccepted:
     unrouted: int = 0
 
 
-@dataclass(frozen=True, slots=True)
-class IdempotentReplay:
+@telemetry_event(DEBUG)
+class IdempotentReplay(TelemetryEvent):
     """A duplicate request received the original request's response."""
 
 
-@dataclass(frozen=True, slots=True)
-class AppendCommitted:
+@telemetry_event(DEBUG)
+class AppendCommitted(TelemetryEvent):
     """Events were written to the journal and stored on the required number of database servers.
 
     `seconds` holds each event's time from acceptance until the servers confirmed the write.
@@ -79,8 +79,8 @@ class AppendCommitted:
     seconds: tuple[float, ...]
 
 
-@dataclass(frozen=True, slots=True)
-class QuorumFailed:
+@telemetry_event(DEBUG)  # The start and end of an outage are logged separately.
+class QuorumFailed(TelemetryEvent):
     """A journal write failed because replication to the required number of database servers timed out.
 
     The write that timed out may be this one or an earlier one.
@@ -89,27 +89,27 @@ class QuorumFailed:
     events: int
 
 
-@dataclass(frozen=True, slots=True)
-class JournalCouldNotWrite:
+@telemetry_event(DEBUG)  # The failed append is logged separately.
+class JournalCouldNotWrite(TelemetryEvent):
     """The database rejected a journal write because the server is out of disk space or is a standby."""
 
 
-@dataclass(frozen=True, slots=True)
-class QuorumLost:
+@telemetry_event(ERROR)
+class QuorumLost(TelemetryEvent):
     """Too few database servers are confirming journal writes, so no events are accepted."""
 
     why: str
 
 
-@dataclass(frozen=True, slots=True)
-class QuorumRegained:
+@telemetry_event(WARNING)
+class QuorumRegained(TelemetryEvent):
     """Enough database servers are confirming journal writes again, after an outage that lasted `seconds`."""
 
     seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class DurabilityKnown:
+@telemetry_event(INFO)
+class DurabilityKnown(TelemetryEvent):
     """Relay determined how many database servers must store each event before it is accepted.
 
     `confirmed` is that number, and `of` is the total number of servers. This is emitted again if the number changes.

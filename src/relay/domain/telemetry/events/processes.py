@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import StrEnum
+
+from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
 
 
 class Loop(StrEnum):
@@ -37,15 +38,15 @@ class Process(StrEnum):
     DISPATCHER = "dispatcher"
 
 
-@dataclass(frozen=True, slots=True)
-class LoopStarted:
+@telemetry_event(DEBUG)
+class LoopStarted(TelemetryEvent):
     """A background loop started."""
 
     loop: Loop
 
 
-@dataclass(frozen=True, slots=True)
-class LoopSucceeded:
+@telemetry_event(DEBUG)
+class LoopSucceeded(TelemetryEvent):
     """A background loop finished an iteration that processed `handled` rows.
 
     `whole` is false if the iteration was only a partial success, because an earlier error still blocks some of the
@@ -57,8 +58,8 @@ class LoopSucceeded:
     whole: bool = True
 
 
-@dataclass(frozen=True, slots=True)
-class LoopHeldUp:
+@telemetry_event(WARNING)
+class LoopHeldUp(TelemetryEvent):
     """A background loop hit an infrastructure error, such as a database outage, and retries in `restart_seconds`.
 
     This event is emitted after every failed try. `reason` must not be used as a metric label.
@@ -69,8 +70,8 @@ class LoopHeldUp:
     restart_seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class LoopCrashed:
+@telemetry_event(ERROR)
+class LoopCrashed(TelemetryEvent):
     """A background loop crashed with an unexpected exception and restarts in `restart_seconds`."""
 
     loop: Loop
@@ -78,44 +79,44 @@ class LoopCrashed:
     restart_seconds: float
 
 
-@dataclass(frozen=True, slots=True)
-class LoopStopped:
+@telemetry_event(DEBUG)
+class LoopStopped(TelemetryEvent):
     """A background loop stopped because its process is shutting down."""
 
     loop: Loop
 
 
-@dataclass(frozen=True, slots=True)
-class LogLinesDropped:
+@telemetry_event(DEBUG)  # The writer inserts its own line at the gap.
+class LogLinesDropped(TelemetryEvent):
     """Log lines were dropped because the process that reads the log output is too slow or the disk is full."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class SpansDropped:
+@telemetry_event(WARNING)  # At most one line a minute.
+class SpansDropped(TelemetryEvent):
     """Spans were dropped because the collector is unavailable or too slow."""
 
     count: int
 
 
-@dataclass(frozen=True, slots=True)
-class ProcessStarted:
+@telemetry_event(INFO)
+class ProcessStarted(TelemetryEvent):
     """A process is ready and listening on `address`."""
 
     process: Process
     address: str
 
 
-@dataclass(frozen=True, slots=True)
-class ProcessDraining:
+@telemetry_event(INFO)
+class ProcessDraining(TelemetryEvent):
     """A process stopped accepting new work and is finishing the work in progress."""
 
     process: Process
 
 
-@dataclass(frozen=True, slots=True)
-class ProcessStopped:
+@telemetry_event(INFO)
+class ProcessStopped(TelemetryEvent):
     """A process shut down. `abandoned` is the number of operations that were still unfinished at the deadline."""
 
     process: Process

@@ -1,0 +1,45 @@
+"""Declare a telemetry event, with its log level and log name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any, ClassVar, TypeVar, dataclass_transform
+
+# These are the values of the `logging` module.
+DEBUG, INFO, WARNING, ERROR = 10, 20, 30, 40
+
+LogLevel = int | Callable[[Any], int]
+"""A level, or a function that chooses one for each event. The function's docstring appears in the log reference."""
+
+
+@dataclass(frozen=True, slots=True)
+class TelemetryEvent:
+    """The base class of telemetry events. Decorate each subclass with `telemetry_event`."""
+
+    log_level: ClassVar[LogLevel]
+    log_name: ClassVar[str]
+
+
+E = TypeVar("E", bound=TelemetryEvent)
+
+EVENT_TYPES: list[type[TelemetryEvent]] = []
+"""Every declared event. Import this from `relay.domain.telemetry.events`, which loads all of them."""
+
+
+@dataclass_transform(frozen_default=True)
+def telemetry_event(level: LogLevel, *, log_name: str = "") -> Callable[[type[E]], type[E]]:
+    """Make a class a frozen dataclass that is logged at `level`.
+
+    The log name is public. By default it comes from the class, such as `leases_reaped` for `LeasesReaped`.
+    """
+
+    def declare(plain: type[E]) -> type[E]:
+        kind = dataclass(frozen=True, slots=True)(plain)
+        kind.log_level = level
+        kind.log_name = log_name or re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
+        EVENT_TYPES.append(kind)
+        return kind
+
+    return declare
