@@ -5,6 +5,7 @@ import re
 import pytest
 
 from relay.domain.events.ingest_failure import IngestFailureReason
+from relay.domain.telemetry.events import Loop
 from relay.observability.metrics.definitions import ALL_METRICS
 from tests.docs.tree import ROOT
 from tests.support.prometheus import alerts
@@ -27,6 +28,11 @@ def test_section_has_meaning_diagnosis_and_fix(section: str) -> None:
 @pytest.mark.parametrize("name", SECTIONS)
 def test_section_states_alert_severity(name: str) -> None:
     assert SECTIONS[name].split("\n")[1] == f"Severity: `{alerts()[name]['labels']['severity']}`"
+
+
+def test_every_loop_has_a_row() -> None:
+    labels = " ".join(re.findall(r"^\| (`.+?`) \|", SECTIONS["RelayLoopSilent"], re.MULTILINE))
+    assert sorted(re.findall(r"\w+", labels)) == sorted(Loop)
 
 
 def test_page_names_only_existing_alerts_and_series() -> None:
