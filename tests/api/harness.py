@@ -300,7 +300,7 @@ class Harness:
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),
                 recoveries=RecoveryStore(database),
-                bulk_jobs=BulkJobStore(database, entropy=os.urandom),
+                bulk_jobs=BulkJobStore(database),
                 stored_events=StoredEvents(database),
                 messages=MessageStore(database),
                 attempts=AttemptStore(database),

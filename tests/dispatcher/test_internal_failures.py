@@ -147,7 +147,7 @@ async def test_delivery_without_event_is_dead_lettered_and_can_be_discarded(harn
     assert "journal" in (await harness.receipts.delivery(TENANT, delivery.id)).last_error
     with pytest.raises(NotRedrivable):
         await redrive(harness, lambda work: work.delivery(delivery.id))
-    assert (await redrive(harness, lambda work: work.discard_dead_letters(DeadLetterFilter()))).count == 1
+    assert (await redrive(harness, lambda work: work.bulk.discard(DeadLetterFilter()))).count == 1
 
 
 @FRESH_DATABASE
@@ -161,6 +161,6 @@ async def test_delivery_can_be_redriven_after_its_partition_is_attached_again(ha
     async with harness.dispatching():
         await harness.until(lambda: total(harness, DeadLettered))
         await harness.execute(f"alter table journal attach partition {table} {bounds}")
-        await redrive(harness, lambda work: work.redrive_dead_letters(DeadLetterFilter()))
+        await redrive(harness, lambda work: work.bulk.redrive(DeadLetterFilter()))
         await harness.until(lambda: total(harness, ReceiptsClosed))
     assert len(receiver.received()) == 1

@@ -235,7 +235,7 @@ async def test_payloads_expire_in_both_databases(source, target, database_dsn, t
     for world in (source, target):
         await backdate(world.database, [await world.value("select id from receipts")], 1)
         expiry = PayloadExpiry(world.database, 100)
-        while await expiry.advance():
+        while await expiry.take_step():
             pass
         assert await world.value("select payload from journal") == b""
 

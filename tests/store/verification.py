@@ -190,7 +190,7 @@ async def redrive(world: Harness, receipt: UUID) -> None:
 
 async def discard(world: Harness) -> None:
     """Discard every dead letter."""
-    await perform(world, lambda change: change.discard_dead_letters(DeadLetterFilter()))
+    await perform(world, lambda change: change.bulk.discard(DeadLetterFilter()))
 
 
 async def perform(world: Harness, change: Callable[[RedriveTransaction], Awaitable[object]]) -> None:

@@ -33,32 +33,20 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import Envelope
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, LoopSucceeded, TelemetryEvent
+from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, TelemetryEvent
 from relay.net import HttpSender, ResolverLimits, SendLimits
 from relay.net.dialer import Dialer
 from relay.store.db.database import CommitMode, Database
-from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.receipts import DeliveryView, ReceiptReader, ReceiptView
-from relay.store.history.signal_rollup import SignalRollup
-from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal, NewEvent
 from relay.store.maintenance.health import HealthStore
-from relay.store.maintenance.pending_work import PendingWork
-from relay.store.maintenance.retention import Retention
-from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.limits import DEFAULT_LIMITS, QueueLimits
-from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
-from relay.store.recoveries.steps import RecoverySteps
-from relay.store.replays.steps import ReplaySteps
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
@@ -89,6 +77,8 @@ TUNING = DispatcherConfig(
     heartbeat_seconds=5.0,
     drain_seconds=5.0,
 )
+
+ESSENTIAL_LOOPS = frozenset({Loop.HEARTBEAT, Loop.REAPER, Loop.RECONCILER})
 
 
 class DispatchHarness:
@@ -239,27 +229,20 @@ class DispatchHarness:
                 process=new_id(),
                 stores=DispatcherStores(
                     Queue(claims, records, gates),
-                    AckStore(records),
-                    ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
-                    RecoverySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
-                    BulkJobStore(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
-                    ExpiryStore(records) if self.housekeeping else _Parked(),
-                    OrderingStore(records, records) if self.housekeeping else _Parked(),
-                    (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
-                    Retention(records) if self.housekeeping else _Parked(),
-                    ErasureStore(records) if self.housekeeping else _Parked(),
-                    CustomerDeletions(records) if self.housekeeping else _Parked(),
-                    SignalStore(records),
-                    SignalRollup(records) if self.housekeeping else _Parked(),
+                    HealthStore(records, **measuring),
                     WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),
                     destinations,
-                    PendingWork(records) if self.housekeeping else _Parked(),
+                    records,
+                    records,
+                    records,
                     None if broker is None else BrokerDependencies(broker, PublisherElection(announces, gates)),
                 ),
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),
                 make_sender=partial(_sender, policy, scripted),
                 dialer=make_dialer(policy, scripted),
-                config=tuning if self.housekeeping else replace(tuning, expiry_wait_seconds=0.0),
+                config=tuning
+                if self.housekeeping
+                else replace(tuning, expiry_wait_seconds=0.0, maintenance=ESSENTIAL_LOOPS),
                 runtime=runtime or real_runtime(),
                 emit=emit or self.recorder,
             )
@@ -296,27 +279,6 @@ class RunningDispatcher:
     stop: asyncio.Event
     task: asyncio.Task[None]
     dispatcher: Dispatcher
-
-
-async def _park(*_arguments, **_keywords):
-    await asyncio.Event().wait()
-
-
-class _Parked:
-    """A store whose calls never return, so that the loop that uses it costs nothing."""
-
-    def __getattr__(self, _name):
-        return _park
-
-
-class _HeartbeatsOnly(HealthStore):
-    """Writes heartbeats, and parks the maintainer and the reporter."""
-
-    ensure_partitions = _park
-
-    @asynccontextmanager
-    async def reporting(self):
-        yield await _park()
 
 
 def _prepare_destination(

@@ -55,25 +55,14 @@ from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db import statements
 from relay.store.db.database import CommitMode, Database
-from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.endpoints.destinations import Destinations
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
-from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
-from relay.store.maintenance.pending_work import PendingWork
-from relay.store.maintenance.retention import Retention
-from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.limits import QueueLimits
-from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.queue.warm_up import warm_up_dispatcher
-from relay.store.recoveries.steps import RecoverySteps
-from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
 from relay.transports.registry import prepare
 from relay.web.anonymous import AnonymousLimits
@@ -209,21 +198,12 @@ def _dispatcher(
         process=process,
         stores=DispatcherStores(
             queue=Queue(pools.claims, pools.records, queue_limits(settings)),
-            acks=AckStore(pools.housekeeping),
-            replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
-            recoveries=RecoverySteps(pools.housekeeping, entropy=runtime.entropy),
-            bulk_jobs=BulkJobStore(pools.housekeeping, entropy=runtime.entropy),
-            expiry=ExpiryStore(pools.records),
-            ordering=OrderingStore(pools.records, pools.housekeeping),
             health=HealthStore(pools.housekeeping),
-            retention=Retention(pools.retention),
-            deletions=CustomerDeletions(pools.housekeeping),
-            erasures=ErasureStore(pools.housekeeping),
-            signals=SignalStore(pools.housekeeping),
-            signal_days=SignalRollup(pools.retention),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),
             destinations=destinations,
-            pending_work=PendingWork(pools.housekeeping),
+            records=pools.records,
+            housekeeping=pools.housekeeping,
+            retention=pools.retention,
             fleet=_broker_dependencies(settings, pools, str(process), emit),
         ),
         endpoint_cache=EndpointCache(destinations, build_request),

@@ -339,7 +339,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         dead_letters=DeadLetters(pools.api),
         replays=ReplayStore(pools.api),
         recoveries=RecoveryStore(pools.api),
-        bulk_jobs=BulkJobStore(pools.api, entropy=gateway.runtime.entropy),
+        bulk_jobs=BulkJobStore(pools.api),
         stored_events=StoredEvents(pools.api),
         messages=MessageStore(pools.api),
         attempts=AttemptStore(pools.api),

@@ -11,23 +11,14 @@ from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS
 from relay.dispatcher.pipeline.claimer import ClaimConfig
 from relay.dispatcher.pipeline.payloads import MIN_BUDGET_BYTES
 from relay.dispatcher.pipeline.recorder import QUIET_SECONDS
-from relay.store.dead_letters.jobs import BulkJobStore
+from relay.domain.telemetry.events import Loop
+from relay.store.db.database import Database
 from relay.store.endpoints.destinations import Destinations
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
-from relay.store.history.signal_rollup import SignalRollup
-from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
-from relay.store.maintenance.pending_work import PendingWork
-from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention, RetentionPeriods
-from relay.store.queue.acks import AckStore
+from relay.store.maintenance.retention import DEFAULT_RETENTION, RetentionPeriods
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
-from relay.store.queue.expiry import ExpiryStore
-from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.wakeups import WakeupListener
-from relay.store.recoveries.steps import RecoverySteps
-from relay.store.replays.steps import ReplaySteps
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +52,8 @@ class DispatcherConfig:
     payload_budget_bytes: int = MIN_BUDGET_BYTES
     """Memory for large payloads, unless `max_payload_bytes` requires more."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
+    maintenance: frozenset[Loop] = frozenset(Loop)
+    """The maintenance loops to run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,22 +66,16 @@ class BrokerDependencies:
 
 @dataclass(frozen=True, slots=True)
 class DispatcherStores:
-    """The database stores that a dispatcher uses. If `fleet` is set, it also uses a broker instead of polling."""
+    """The database stores that a dispatcher uses, and the pools on which its maintenance loops open their own.
+
+    If `fleet` is set, it also uses a broker instead of polling.
+    """
 
     queue: Queue
-    acks: AckStore
-    replays: ReplaySteps
-    recoveries: RecoverySteps
-    bulk_jobs: BulkJobStore
-    expiry: ExpiryStore
-    ordering: OrderingStore
     health: HealthStore
-    retention: Retention
-    erasures: ErasureStore
-    deletions: CustomerDeletions
-    signals: SignalStore
-    signal_days: SignalRollup
     wakeups: WakeupListener
     destinations: Destinations
-    pending_work: PendingWork
+    records: Database
+    housekeeping: Database
+    retention: Database
     fleet: BrokerDependencies | None = None

@@ -17,7 +17,6 @@ from relay.dispatcher.broker.consumer import BrokerConsumer
 from relay.dispatcher.broker.mode import BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.config import BrokerDependencies, DispatcherConfig, DispatcherStores
-from relay.dispatcher.maintenance.heartbeat import Heartbeat
 from relay.dispatcher.maintenance.loops import Maintenance
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.claimer import Claimer
@@ -268,7 +267,7 @@ class Dispatcher:
 
     async def _claim_after_expiry(self, claim: LoopBody) -> None:
         """Run the claim loop. Claims do not check `max_age_seconds`, so a new process lets the expirer go first."""
-        await _wait_up_to(self._config.expiry_wait_seconds, self._maintenance.expirer.caught_up.wait())
+        await _wait_up_to(self._config.expiry_wait_seconds, self._maintenance.expiry_caught_up.wait())
         await claim()
 
     async def _close_broker(self) -> None:
@@ -314,19 +313,12 @@ class Dispatcher:
         return _BrokerLoops(consumer, publisher)
 
     def _background_loops(self, process: UUID) -> dict[Loop, LoopBody]:
-        heartbeat = Heartbeat(
-            store=self._stores.health,
-            process=process,
-            interval_seconds=self._config.heartbeat_seconds,
-            runtime=self._runtime,
-            emit=self._emit,
+        maintenance = self._maintenance.loops(
+            process,
+            is_recorder_stalled=self._recorder.is_stalled,
             on_dispatcher_count=self._broker_loops.consumer.set_dispatcher_count if self._broker_loops else None,
         )
-        return {
-            Loop.RECORDER: self._recorder.run,
-            Loop.HEARTBEAT: heartbeat.run,
-            **self._maintenance.loops(is_recorder_stalled=self._recorder.is_stalled),
-        }
+        return {Loop.RECORDER: self._recorder.run, **maintenance}
 
 
 async def _cancel_and_wait(task: asyncio.Task[Any]) -> None:

@@ -1,7 +1,9 @@
 """The audit log names the user, also in entries that a dispatcher writes later."""
 
+import os
 from datetime import UTC, datetime
 
+from relay.store.dead_letters.jobs import BulkSteps
 from tests.api.scopes.applications import SESSIONS
 from tests.api.v1.test_recoveries import step
 from tests.support.asgi import call
@@ -16,7 +18,7 @@ async def names(site, actor):
 async def test_tenant_creation_and_bulk_job_name_the_user(site):
     await site.send("user:admin", "POST /console/settings/tenants", name="New")
     await site.send("user:support", "POST /console/dead-letters/redrive", as_of=datetime.now(UTC).isoformat())
-    while await site.harness.api.state.deps.bulk_jobs.take_step() is not None:
+    while await BulkSteps(site.harness.database, entropy=os.urandom).take_step() is not None:
         pass
     assert await names(site, "user:") == {
         ("tenant.create", "admin@example.com"),

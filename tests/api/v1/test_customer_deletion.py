@@ -2,7 +2,7 @@
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.store.erasure.customers import CustomerDeletions
+from relay.store.erasure.customers import DeletionSteps
 from tests.api.harness import attempt_record
 from tests.store.verification import run_verification
 from tests.support.credentials import bearer
@@ -38,8 +38,8 @@ async def test_customer_vanishes_and_its_data_follows(harness, organization):
     organization.act_in()
     assert (await harness.send("POST", "/v1/tenants", {"name": "New", "uid": "ada"})).status == 201
 
-    deletions = CustomerDeletions(harness.database, batch=2, settle_seconds=0)
-    while await deletions.advance():
+    deletions = DeletionSteps(harness.database, batch=2, settle_seconds=0)
+    while await deletions.take_step():
         report = await run_verification(harness)
         assert report.ok, report
     await harness.queue.record([attempt_record(in_flight, DeliveryTransition.ACK, OutcomeClass.SUCCESS)])

@@ -12,7 +12,7 @@ from relay.domain.emails.changes import BURST, Change
 from relay.domain.telemetry.events import EmailNotSent
 from relay.net.smtp import Mailer, SmtpServer
 from relay.store.emails.recipients import EmailStore
-from relay.store.erasure.customers import CustomerDeletions
+from relay.store.erasure.customers import DeletionSteps
 from tests.api.v1.test_portal_rights import portal_headers
 from tests.support.credentials import bearer
 from tests.support.database import tables_containing
@@ -62,7 +62,7 @@ class Scene:
         """Run two checks at once, and return each new email's mailbox and kind."""
         await fail_for(self.harness, after_failing_for)
         self.inbox.messages.clear()
-        await asyncio.gather(self.sender.check(), self.sender.check())
+        await asyncio.gather(self.sender.step(), self.sender.step())
         return sorted(
             f"{message['To'].partition('@')[0]} {next(each for each in KINDS if each in message['Subject'])}"
             for message in self.inbox.messages
@@ -234,7 +234,7 @@ async def test_outage_that_the_mail_server_missed_is_reported_afterward(harness,
     assert await scene.emails_after(60) == []
     await scene.skip_delays()
     with scene.inbox.serving():
-        while await scene.sender.check():
+        while (await scene.sender.step()).has_more:
             pass
     assert [each["Subject"].split()[-1] for each in scene.inbox.messages] == ["started", "ended"]
 
@@ -300,9 +300,9 @@ async def test_removed_addresses_and_customers_leave_no_trace(harness, scene):
     await scene.add_failing("bob")
     assert len(await scene.emails()) == 2
     await scene.configure("ada", notification_emails=[])
-    await scene.sender.check()
+    await scene.sender.step()
     await harness.send("DELETE", "/v1/tenants/bob")
-    while await CustomerDeletions(harness.database).advance():
+    while await DeletionSteps(harness.database).take_step():
         pass
     assert await tables_containing(harness, "@example.org") == set()
 

@@ -7,7 +7,7 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.store.erasure.payloads import ErasureStore
+from relay.store.erasure.payloads import ErasureSteps
 from tests.api.harness import JSON
 from tests.api.v1.test_payload_expiry import retain, sweep
 from tests.support.asgi import call
@@ -102,7 +102,7 @@ async def test_no_table_has_a_marker_after_erasure_and_expiry_in_all_customers(h
 
     started = (await harness.send("POST", "/v1/erasures?tenant=*", {"subject": "Lovelace"})).json()
     assert (started["status"], started["total"]) == ("running", customers + 2)
-    while await ErasureStore(harness.database).advance() is not None:
+    while await ErasureSteps(harness.database).take_step() is not None:
         pass
     erasure = (await harness.get(f"/v1/erasures/{started['id']}")).json()
     assert (erasure["status"], erasure["count"]) == ("done", customers + 2)

@@ -1,17 +1,20 @@
 """Background jobs take turns between tenants, and a stuck one holds up no other."""
 
 import asyncio
+import os
 
 import asyncpg
 import pytest
 
-from relay.dispatcher.maintenance.jobs import JobRunner, deletion_steps, erasure_steps, replay_steps
-from relay.dispatcher.maintenance.poller import WorkPoller
+from relay.dispatcher.maintenance.jobs import INTERVAL_SECONDS, JobRunner, job_steps
+from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.erasure.payloads import ErasureStore
-from relay.store.maintenance.jobs import failing_jobs
+from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
+from relay.store.erasure.payloads import ErasureSteps, ErasureStore
+from relay.store.jobs.history import KEPT, admit_job, cancel_job
+from relay.store.jobs.kinds import BULK_JOBS, KINDS, RECOVERIES, REPLAYS
+from relay.store.jobs.steps import JobSteps, failing_jobs
 from relay.store.maintenance.pending_work import PendingWork
 from tests.api.harness import new_id
 from tests.api.v1.test_replays import start, steps
@@ -21,9 +24,10 @@ from tests.support.runtime import fast_runtime
 DEADLINE = 20.0
 
 
-async def run_jobs(harness, loop, kinds, runtime, emit):
-    poller = WorkPoller(PendingWork(harness.database), runtime=runtime, emit=emit)
-    await JobRunner(loop, kinds, poller=poller, runtime=runtime, emit=emit).run()
+async def run_jobs(loop, kinds, runtime, emit):
+    await MaintenanceLoop(loop, JobRunner(loop, kinds, lambda: None, runtime, emit).step, INTERVAL_SECONDS).run(
+        runtime, emit
+    )
 
 
 async def start_replay(harness, _):
@@ -60,15 +64,11 @@ async def test_stuck_job_shows_its_error_while_others_finish(harness, organizati
     organization.act_in("ada")
     loop = Loop.REPLAYER if start_job is start_replay else Loop.ERASER
     assert loop not in await PendingWork(harness.database).idle_loops()
-    kinds = [
-        replay_steps(steps(harness), lambda: None, emitted.append),
-        erasure_steps(ErasureStore(harness.database), emitted.append),
-        deletion_steps(CustomerDeletions(harness.database, settle_seconds=0)),
-    ]
+    kinds = [steps(harness), ErasureSteps(harness.database), DeletionSteps(harness.database, settle_seconds=0)]
     holder = await asyncpg.connect(harness.dsn)
     await holder.execute("begin")
     await holder.execute("select from receipts where tenant = $1 for update", ada)
-    runner = asyncio.create_task(run_jobs(harness, Loop.ERASER, kinds, fast_runtime(0.1), emitted.append))
+    runner = asyncio.create_task(run_jobs(loop, kinds, fast_runtime(0.1), emitted.append))
     try:
         await eventually(lambda: remaining(1), DEADLINE, "the other tenant's job")
         await eventually(lambda: failing_jobs(harness.database, 10), DEADLINE, "the error")
@@ -94,8 +94,8 @@ async def test_failing_job_is_reported_and_backs_off_up_to_a_minute(harness):
     await harness.sql("alter table replay_events add constraint broken check (false)")
     await harness.sql("update replays set failures = 5000")
     emitted = asyncio.Queue()
-    kinds = [replay_steps(steps(harness), lambda: None, emitted.put_nowait)]
-    runner = asyncio.create_task(run_jobs(harness, Loop.REPLAYER, kinds, fast_runtime(1), emitted.put_nowait))
+    kinds = [steps(harness)]
+    runner = asyncio.create_task(run_jobs(Loop.REPLAYER, kinds, fast_runtime(1), emitted.put_nowait))
     try:
         async with asyncio.timeout(DEADLINE):
             assert [type(await emitted.get()) for _ in range(2)] == [LoopHeldUp, LoopCrashed]
@@ -120,3 +120,41 @@ async def test_tenant_with_many_jobs_gets_one_turn(harness, organization):
         await shared.take_step()
 
     assert len(await harness.sql("select distinct tenant from replays where status = 'done'")) == 2
+
+
+async def test_dispatcher_takes_the_steps_of_every_kind(harness):
+    kinds = [each.kind for each in job_steps(harness.database, os.urandom) if isinstance(each, JobSteps)]
+    assert kinds == list(KINDS)
+
+
+async def job_ids(harness, kind):
+    return [row[0] for row in await harness.sql(f"select id from {kind.table} order by id")]  # noqa: S608 - a constant
+
+
+@pytest.mark.parametrize(
+    ("kind", "values"),
+    [
+        (REPLAYS, {"endpoint_id": "$1", "mode": "'all'", "since": "now()", "until": "now()", "dry_run": "true"}),
+        (RECOVERIES, {"scope": "'tenant'", "since": "now()", "dry_run": "true", "actor": "''", "actor_tenant": "''"}),
+        (BULK_JOBS, {"is_discard": "true", "filters": "'{}'", "actor": "''", "actor_tenant": "''"}),
+    ],
+)
+async def test_new_job_replaces_the_oldest_finished_ones(harness, kind, values):
+    await harness.create()
+    ((endpoint, tenant),) = await harness.sql("select id, tenant from endpoints")
+    await harness.sql(
+        f"insert into {kind.table} (id, tenant, created_at, {', '.join(values)})"  # noqa: S608 - constants
+        f" select lpad(n::text, 32, '0')::uuid, $2, now() + n * interval '1 second', {', '.join(values.values())}"
+        f" from generate_series(1, {KEPT + 5}) n where $1::uuid is not null",
+        endpoint,
+        tenant,
+    )
+    oldest, *others = await job_ids(harness, kind)
+    for job in others:
+        assert await cancel_job(harness.database, kind, tenant, job)
+    assert await cancel_job(harness.database, kind, "acct_other", oldest) is None
+
+    await admit_job(harness.database, kind, endpoint if kind is REPLAYS else tenant)
+
+    kept = await job_ids(harness, kind)
+    assert kept == [oldest, *others[1 - KEPT :]]

@@ -8,8 +8,8 @@ import pytest
 
 from relay.store.backup.restores import record_restore
 from relay.store.db import statements
-from relay.store.erasure.customers import CustomerDeletions
-from relay.store.queue.ordering import OrderingStore
+from relay.store.erasure.customers import DeletionSteps
+from relay.store.queue.ordering import OrderChangeSteps, OrderingStore
 from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, JSON, new_id
 from tests.support.asgi import call
@@ -34,7 +34,7 @@ async def post(harness, *names, key="k"):
 
 async def claim(harness):
     """Release and claim every delivery that has its turn, and return them by event ID."""
-    await OrderingStore(harness.database, harness.database).release(batch=100)
+    await OrderingStore(harness.database).release(batch=100)
     await harness.sql("update endpoint_state set answered_at = now()")
     claimed = await claim_due(harness.queue, batch=100, token=new_id(), lease_seconds=60)
     return {each.event_id: each for each in claimed.deliveries}
@@ -160,10 +160,10 @@ async def test_nothing_is_released_while_a_backlog_is_reordered(harness):
     await post(harness, "a", "b", "c")
     await harness.sql("update endpoints set ordering = 'key'")
     await harness.sql("insert into order_changes (endpoint_id) select id from endpoints")
-    store = OrderingStore(harness.database, harness.database)
+    store = OrderingStore(harness.database)
     while await harness.count("order_changes"):
         assert (await store.release(batch=100)).released == 0
-        assert await store.apply_change(batch=1)
+        assert await OrderChangeSteps(harness.database, batch=1).take_step()
     assert await drain(harness) == ["a", "b", "c"]
 
 
@@ -219,8 +219,8 @@ async def test_deleted_customer_leaves_no_ordering_state(harness, organization):
     await post(harness, "d", "e")
     organization.act_in()
     await harness.send("DELETE", "/v1/tenants/ada")
-    deletions = CustomerDeletions(harness.database, batch=2, settle_seconds=0)
-    while await deletions.advance():
+    deletions = DeletionSteps(harness.database, batch=2, settle_seconds=0)
+    while await deletions.take_step():
         pass
     assert await harness.sql("select from order_marks where endpoint_id not in (select id from endpoints)") == []
     assert await drain(harness) == ["d", "e"]

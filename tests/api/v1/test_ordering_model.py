@@ -165,7 +165,7 @@ class Machine:
             self.model.is_removed = True
 
     async def check(self):
-        await OrderingStore(self.harness.database, self.harness.database).release(batch=1000)
+        await OrderingStore(self.harness.database).release(batch=1000)
         await self.harness.queue.dead_letter_removed(batch=1000)
         self.model.release()
         actual = dict(await self.harness.sql(STATES, self.endpoint))

@@ -6,7 +6,7 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.store.queue.ordering import OrderingStore
+from relay.store.queue.ordering import OrderChangeSteps, OrderingStore
 from relay.store.queue.wakeups import CHANNEL
 from tests.api.harness import ENDPOINTS
 from tests.api.v1.test_ordering import BATCH, post
@@ -16,7 +16,7 @@ DUE = "select tenant, count(*) from deliveries where due_at <= now() and order_k
 
 @pytest.fixture
 def store(harness):
-    return OrderingStore(harness.database, harness.database)
+    return OrderingStore(harness.database)
 
 
 async def post_keys(harness, count):
@@ -97,22 +97,23 @@ async def test_end_of_a_change_does_not_lock_out_releases(harness, organization,
 
 
 @pytest.mark.parametrize("noisy", ["ada", "bob"])
-async def test_small_change_finishes_before_another_tenants_earlier_ones(harness, organization, store, noisy):
+async def test_small_change_finishes_before_another_tenants_earlier_ones(harness, organization, noisy):
     for uid, events in ((noisy, 10), ("bob" if noisy == "ada" else "ada", 1)):
         organization.act_in(uid)
         await harness.create()
         await post_keys(harness, events)
         for _ in range(3 if uid == noisy else 1):
             await request_change(harness, organization.customers[uid])
+    steps = OrderChangeSteps(harness.database, batch=2)
     for _ in range(2):
-        assert await store.apply_change(batch=2)
+        assert await steps.take_step()
     assert await harness.sql("select distinct tenant from order_changes") == [(organization.customers[noisy],)]
 
 
-async def test_change_that_an_earlier_release_requested_is_applied(harness, store):
+async def test_change_that_an_earlier_release_requested_is_applied(harness):
     await harness.create(ordering="key")
     await harness.sql("insert into order_changes (endpoint_id) select id from endpoints")
-    assert [await store.apply_change(), await store.apply_change()] == [True, False]
+    assert [bool(await OrderChangeSteps(harness.database).take_step()) for _ in range(2)] == [True, False]
 
 
 async def test_release_returns_its_endpoints(harness, store):

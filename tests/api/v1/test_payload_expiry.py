@@ -40,7 +40,7 @@ async def sweep(harness, after=0, batch=2):
     """Let some seconds pass, sweep, and return the number of payloads that are left."""
     await age(harness, after)
     expiry = PayloadExpiry(harness.database, batch)
-    while await expiry.advance():
+    while await expiry.take_step():
         pass
     return len(await harness.sql("select from journal where erased_at is null and type not like 'relay.%'"))
 
@@ -94,7 +94,7 @@ async def test_tenants_take_turns(harness, organization):
     organization.act_in("bob")
     quiet = await harness.post_event()
     await age(harness, 600)
-    await PayloadExpiry(harness.database, 4).advance()
+    await PayloadExpiry(harness.database, 4).take_step()
     assert (await harness.get(f"/v1/receipts/{quiet['receipt_id']}/payload")).status == 410
 
 
@@ -116,7 +116,7 @@ async def test_step_in_progress_does_not_hold_up_another_process(harness, organi
     await make_ready(harness, organization, 2)
     async with harness.database.transaction() as other:
         await other.execute("select find_expired_payloads(100), expire_payloads('', 3)")
-        assert await PayloadExpiry(harness.database, 3).advance()
+        assert await PayloadExpiry(harness.database, 3).take_step()
         assert await erased_by_tenant(harness) == [1, 1, 1]
     assert await erased_by_tenant(harness) == [2, 2, 2]
 
@@ -125,10 +125,10 @@ async def test_idle_step_does_not_cost_later_tenants_their_turn(harness, organiz
     await make_ready(harness, organization, 3)
     expiry = PayloadExpiry(harness.database, 1)
     for _ in range(3):
-        await expiry.advance()
+        await expiry.take_step()
         async with harness.database.transaction() as other:
             await other.execute("select from payload_expiries for update")
-            assert not await expiry.advance()
+            assert not await expiry.take_step()
     assert await erased_by_tenant(harness) == [1, 1, 1]
 
 

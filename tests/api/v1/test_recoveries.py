@@ -10,9 +10,9 @@ import asyncpg
 import pytest
 
 from relay.store.erasure.customers import CustomerDeletions
-from relay.store.maintenance.jobs import StepFailed
-from relay.store.recoveries.jobs import MAX_RUNNING
-from relay.store.recoveries.steps import RecoverySteps
+from relay.store.jobs.history import MAX_RUNNING
+from relay.store.jobs.steps import StepFailed
+from relay.store.recoveries.steps import RecoverySteps, RecoveryTaskSteps
 from relay.store.recoveries.task import RecoveryLimits
 from tests.api.harness import ENDPOINTS, new_id
 from tests.api.v1.test_disabled_periods import act, disable
@@ -33,8 +33,9 @@ TINY = RecoveryLimits(tenants=1, listed=3, page=2, poll_seconds=0, settle_second
 
 async def step(harness):
     """Take one step of each kind, and return whether there was any."""
-    steps = RecoverySteps(harness.database, entropy=os.urandom, limits=TINY)
-    return [await steps.advance_recovery(), await steps.advance_task()] != [None, None]
+    search = await RecoverySteps(harness.database, limits=TINY).take_step()
+    task = await RecoveryTaskSteps(harness.database, entropy=os.urandom, limits=TINY).take_step()
+    return bool(search or task)
 
 
 async def start(harness, query="", **fields):

@@ -14,6 +14,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS
 from relay.store.auth.rejections import START, RejectionStore
 from relay.store.encryption.vault import Vault, new_key
+from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
 from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE
@@ -273,7 +274,8 @@ async def test_a_redelivery_replaces_only_an_expired_event_that_reached_nobody(h
     for step in history.split():
         if step == "expire":
             await sql(harness, "update journal set committed_at = committed_at - interval '1 hour'")
-            while await harness.api.state.deps.erasures.expiry.advance():
+            expiry = PayloadExpiry(harness.database, 200)
+            while await expiry.take_step():
                 pass
             assert await payloads(harness) == [b""]
         elif step == "deliver":

@@ -7,8 +7,8 @@ import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.jobs.history import MAX_RUNNING
 from relay.store.journal.matching import MAX_BYTES
-from relay.store.replays.jobs import MAX_RUNNING
 from relay.store.replays.steps import ReplaySteps
 from tests.api.harness import ENDPOINTS, new_id
 from tests.support.claiming import claim_due
@@ -16,6 +16,10 @@ from tests.support.consistency import assert_consistent
 from tests.support.failing import age_deliveries, sweep
 
 SINCE = "2020-01-01"
+
+
+def queued(result):
+    return sum(event.count for event in result.events)
 
 
 def steps(harness, **options):
@@ -149,7 +153,7 @@ async def test_large_payloads_are_filtered_over_several_steps(harness):
     await harness.sql("update journal set payload = payload || convert_to(repeat(' ', $1), 'UTF8')", MAX_BYTES)
     path = await start(harness, await harness.create(filter={"data": {"$gte": 1}}))
 
-    assert (await steps(harness).take_step()).examined == 1
+    assert (await steps(harness).take_step()).handled == 1
     await finish(harness)
 
     shown = (await harness.get(path)).json()
@@ -173,7 +177,7 @@ async def test_replay_waits_for_backlog_and_can_be_canceled(harness):
     path = await start(harness, endpoint)
     paged = steps(harness, page_size=2)
 
-    assert [(await paged.take_step()).counted for _ in range(2)] == [2, 0]
+    assert [queued(await paged.take_step()) for _ in range(2)] == [2, 0]
     canceled = (await harness.send("DELETE", path)).json()
 
     assert (canceled["status"], canceled["count"]) == ("canceled", 2)
@@ -285,8 +289,8 @@ async def test_replay_queues_no_more_than_can_be_sent_before_they_expire(harness
     await harness.sql("update endpoints set rate_per_second = 10")
     await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
     await start(harness, endpoint)
-    assert (await steps(harness).take_step()).counted == 0
+    assert queued(await steps(harness).take_step()) == 0
 
     await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/resume")
     await harness.sql("update replays set next_step_at = now()")
-    assert [(await steps(harness).take_step()).counted for _ in range(2)] == [12, 0]
+    assert [queued(await steps(harness).take_step()) for _ in range(2)] == [12, 0]

@@ -10,7 +10,8 @@ from urllib.parse import urlencode
 import pytest
 
 from relay.console.deps import BulkLimits
-from relay.store.dead_letters.jobs import MAX_RUNNING, BulkJobStore
+from relay.store.dead_letters.jobs import BulkSteps
+from relay.store.jobs.history import MAX_RUNNING
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.console.pages.test_dead_letters import PATH, dead_letter_pending
 from tests.console.pages.test_events import HOSTILE, listed
@@ -75,7 +76,7 @@ async def start(browser: Browser, path: str = REDRIVE, **filters: str) -> str:
 
 
 async def step(harness: ConsoleHarness) -> bool:
-    return await BulkJobStore(harness.relay.database, entropy=os.urandom, batch=5).take_step() is not None
+    return await BulkSteps(harness.relay.database, entropy=os.urandom, batch=5).take_step() is not None
 
 
 async def finish(harness: ConsoleHarness, browser: Browser, url: str) -> Page:

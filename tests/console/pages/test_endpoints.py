@@ -250,7 +250,7 @@ async def test_blocked_key_is_listed_and_its_dead_letter_is_linked(harness: Cons
     relay = harness.relay
     endpoint = await relay.create(ordering="key")
     first, second = [await relay.post_event(relay_ordering_key=HOSTILE) for _ in range(2)]
-    await OrderingStore(relay.database, relay.database).release(batch=10)
+    await OrderingStore(relay.database).release(batch=10)
     await exhaust(relay)
 
     page, receipt = await detail(browser, endpoint), await browser.get(f"/console/receipts/{second['receipt_id']}")

@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import time
 from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher.maintenance.poller import WorkPoller
+from relay.dispatcher.maintenance import reaper
 from relay.dispatcher.maintenance.queue_metrics import MAX_INTERVAL_SECONDS, QueueMetricsReporter
-from relay.dispatcher.maintenance.reaper import Reaper
-from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.dispatcher.maintenance.runner import MaintenanceLoop
+from relay.domain.telemetry.events import Loop
 from relay.domain.telemetry.maintenance import QueueMeasured
 from relay.store.db.database import Database
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, REPORTER_IDLE_TIMEOUT_SECONDS, HealthStore
-from relay.store.maintenance.pending_work import PendingWork
 from relay.store.queue.deliveries import Queue
 from tests.support.runtime import EventRecorder, real_runtime
 
@@ -48,7 +46,7 @@ async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
         runtime=runtime,
         emit=recorder,
     )
-    running = asyncio.create_task(reporter.run())
+    running = asyncio.create_task(reporter.step())
     async with asyncio.timeout(30):
         await enough.wait()
     running.cancel()
@@ -83,14 +81,9 @@ async def test_reaper_uses_same_pacing(
             await asyncio.Event().wait()
 
     runtime = replace(real_runtime(), monotonic=lambda: next(clock), sleep=sleep)
-    reaper = Reaper(
-        queue=Queue(database, database),
-        wakeup=Wakeup(time.monotonic),
-        poller=WorkPoller(PendingWork(database), runtime=runtime, emit=EventRecorder()),
-        runtime=runtime,
-        emit=EventRecorder(),
-    )
-    running = asyncio.create_task(reaper.run())
+    step = reaper.Reaper(Queue(database, database), lambda: None, lambda: False, EventRecorder()).step
+    loop = MaintenanceLoop(Loop.REAPER, step, reaper.INTERVAL_SECONDS, reaper.MAX_INTERVAL_SECONDS)
+    running = asyncio.create_task(loop.run(runtime, EventRecorder()))
     async with asyncio.timeout(30):
         await enough.wait()
     running.cancel()

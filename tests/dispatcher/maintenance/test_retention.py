@@ -10,6 +10,7 @@ import asyncpg
 import pytest
 
 from relay.dispatcher.maintenance import pruner
+from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import AttemptsRecorded, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned, QueueMeasured, RetentionMeasured
@@ -82,7 +83,7 @@ async def test_pruner_helps_another_only_when_that_one_is_behind(harness):
             "select pg_advisory_xact_lock(hashtext('prune_journal_day'), $1::date - date '2000-01-01')", oldest
         )
         with pytest.raises(InterruptedError):
-            await second.run()
+            await MaintenanceLoop(Loop.PRUNER, second.step, pruner.INTERVAL_SECONDS).run(runtime, emitted.append)
     assert dropped_by_round == [0, 1]
 
 

@@ -366,7 +366,7 @@ async def test_payload_expiry_uses_indexes(any_size: tuple[Harness, list[str]]) 
     await harness.sql("update tenants set payload_retention_seconds = 0")
     await harness.sql("insert into payload_cursors select partition, 1 from journal_heads")
     messages.clear()
-    assert await PayloadExpiry(harness.database, 10).advance()
+    assert await PayloadExpiry(harness.database, 10).take_step()
     plan = executed(messages)
     assert {"tenants_expiring", "payload_expiries_waiting", "payload_expiries_ready", "receipts_page"} <= plan.indexes
     assert (plan.seq_scans | plan.full_bitmap_scans).isdisjoint({*LARGE_TABLES, "payload_expiries", "receipts_page"})

@@ -9,6 +9,7 @@ import pytest
 
 from relay.store.db import statements
 from relay.store.db.statements import Statement
+from relay.store.jobs.kinds import KINDS, repeat_for_jobs
 from tests.docs.tree import SOURCE, modules
 from tests.store.harness import Harness
 
@@ -86,6 +87,7 @@ async def test_declared_indexes_exist(shared_harness: Harness) -> None:
 def test_every_statement_is_used() -> None:
     source = "".join(path.read_text() for path in modules() if path.is_relative_to(STORE))
     quoted = set(re.findall(r"""["'](\w+)(?=["'])""", source))
+    quoted |= {kind.statement(name) for kind in KINDS for name in re.findall(r'kind\.statement\("(\w+)"', source)}
     assert [each.name for each in STATEMENTS if each.name not in quoted] == []
 
 
@@ -216,6 +218,6 @@ def test_bind_orders_arguments_and_rejects_wrong_names() -> None:
 
 def test_sql_files_contain_only_named_statements() -> None:
     for path in statements.statement_files():
-        text = path.read_text()
+        text = repeat_for_jobs(path.read_text())
         named = len(re.findall(r"^-- name: ", text, re.MULTILINE))
         assert named == len(statements.parse(text)) == len(re.findall(r";$", text, re.MULTILINE))

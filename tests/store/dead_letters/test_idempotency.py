@@ -12,7 +12,8 @@ import pytest_asyncio
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, RequestKeyReused, StoredResponse
-from relay.store.dead_letters.redrive import RedriveEffect, RedriveResult, RedriveStore, RedriveTransaction
+from relay.store.dead_letters.redrive import RedriveResult, RedriveStore, RedriveTransaction
+from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.maintenance.retention import Retention
 from tests.store.harness import TENANT, Harness, attempt
 from tests.store.reuse import reuse_database
@@ -121,7 +122,7 @@ async def test_repeat_is_rejected_while_in_progress_then_replayed(
 
 async def test_failed_request_releases_key(harness: Harness, redrives: RedriveStore, delivery: UUID) -> None:
     async def fails(redrive: RedriveTransaction) -> StoredResponse:
-        await redrive.redrive_dead_letters(DeadLetterFilter())
+        await redrive.bulk.redrive(DeadLetterFilter())
         raise LookupError
 
     with pytest.raises(LookupError):

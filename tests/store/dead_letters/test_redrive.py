@@ -13,18 +13,17 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter, UnknownConsumer
+from relay.store.dead_letters.bulk import BulkLimits, BulkResult
 from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.listing import DeadLetterCursor
 from relay.store.dead_letters.redrive import (
-    BulkLimits,
-    BulkResult,
     NotRedrivable,
-    RedriveEffect,
     RedrivenDelivery,
     RedriveResult,
     RedriveStore,
     RedriveTransaction,
 )
+from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.history.listing import History
 from relay.store.history.receipts import DeliveryView, ReceiptView
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
@@ -80,7 +79,7 @@ async def run_bulk(
     criteria = criteria or DeadLetterFilter()
 
     async def work(redrive: RedriveTransaction) -> StoredResponse:
-        call = redrive.discard_dead_letters if discard else redrive.redrive_dead_letters
+        call = redrive.bulk.discard if discard else redrive.bulk.redrive
         results.append(await call(criteria, limit=limit, after=after, dry_run=dry_run))
         return DONE
 

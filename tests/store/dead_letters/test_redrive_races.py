@@ -67,7 +67,7 @@ async def set_up(world: Harness) -> Scenario:
         attempt(third, DeliveryTransition.RETRY),
         attempt(fourth, to_dead, dead=DeadReason.REFUSED),
     )
-    await perform(world, lambda redrive: redrive.discard_dead_letters(DeadLetterFilter(reason=DeadReason.REFUSED)))
+    await perform(world, lambda redrive: redrive.bulk.discard(DeadLetterFilter(reason=DeadReason.REFUSED)))
     return Scenario(receipt, added.envelope.receipt_id, leased, second.id, first.endpoint_id)
 
 
@@ -91,11 +91,11 @@ async def redrive_unrouted(world: Harness, scenario: Scenario) -> None:
 
 
 async def redrive_all(world: Harness, scenario: Scenario) -> None:
-    await perform(world, lambda redrive: redrive.redrive_dead_letters(DeadLetterFilter()))
+    await perform(world, lambda redrive: redrive.bulk.redrive(DeadLetterFilter()))
 
 
 async def discard_all(world: Harness, scenario: Scenario) -> None:
-    await perform(world, lambda redrive: redrive.discard_dead_letters(DeadLetterFilter()))
+    await perform(world, lambda redrive: redrive.bulk.discard(DeadLetterFilter()))
 
 
 async def record_ack(world: Harness, scenario: Scenario) -> None:
@@ -206,11 +206,11 @@ async def test_concurrent_redrives_send_once(harness: Harness) -> None:
 
 
 async def discard_before(world: Harness, until: datetime) -> None:
-    await perform(world, lambda redrive: redrive.discard_dead_letters(DeadLetterFilter(until=until)))
+    await perform(world, lambda redrive: redrive.bulk.discard(DeadLetterFilter(until=until)))
 
 
 async def redrive_before(world: Harness, until: datetime) -> None:
-    await perform(world, lambda redrive: redrive.redrive_dead_letters(DeadLetterFilter(until=until)))
+    await perform(world, lambda redrive: redrive.bulk.redrive(DeadLetterFilter(until=until)))
 
 
 @pytest.mark.parametrize("bulk", [discard_before, redrive_before])
@@ -310,8 +310,8 @@ async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(
             group.create_task(dispatch())
             group.create_task(repeat(lambda redrive: redrive.receipt(rng.choice(receipts))))
             group.create_task(repeat(lambda redrive: redrive.delivery(rng.choice(delivery_ids))))
-            group.create_task(repeat(lambda redrive: redrive.redrive_dead_letters(criteria, limit=7)))
-            group.create_task(repeat(lambda redrive: redrive.discard_dead_letters(criteria, limit=5)))
+            group.create_task(repeat(lambda redrive: redrive.bulk.redrive(criteria, limit=7)))
+            group.create_task(repeat(lambda redrive: redrive.bulk.discard(criteria, limit=5)))
     finally:
         await pool.close()
     await assert_counts_consistent(harness)

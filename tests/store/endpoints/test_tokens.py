@@ -8,7 +8,7 @@ from relay.domain.delivery.oauth2 import TokenState
 from relay.domain.endpoints.config import OAuth2Options
 from relay.store.auth.tenants import TenantStore
 from relay.store.endpoints.tokens import SharedToken
-from relay.store.erasure.customers import CustomerDeletions
+from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.store.encryption.test_reencryption import NEW_VAULT, OLD_VAULT
 from tests.store.harness import TENANT
 
@@ -45,11 +45,11 @@ async def test_token_is_deleted_with_its_endpoint(harness, endpoint):
 
 
 async def test_token_is_deleted_with_its_customer(harness):
-    tenants, deletions = TenantStore(harness.database), CustomerDeletions(harness.database, settle_seconds=0)
+    tenants, deletions = TenantStore(harness.database), DeletionSteps(harness.database, settle_seconds=0)
     await harness.sql("update tenants set kind = 'organization' where id = $1", TENANT)
     customer = await tenants.create("acct_ada", TenantConfig("Ada", TenantKind.CUSTOMER, TENANT))
     assert await shared(harness, await harness.add_endpoint(tenant=customer.id)).write(STATE, 1)
-    await deletions.start(customer.id)
-    while await deletions.advance():
+    await CustomerDeletions(harness.database).start(customer.id)
+    while await deletions.take_step():
         pass
     assert await harness.count_rows("oauth2_tokens") == 0

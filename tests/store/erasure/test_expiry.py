@@ -18,10 +18,10 @@ async def test_message_with_a_retention_takes_the_fast_path(harness, is_honored)
     )
     await harness.sql("update tenants set kind = 'customer', parent = 'acct_org' where id = $1", TENANT)
     expiry = PayloadExpiry(harness.database, 10)
-    while await expiry.advance():
+    while await expiry.take_step():
         pass
     await harness.sql("drop function append_events_v2")
     new = event(to=endpoints)
     await harness.append(replace(new, envelope=new.envelope._replace(payload_retention_seconds=3600)))
-    await expiry.advance()
+    await expiry.take_step()
     assert len(await harness.sql("select from payload_expiries")) == is_honored

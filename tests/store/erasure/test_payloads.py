@@ -9,7 +9,7 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.events.subject import subject_digest
 from relay.store.dead_letters.redrive import NotRedrivable
-from relay.store.erasure.payloads import ErasureStore
+from relay.store.erasure.payloads import ErasureSteps, ErasureStore
 from relay.store.history.receipts import Payload
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
 from tests.store.reuse import reuse_database
@@ -58,7 +58,8 @@ async def test_erasure_covers_exactly_the_events_accepted_before_it(harness):
     assert (started.total, started.erased, started.finished_at) == (5, 2, None)
     kept.append(about(ADA, receipt=new_id(unix_ms=ids.unix_ms(started.id) - 5_000)))  # This gateway's clock is behind.
     await harness.append(kept[-1])
-    assert [await store.advance() for _ in range(3)] == [2, 1, None]
+    results = [await ErasureSteps(harness.database, batch=2).take_step() for _ in range(3)]
+    assert [each and each.events[0].count for each in results] == [2, 1, None]
     assert (await store.get(TENANT, started.id)).erased == 5
     intact = await harness.sql("select receipt_id from journal where payload <> '' or forwarded is not null")
     assert {row[0] for row in intact} == {each.envelope.receipt_id for each in kept}

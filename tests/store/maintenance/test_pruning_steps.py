@@ -192,7 +192,7 @@ async def test_payload_expiry_reaches_copied_and_uncopied_events(harness, day):
     await harness.record(*map(attempt, (await harness.claim()).deliveries))
     await harness.sql("update tenants set payload_retention_seconds = 1")
     expiry = PayloadExpiry(harness.database, 100)
-    while await expiry.advance():
+    while await expiry.take_step():
         pass
     assert await day.payloads(day.copy) == {day.kept[0]}
     assert await day.finish() == (PruneResult.THINNED, 6, 3)

@@ -33,7 +33,7 @@ async def endpoint_with_dead_letters(harness, count):
 
 async def redrive(harness, limit=1000):
     async with harness.database.transaction() as connection:
-        await RedriveTransaction(connection, TENANT, os.urandom).redrive_dead_letters(DeadLetterFilter(), limit=limit)
+        await RedriveTransaction(connection, TENANT, os.urandom).bulk.redrive(DeadLetterFilter(), limit=limit)
 
 
 async def claim(harness, mode, batch):
@@ -131,7 +131,7 @@ async def test_redrive_that_commits_during_a_claim_is_kept(harness):
         async with asyncio.timeout(10):
             while not await blocker.fetchval(IS_BLOCKING):
                 assert not claiming.done()
-        await RedriveTransaction(blocker, TENANT, os.urandom).redrive_dead_letters(DeadLetterFilter())
+        await RedriveTransaction(blocker, TENANT, os.urandom).bulk.redrive(DeadLetterFilter())
     assert [row["receipt_id"] for row in await claiming] == live
     assert await harness.value(HAS_RANGE)
 

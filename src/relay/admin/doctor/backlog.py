@@ -14,7 +14,7 @@ from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector
-from relay.store.maintenance.jobs import failing_jobs
+from relay.store.jobs.steps import failing_jobs
 from relay.store.maintenance.retention import Retention, RetentionBacklog, RetentionPeriods
 
 MAX_LISTED = 20

@@ -6,10 +6,10 @@ These deliveries have no retry scheduled, so no other loop handles them. Each is
 
 from __future__ import annotations
 
-from relay.dispatcher.maintenance.poller import WorkPoller
-from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, ReceiptsRedriven
+from collections.abc import Callable
+
+from relay.dispatcher.maintenance.runner import Round
+from relay.domain.telemetry.events import Listener, ReceiptsRedriven
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
@@ -22,39 +22,18 @@ MAX_GENERATIONS = 12
 """Number of missed ack deadlines after which a delivery is dead-lettered. A manual re-drive resets the count."""
 
 
-class AckReconciler:
-    """The loop that handles ack timeouts for the whole installation. Several can run concurrently."""
+def interval(deadline_seconds: float) -> float:
+    return max(min(deadline_seconds / 4, MAX_INTERVAL_SECONDS), MIN_INTERVAL_SECONDS)
 
-    def __init__(
-        self,
-        *,
-        acks: AckStore,
-        deadline_seconds: float,
-        wakeup: Wakeup,
-        poller: WorkPoller,
-        runtime: Runtime,
-        emit: Listener,
-    ) -> None:
-        self._acks = acks
-        self._deadline_seconds = deadline_seconds
-        self._interval_seconds = max(min(deadline_seconds / 4, MAX_INTERVAL_SECONDS), MIN_INTERVAL_SECONDS)
-        self._wakeup = wakeup
-        self._poller = poller
-        self._runtime = runtime
-        self._emit = emit
 
-    async def run(self) -> None:
-        while True:
-            result = await self._acks.reconcile(
-                batch=BATCH, deadline_seconds=self._deadline_seconds, max_generations=MAX_GENERATIONS
-            )
-            if result.redriven:
-                self._emit(ReceiptsRedriven(result.receipts))
-                self._wakeup.notify()
-            for dead_letters in result.dead:
-                self._emit(dead_letters)
-            moved = result.redriven + sum(each.count for each in result.dead)
-            self._emit(LoopSucceeded(Loop.RECONCILER, moved))
-            if moved < BATCH:
-                await self._runtime.sleep(self._interval_seconds)
-                await self._poller.wait_for_work(Loop.RECONCILER)
+async def resend_overdue(
+    acks: AckStore, deadline_seconds: float, request_scan: Callable[[], None], emit: Listener
+) -> Round:
+    result = await acks.reconcile(batch=BATCH, deadline_seconds=deadline_seconds, max_generations=MAX_GENERATIONS)
+    if result.redriven:
+        emit(ReceiptsRedriven(result.receipts))
+        request_scan()
+    for dead_letters in result.dead:
+        emit(dead_letters)
+    moved = result.redriven + sum(each.count for each in result.dead)
+    return Round(moved, has_more=moved >= BATCH)

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 from datetime import timedelta
 from typing import NamedTuple
 from uuid import UUID
 
+from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.emails.changes import after_sending, due_items, reported_dead_letters, retry_delay
 from relay.domain.emails.message import Email, compose, compose_widespread
 from relay.domain.emails.widespread import due_stage
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop, LoopSucceeded
-from relay.domain.telemetry.maintenance import poll_delay
+from relay.domain.telemetry.events import EmailNotSent, EmailSent, Listener, Loop
 from relay.net.smtp import TIMEOUT_SECONDS, EmailFailed, EmailRejected, Mailer, MailServerUnavailable
 from relay.store.emails.recipients import EmailStore, Lease, Recipient
 from relay.web.wording.signals import suggest_remedy
@@ -34,27 +35,24 @@ class _DueEmail(NamedTuple):
     record_sent: Callable[[Lease], Awaitable[None]]
 
 
+@dataclass(frozen=True, slots=True)
 class EmailSender:
-    """The loop that sends notification emails for the whole installation. Several can run concurrently."""
+    """The loop that sends notification emails for the whole installation."""
 
-    def __init__(self, *, store: EmailStore, mailer: Mailer, runtime: Runtime, emit: Listener) -> None:
-        self._store = store
-        self._mailer = mailer
-        self._runtime = runtime
-        self._emit = emit
+    store: EmailStore
+    mailer: Mailer
+    runtime: Runtime
+    emit: Listener
 
     async def run(self) -> None:
-        while True:
-            started = self._runtime.monotonic()
-            if not await self.check():
-                duration = self._runtime.monotonic() - started
-                await self._runtime.sleep(poll_delay(duration, interval=INTERVAL_SECONDS, maximum=MAX_INTERVAL_SECONDS))
+        loop = MaintenanceLoop(Loop.NOTIFIER, self.step, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
+        await loop.run(self.runtime, self.emit)
 
-    async def check(self) -> bool:
-        """Send the emails that are due, and return whether to check again at once."""
-        await self._store.prune()
-        watched = await self._store.watched_tenants()
-        activity = {owner: await self._store.observe_customers(owner) for owner in watched}
+    async def step(self) -> Round:
+        """Send the emails that are due."""
+        await self.store.prune()
+        watched = await self.store.watched_tenants()
+        activity = {owner: await self.store.observe_customers(owner) for owner in watched}
         for owner, tenants in watched.items():
             if activity[owner].is_outage:
                 # Only the organization hears about the outage, and about its broken scripts, which may be the cause.
@@ -63,15 +61,14 @@ class EmailSender:
             tried = sum([await self._take_turn(tenants, activity[owner]) for owner, tenants in watched.items()])
         except MailServerUnavailable:
             tried = 0  # `_send_due` has reported it. The other emails wait for the next check.
-        self._emit(LoopSucceeded(Loop.NOTIFIER, tried))
-        return tried > 0
+        return Round(tried, has_more=tried > 0)
 
     async def _take_turn(self, tenants: Sequence[str], activity: CustomerActivity) -> int:
-        tried, ends_at = 0, self._runtime.monotonic() + TURN_SECONDS
+        tried, ends_at = 0, self.runtime.monotonic() + TURN_SECONDS
         for start in range(0, len(tenants), BATCH):
-            for recipient in await self._store.available_recipients(tenants[start : start + BATCH]):
+            for recipient in await self.store.available_recipients(tenants[start : start + BATCH]):
                 tried += await self._send_due(recipient, activity)
-                if tried and self._runtime.monotonic() > ends_at:
+                if tried and self.runtime.monotonic() > ends_at:
                     return tried
         return tried
 
@@ -81,7 +78,7 @@ class EmailSender:
             email = compose_widespread(
                 organization, stage, failure, activity, suggest_remedy(failure.peak.shared_symptom)
             )
-            return _DueEmail(email, 0, lambda lease: self._store.record_widespread_sent(lease, stage))
+            return _DueEmail(email, 0, lambda lease: self.store.record_widespread_sent(lease, stage))
         items = due_items(
             recipient.endpoints,
             recipient.reported,
@@ -93,25 +90,25 @@ class EmailSender:
             return None
         reported, dead_letters = after_sending(recipient.reported, items), reported_dead_letters(items)
         email = compose(organization, recipient.tenant_name, items)
-        return _DueEmail(email, len(items), lambda lease: self._store.record_sent(lease, reported, dead_letters))
+        return _DueEmail(email, len(items), lambda lease: self.store.record_sent(lease, reported, dead_letters))
 
     async def _send_due(self, recipient: Recipient, activity: CustomerActivity) -> bool:
         """Try to send the recipient's email, and return whether one was due. May raise `MailServerUnavailable`."""
         due = self._due_email(recipient, activity)
         if due is None:
             return False
-        lease = await self._store.lease(recipient, UUID(bytes=self._runtime.entropy(16)), LEASE)
+        lease = await self.store.lease(recipient, UUID(bytes=self.runtime.entropy(16)), LEASE)
         if lease is None:
             return False
         try:
-            await self._mailer.send(recipient.address, due.email)
+            await self.mailer.send(recipient.address, due.email)
         except EmailFailed as error:
             delay = retry_delay(recipient.failures, is_rejected=isinstance(error, EmailRejected))
-            self._emit(EmailNotSent(recipient.tenant, str(error), delay.total_seconds()))
-            await self._store.record_failed(lease, str(error), delay)
+            self.emit(EmailNotSent(recipient.tenant, str(error), delay.total_seconds()))
+            await self.store.record_failed(lease, str(error), delay)
             if isinstance(error, MailServerUnavailable):
                 raise
         else:
             await due.record_sent(lease)
-            self._emit(EmailSent(recipient.tenant, due.endpoints))
+            self.emit(EmailSent(recipient.tenant, due.endpoints))
         return True

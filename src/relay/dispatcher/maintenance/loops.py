@@ -1,37 +1,38 @@
-"""Assemble the maintenance loops of one dispatcher process."""
+"""Declare the maintenance loops of a dispatcher process: each one's label, step, stores and interval."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import asyncio
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from uuid import UUID
 
 from relay.dispatcher.config import DispatcherConfig, DispatcherStores
-from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
-from relay.dispatcher.maintenance.expiry import Expirer
-from relay.dispatcher.maintenance.jobs import (
-    JobRunner,
-    bulk_steps,
-    deletion_steps,
-    erasure_steps,
-    expiry_steps,
-    order_change_steps,
-    recovery_steps,
-    replay_steps,
+from relay.dispatcher.maintenance import (
+    ack_timeouts,
+    expiry,
+    jobs,
+    partitions,
+    pruner,
+    queue_metrics,
+    reaper,
+    stats_rollup,
 )
-from relay.dispatcher.maintenance.partitions import PartitionMaintainer
+from relay.dispatcher.maintenance.heartbeat import send_heartbeat
 from relay.dispatcher.maintenance.poller import WorkPoller
-from relay.dispatcher.maintenance.pruner import Pruner
-from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
-from relay.dispatcher.maintenance.reaper import Reaper
+from relay.dispatcher.maintenance.runner import MaintenanceLoop
 from relay.dispatcher.maintenance.sequencer import Sequencer
-from relay.dispatcher.maintenance.stats_rollup import StatsRollup
 from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import (
-    Listener,
-    Loop,
-)
+from relay.domain.telemetry.events import Listener, Loop
 from relay.process.supervisor import LoopBody
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.pending_work import PendingWork
+from relay.store.maintenance.retention import Retention
+from relay.store.queue.acks import AckStore
+from relay.store.queue.expiry import ExpiryStore
+from relay.store.queue.ordering import OrderingStore
 
 
 class Maintenance:
@@ -52,100 +53,74 @@ class Maintenance:
     ) -> None:
         self._stores = stores
         self._config = config
-        self._scan_requests = scan_requests
+        self._request_scan = scan_requests.notify
         self._runtime = runtime
         self._emit = emit
         poll_seconds = config.claim.poll_seconds
-        self._poller = WorkPoller(stores.pending_work, poll_seconds=poll_seconds, runtime=runtime, emit=emit)
+        pending_work = PendingWork(stores.housekeeping)
+        self._poller = WorkPoller(pending_work, poll_seconds=poll_seconds, runtime=runtime, emit=emit)
         self.sequencer = Sequencer(
-            store=stores.ordering,
+            store=OrderingStore(stores.records),
             announce=announce,
             poll_seconds=poll_seconds,
             poller=self._poller,
             runtime=runtime,
             emit=emit,
         )
-        self.expirer = Expirer(
-            store=stores.expiry,
-            queue=stores.queue,
-            destinations=stores.destinations,
-            poller=self._poller,
-            runtime=runtime,
-            emit=emit,
-        )
+        self.expiry_caught_up = asyncio.Event()
 
-    def loops(self, *, is_recorder_stalled: Callable[[], bool]) -> dict[Loop, LoopBody]:
-        return {**self._queue_loops(is_recorder_stalled), **self._job_loops(), **self._periodic_loops()}
+    def loops(
+        self,
+        process: UUID,
+        *,
+        is_recorder_stalled: Callable[[], bool],
+        on_dispatcher_count: Callable[[int], None] | None,
+    ) -> dict[Loop, LoopBody]:
+        bodies: dict[Loop, LoopBody] = {Loop.POLLER: self._poller.run, Loop.SEQUENCER: self.sequencer.run}
+        for loop in self._declare(process, is_recorder_stalled, on_dispatcher_count):
+            bodies[loop.label] = partial(loop.run, self._runtime, self._emit, self._poller.wait_for_work)
+        return {label: body for label, body in bodies.items() if label in self._config.maintenance}
 
-    def _queue_loops(self, is_recorder_stalled: Callable[[], bool]) -> dict[Loop, LoopBody]:
-        reaper = Reaper(
-            queue=self._stores.queue,
-            wakeup=self._scan_requests,
-            poller=self._poller,
-            runtime=self._runtime,
-            emit=self._emit,
-            is_recorder_stalled=is_recorder_stalled,
+    def _declare(
+        self, process: UUID, is_recorder_stalled: Callable[[], bool], on_dispatcher_count: Callable[[int], None] | None
+    ) -> Iterator[MaintenanceLoop]:
+        stores, config, runtime, emit = self._stores, self._config, self._runtime, self._emit
+
+        step = partial(send_heartbeat, stores.health, process, on_dispatcher_count, runtime, emit)
+        yield MaintenanceLoop(Loop.HEARTBEAT, step, config.heartbeat_seconds)
+
+        reap = reaper.Reaper(stores.queue, self._request_scan, is_recorder_stalled, emit)
+        yield MaintenanceLoop(Loop.REAPER, reap.step, reaper.INTERVAL_SECONDS, reaper.MAX_INTERVAL_SECONDS)
+
+        deadline = config.deadlines.ack_seconds
+        step = partial(ack_timeouts.resend_overdue, AckStore(stores.housekeeping), deadline, self._request_scan, emit)
+        yield MaintenanceLoop(Loop.RECONCILER, step, ack_timeouts.interval(deadline))
+
+        expire = expiry.Expirer(
+            ExpiryStore(stores.records), stores.queue, stores.destinations, self.expiry_caught_up, emit
         )
-        reconciler = AckReconciler(
-            acks=self._stores.acks,
-            deadline_seconds=self._config.deadlines.ack_seconds,
-            wakeup=self._scan_requests,
-            poller=self._poller,
-            runtime=self._runtime,
-            emit=self._emit,
+        yield MaintenanceLoop(Loop.EXPIRER, expire.step, expiry.INTERVAL_SECONDS, expiry.MAX_INTERVAL_SECONDS)
+
+        kinds = jobs.job_steps(stores.housekeeping, runtime.entropy)
+        for label in (Loop.REPLAYER, Loop.ERASER):
+            advance = jobs.JobRunner(label, kinds, self._on_queued, runtime, emit)
+            yield MaintenanceLoop(label, advance.step, jobs.INTERVAL_SECONDS)
+
+        retention = Retention(stores.retention)
+        maintain = partitions.PartitionMaintainer(stores.health, retention, config.windows, runtime, emit)
+        yield MaintenanceLoop(Loop.MAINTAINER, maintain.step, partitions.INTERVAL_SECONDS)
+
+        prune = pruner.Pruner(retention, config.windows, runtime, emit)
+        yield MaintenanceLoop(Loop.PRUNER, prune.step, pruner.INTERVAL_SECONDS)
+
+        report = queue_metrics.QueueMetricsReporter(
+            stores.health, SignalStore(stores.housekeeping), config.deadlines, config.concurrency, runtime, emit
         )
-        return {
-            Loop.REAPER: reaper.run,
-            Loop.RECONCILER: reconciler.run,
-            Loop.EXPIRER: self.expirer.run,
-            Loop.SEQUENCER: self.sequencer.run,
-        }
+        yield MaintenanceLoop(Loop.REPORTER, report.step, queue_metrics.INTERVAL_SECONDS)
+
+        roll_up = stats_rollup.StatsRollup(SignalRollup(stores.retention), config.condense_seconds, runtime.monotonic)
+        yield MaintenanceLoop(Loop.CONDENSER, roll_up.step, stats_rollup.INTERVAL_SECONDS)
 
     def _on_queued(self) -> None:
-        self._scan_requests.notify()
+        self._request_scan()
         self.sequencer.notify()
-
-    def _job_loops(self) -> dict[Loop, LoopBody]:
-        stores, on_queued, emit = self._stores, self._on_queued, self._emit
-        jobs = {
-            Loop.REPLAYER: [
-                replay_steps(stores.replays, on_queued, emit),
-                *recovery_steps(stores.recoveries, on_queued, emit),
-                bulk_steps(stores.bulk_jobs, on_queued, emit),
-                order_change_steps(stores.ordering, on_queued),
-            ],
-            Loop.ERASER: [
-                erasure_steps(stores.erasures, emit),
-                deletion_steps(stores.deletions),
-                expiry_steps(stores.erasures.expiry),
-            ],
-        }
-        return {
-            loop: JobRunner(loop, kinds, poller=self._poller, runtime=self._runtime, emit=emit).run
-            for loop, kinds in jobs.items()
-        }
-
-    def _periodic_loops(self) -> dict[Loop, LoopBody]:
-        stores, config, runtime, emit = self._stores, self._config, self._runtime, self._emit
-        maintainer = PartitionMaintainer(
-            store=stores.health, retention=stores.retention, windows=config.windows, runtime=runtime, emit=emit
-        )
-        pruner = Pruner(store=stores.retention, windows=config.windows, runtime=runtime, emit=emit)
-        reporter = QueueMetricsReporter(
-            store=stores.health,
-            signals=stores.signals,
-            deadlines=config.deadlines,
-            worker_slots=config.concurrency,
-            runtime=runtime,
-            emit=emit,
-        )
-        rollup = StatsRollup(
-            days=stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=config.condense_seconds
-        )
-        return {
-            Loop.POLLER: self._poller.run,
-            Loop.MAINTAINER: maintainer.run,
-            Loop.PRUNER: pruner.run,
-            Loop.REPORTER: reporter.run,
-            Loop.CONDENSER: rollup.run,
-        }

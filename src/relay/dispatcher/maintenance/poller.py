@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import asyncio
 
+from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.domain.telemetry.maintenance import poll_delay
 from relay.store.maintenance.pending_work import PendingWork
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 1.0, 3.0
@@ -46,28 +46,21 @@ class WorkPoller:
             self._suspensions.pop(loop).cancel()
 
     async def run(self) -> None:
-        previous_duration = 0.0
+        loop = MaintenanceLoop(Loop.POLLER, self._poll, self._interval, MAX_INTERVAL_SECONDS)
         try:
-            while True:
-                started = self._runtime.monotonic()
-                await self._poll()
-                duration = self._runtime.monotonic() - started
-                delay = poll_delay(
-                    duration, previous_duration=previous_duration, interval=self._interval, maximum=MAX_INTERVAL_SECONDS
-                )
-                previous_duration = duration
-                await self._runtime.sleep(delay)
+            await loop.run(self._runtime, self._emit)
         finally:
             self._resume_all()
 
-    async def _poll(self) -> None:
+    async def _poll(self) -> Round:
         timer = asyncio.get_running_loop().call_later(SLOW_POLL_SECONDS, self._resume_all)
         try:
             self._set_idle(await self._store.idle_loops())
         finally:
             timer.cancel()
-        for loop in (Loop.POLLER, *self._suspensions):  # The poll stands in for their rounds.
+        for loop in self._suspensions:  # The poll stands in for their rounds.
             self._emit(LoopSucceeded(loop))
+        return Round()
 
     def _resume_all(self) -> None:
         self._set_idle(set())

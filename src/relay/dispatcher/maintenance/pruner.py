@@ -7,8 +7,11 @@ works in short steps to avoid blocking other queries, and the next round resumes
 
 from __future__ import annotations
 
+import math
+from dataclasses import dataclass, field
 from datetime import date
 
+from relay.dispatcher.maintenance.runner import Round
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
@@ -29,44 +32,40 @@ IDLE_TO_WORK_RATIO = 2.0
 """After each batch of old events or attempts, the pruner pauses for this multiple of the time it took."""
 
 
+@dataclass(slots=True)
 class Pruner:
-    """The loop that applies retention for the whole installation. Several can run concurrently."""
+    """Applies retention to the whole installation."""
 
-    def __init__(self, *, store: Retention, windows: RetentionPeriods, runtime: Runtime, emit: Listener) -> None:
-        self._store = store
-        self._windows = windows
-        self._runtime = runtime
-        self._emit = emit
-        self._is_blocked = False
-        self._left_to_others: set[date] = set()
+    store: Retention
+    windows: RetentionPeriods
+    runtime: Runtime
+    emit: Listener
+    _retention_due: float = -math.inf
+    _is_blocked: bool = False
+    _left_to_others: set[date] = field(default_factory=set)
 
-    async def run(self) -> None:
-        """Delete expired data until canceled. Raises `StoreUnavailable`.
-
-        If lock contention (`StoreBusy`) interrupts the hourly cleanup, the cleanup is retried a minute later.
-        """
-        due = self._runtime.monotonic()
-        while True:
-            await self._prune_keys()
-            await self._prune_rejections()
-            if self._runtime.monotonic() >= due and await self._apply_retention():
-                due = self._runtime.monotonic() + RETENTION_INTERVAL_SECONDS
-            await self._runtime.sleep(INTERVAL_SECONDS)
+    async def step(self) -> Round:
+        """Delete expired data. If lock contention interrupts the hourly cleanup, the next step repeats it."""
+        await self._prune_keys()
+        await self._prune_rejections()
+        if self.runtime.monotonic() >= self._retention_due and await self._apply_retention():
+            self._retention_due, self._is_blocked = self.runtime.monotonic() + RETENTION_INTERVAL_SECONDS, False
+        return Round(is_held_up=self._is_blocked)
 
     async def _prune_keys(self) -> None:
         while True:
-            keys = await self._store.prune_idempotency_keys(batch=BATCH)
-            request_keys = await self._store.prune_request_keys(batch=BATCH)
-            signed = await self._store.prune_signed_requests(batch=BATCH)
-            self._emit_success(keys + request_keys + signed)
+            keys = await self.store.prune_idempotency_keys(batch=BATCH)
+            request_keys = await self.store.prune_request_keys(batch=BATCH)
+            signed = await self.store.prune_signed_requests(batch=BATCH)
+            self._report_progress(keys + request_keys + signed)
             if max(keys, request_keys, signed) < BATCH:
                 return
 
     async def _prune_rejections(self) -> None:
         # Without the idempotency key of its redelivery, a retried rejection would become a second event.
-        days = min(MAX_REJECTION_DAYS, self._windows.delivered_days)
-        while deleted := await self._store.prune_rejections(days, batch=REJECTION_BATCH):
-            self._emit_success(deleted)
+        days = min(MAX_REJECTION_DAYS, self.windows.delivered_days)
+        while deleted := await self.store.prune_rejections(days, batch=REJECTION_BATCH):
+            self._report_progress(deleted)
 
     async def _apply_retention(self) -> bool:
         """Run the hourly retention steps. Return whether all of them completed without lock contention."""
@@ -76,18 +75,15 @@ class Pruner:
                 await step()
             except StoreBusy as error:
                 completed, self._is_blocked = False, True
-                self._emit(LoopHeldUp(Loop.PRUNER, str(error), INTERVAL_SECONDS))
-        if completed and self._is_blocked:
-            self._is_blocked = False
-            self._emit_success(0)
+                self.emit(LoopHeldUp(Loop.PRUNER, str(error), INTERVAL_SECONDS))
         return completed
 
     async def _expire_dead_letters(self) -> None:
         while True:
-            expired = await self._store.expire_dead_letters(self._windows.dead_days, batch=BATCH)
+            expired = await self.store.expire_dead_letters(self.windows.dead_days, batch=BATCH)
             if expired.closed:
-                self._emit(ReceiptsClosed(ReceiptOutcome.EXPIRED, expired.closed))
-            self._emit_success(expired.dead_letters)
+                self.emit(ReceiptsClosed(ReceiptOutcome.EXPIRED, expired.closed))
+            self._report_progress(expired.dead_letters)
             if not expired.dead_letters:
                 return
 
@@ -98,8 +94,8 @@ class Pruner:
         stops. It helps with later days only if the other is still at the same day in a later round.
         """
         busy: list[StoreBusy] = []
-        min_days = min(self._windows.delivered_days, self._windows.dead_days)
-        for day in await self._store.days_to_prune(min_days):
+        min_days = min(self.windows.delivered_days, self.windows.dead_days)
+        for day in await self.store.days_to_prune(min_days):
             try:
                 pruned = await self._prune_day(day)
             except StoreBusy as error:
@@ -109,10 +105,10 @@ class Pruner:
                 self._left_to_others.add(day)
                 break
             if pruned.result is PruneResult.DROPPED:
-                self._emit(DaysDropped(DayTable.JOURNAL, 1))
+                self.emit(DaysDropped(DayTable.JOURNAL, 1))
             if pruned.gone:
-                self._emit(EventsPruned(day.isoformat(), pruned.gone, pruned.kept))
-            self._emit_success(pruned.gone)
+                self.emit(EventsPruned(day.isoformat(), pruned.gone, pruned.kept))
+            self._report_progress(pruned.gone)
         else:
             await self._expire_successes()
         if busy:
@@ -120,29 +116,30 @@ class Pruner:
 
     async def _prune_day(self, day: date) -> PrunedDay:
         while True:
-            started = self._runtime.monotonic()
-            pruned = await self._store.prune_step(day, self._windows.delivered_days)
+            started = self.runtime.monotonic()
+            pruned = await self.store.prune_step(day, self.windows.delivered_days)
             if pruned.result is not PruneResult.UNFINISHED:
                 return pruned
-            self._emit_success(0)
-            await self._runtime.sleep(IDLE_TO_WORK_RATIO * (self._runtime.monotonic() - started))
+            self._report_progress(0)
+            await self.runtime.sleep(IDLE_TO_WORK_RATIO * (self.runtime.monotonic() - started))
 
     async def _expire_successes(self) -> None:
         """Clear expired attempts from the deliveries that outlive them."""
         while True:
-            started = self._runtime.monotonic()
-            examined = await self._store.expire_successes(self._windows.attempts_days, batch=SUCCESS_BATCH)
+            started = self.runtime.monotonic()
+            examined = await self.store.expire_successes(self.windows.attempts_days, batch=SUCCESS_BATCH)
             if not examined:
                 return
-            self._emit_success(examined)
-            await self._runtime.sleep(IDLE_TO_WORK_RATIO * (self._runtime.monotonic() - started))
+            self._report_progress(examined)
+            await self.runtime.sleep(IDLE_TO_WORK_RATIO * (self.runtime.monotonic() - started))
 
     async def _delete_secrets(self) -> None:
         while True:
-            changed = await self._store.prune_secrets(grace_seconds=SECRET_GRACE_SECONDS, batch=SECRET_BATCH)
-            self._emit_success(changed)
+            changed = await self.store.prune_secrets(grace_seconds=SECRET_GRACE_SECONDS, batch=SECRET_BATCH)
+            self._report_progress(changed)
             if not changed:
                 return
 
-    def _emit_success(self, handled: int) -> None:
-        self._emit(LoopSucceeded(Loop.PRUNER, handled, whole=not self._is_blocked))
+    def _report_progress(self, handled: int) -> None:
+        """Report success during a step, because a long one would look stalled to monitoring."""
+        self.emit(LoopSucceeded(Loop.PRUNER, handled, whole=not self._is_blocked))

@@ -9,11 +9,14 @@ from __future__ import annotations
 
 import asyncio
 import math
+from dataclasses import replace
+from functools import partial
 
 from relay.dispatcher.maintenance.backlog_watch import BacklogWatch
+from relay.dispatcher.maintenance.runner import MaintenanceLoop, Round
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.domain.telemetry.maintenance import ReportingEnded, poll_delay
+from relay.domain.telemetry.events import Listener, Loop
+from relay.domain.telemetry.maintenance import ReportingEnded
 from relay.store.history.customer_totals import CustomerTotalsRecorder
 from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
@@ -29,11 +32,10 @@ SAMPLE_INTERVAL_SECONDS = 60.0
 
 
 class QueueMetricsReporter:
-    """The loop that reports queue metrics while this process holds the reporting lock."""
+    """Reports queue metrics while this process holds the reporting lock."""
 
     def __init__(
         self,
-        *,
         store: HealthStore,
         signals: SignalStore,
         deadlines: DeliveryDeadlines,
@@ -48,44 +50,38 @@ class QueueMetricsReporter:
         self._totals = CustomerTotalsRecorder(deadlines, runtime.monotonic)
         self._runtime = runtime
         self._emit = emit
+        self._sample_due = -math.inf
+        self._has_totals = False
 
-    async def run(self) -> None:
-        """Try to take the lock, and report while holding it, until canceled. Raises `StoreUnavailable`."""
-        while True:
-            async with self._store.reporting() as session:
-                if session is not None:
-                    await self._report(session)
-            self._emit(LoopSucceeded(Loop.REPORTER))
-            await self._runtime.sleep(INTERVAL_SECONDS)
+    async def step(self) -> Round:
+        """Try to take the lock. With the lock, keep measuring until an error or cancellation releases it."""
+        async with self._store.reporting() as session:
+            if session is not None:
+                self._sample_due = -math.inf
+                measure = partial(self._measure, session)
+                loop = MaintenanceLoop(Loop.REPORTER, measure, INTERVAL_SECONDS, MAX_INTERVAL_SECONDS)
+                try:
+                    await loop.run(replace(self._runtime, sleep=partial(self._wait, session)), self._emit)
+                finally:
+                    self._emit(ReportingEnded())
+        return Round()
 
-    async def _report(self, session: QueueReporter) -> None:
-        due, previous_duration = -math.inf, 0.0
-        try:
-            while True:
-                started = self._runtime.monotonic()
-                self._emit(await session.measure(self._deadlines))
-                await self._backlogs.check(session, started)
-                if started >= due:
-                    await session.save_oldest_open()
-                    due = started + SAMPLE_INTERVAL_SECONDS
-                while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
-                    pass
-                saved = await self._totals.save(session)
-                self._emit(LoopSucceeded(Loop.REPORTER))
-                duration = self._runtime.monotonic() - started
-                delay = poll_delay(
-                    duration,
-                    previous_duration=previous_duration,
-                    interval=INTERVAL_SECONDS,
-                    maximum=TOTALS_INTERVAL_SECONDS if saved else MAX_INTERVAL_SECONDS,
-                )
-                previous_duration = duration
-                await self._wait(session, delay)
-        finally:
-            self._emit(ReportingEnded())
+    async def _measure(self, session: QueueReporter) -> Round:
+        started = self._runtime.monotonic()
+        self._emit(await session.measure(self._deadlines))
+        await self._backlogs.check(session, started)
+        if started >= self._sample_due:
+            await session.save_oldest_open()
+            self._sample_due = started + SAMPLE_INTERVAL_SECONDS
+        while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
+            pass
+        self._has_totals = await self._totals.save(session) > 0
+        return Round()
 
     async def _wait(self, session: QueueReporter, seconds: float) -> None:
         """Wait until the next measurement is due or the lock is lost."""
+        if self._has_totals:
+            seconds = min(seconds, TOTALS_INTERVAL_SECONDS)
         waits = [asyncio.ensure_future(each) for each in (self._runtime.sleep(seconds), session.lost())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)

@@ -11,12 +11,10 @@ result, so the reaper skips a round after an outage. Every recorder retries with
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 
-from relay.dispatcher.maintenance.poller import WorkPoller
-from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import LeasesReaped, Listener, Loop, LoopCrashed, LoopSucceeded
-from relay.domain.telemetry.maintenance import poll_delay
+from relay.dispatcher.maintenance.runner import Round
+from relay.domain.telemetry.events import LeasesReaped, Listener, Loop, LoopCrashed
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.deliveries import Queue
 
@@ -24,58 +22,36 @@ INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 5.0, 30.0
 BATCH = 500
 
 
+@dataclass(slots=True)
 class Reaper:
-    """The loop that reaps expired leases for the whole installation. Several can run concurrently."""
+    """Reaps the expired leases of the whole installation."""
 
-    def __init__(
-        self,
-        *,
-        queue: Queue,
-        wakeup: Wakeup,
-        poller: WorkPoller,
-        runtime: Runtime,
-        emit: Listener,
-        is_recorder_stalled: Callable[[], bool] = lambda: False,
-    ) -> None:
-        self._is_recorder_stalled = is_recorder_stalled
-        self._saw_outage = False
-        self._queue = queue
-        self._wakeup = wakeup
-        self._poller = poller
-        self._runtime = runtime
-        self._emit = emit
+    queue: Queue
+    request_scan: Callable[[], None]
+    is_recorder_stalled: Callable[[], bool]
+    emit: Listener
+    _saw_outage: bool = False
 
-    async def run(self) -> None:
-        previous_duration = 0.0
-        while True:
-            started = self._runtime.monotonic()
-            reaped = await self._reap_unless_recovering()
-            if reaped:
-                self._emit(LeasesReaped(reaped))
-                self._wakeup.notify()
-            dead_lettered = 0
-            for dead_letters in await self._queue.dead_letter_removed(batch=BATCH):
-                self._emit(dead_letters)
-                dead_lettered += dead_letters.count
-            self._emit(LoopSucceeded(Loop.REAPER, reaped + dead_lettered))
-            if max(reaped, dead_lettered) < BATCH:
-                duration = self._runtime.monotonic() - started
-                delay = poll_delay(
-                    duration,
-                    previous_duration=previous_duration,
-                    interval=INTERVAL_SECONDS,
-                    maximum=MAX_INTERVAL_SECONDS,
-                )
-                previous_duration = duration
-                await self._runtime.sleep(delay)
-                if not self._saw_outage:
-                    await self._poller.wait_for_work(Loop.REAPER)
+    async def step(self) -> Round:
+        reaped = await self._reap_unless_recovering()
+        if reaped:
+            self.emit(LeasesReaped(reaped))
+            self.request_scan()
+        dead_lettered = 0
+        for dead_letters in await self.queue.dead_letter_removed(batch=BATCH):
+            self.emit(dead_letters)
+            dead_lettered += dead_letters.count
+        return Round(
+            reaped + dead_lettered,
+            has_more=max(reaped, dead_lettered) >= BATCH,
+            again_in=INTERVAL_SECONDS if self._saw_outage else None,
+        )
 
     async def _reap_unless_recovering(self) -> int:
-        is_stalled = self._is_recorder_stalled()
+        is_stalled = self.is_recorder_stalled()
         try:
             # An empty batch only checks that the database is back.
-            reaped = await (self._queue.reap(batch=0) if is_stalled or self._saw_outage else self._reap())
+            reaped = await (self.queue.reap(batch=0) if is_stalled or self._saw_outage else self._reap())
         except StoreUnavailable:
             self._saw_outage = True
             raise
@@ -85,9 +61,9 @@ class Reaper:
     async def _reap(self) -> int:
         """Requeue a batch of deliveries with expired leases. If the database rejects the batch, requeue them singly."""
         try:
-            return await self._queue.reap(batch=BATCH)
+            return await self.queue.reap(batch=BATCH)
         except WriteRejected as error:
-            self._emit(LoopCrashed(Loop.REAPER, error, 0.0))
+            self.emit(LoopCrashed(Loop.REAPER, error, 0.0))
         reaped = 0
         while reaped < BATCH and await self._reap_one():
             reaped += 1
@@ -96,6 +72,6 @@ class Reaper:
     async def _reap_one(self) -> int:
         """Requeue one delivery with an expired lease. Omit its attempt record if the database rejects that record."""
         try:
-            return await self._queue.reap(batch=1)
+            return await self.queue.reap(batch=1)
         except WriteRejected:
-            return await self._queue.reap(batch=1, record_attempts=False)
+            return await self.queue.reap(batch=1, record_attempts=False)

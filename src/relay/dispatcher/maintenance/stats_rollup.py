@@ -6,8 +6,11 @@ but is separate, so that its failures do not stop retention.
 
 from __future__ import annotations
 
-from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from relay.dispatcher.maintenance.runner import Round
 from relay.store.history.signal_rollup import SignalRollup
 
 INTERVAL_SECONDS = 60.0
@@ -17,31 +20,19 @@ ROLLUP_INTERVAL_SECONDS = 3600.0
 BATCH = 1000
 
 
+@dataclass(slots=True)
 class StatsRollup:
-    """The loop that rolls up statistics for the whole installation. Several can run concurrently."""
+    """Rolls up the statistics of the whole installation."""
 
-    def __init__(
-        self,
-        *,
-        days: SignalRollup,
-        runtime: Runtime,
-        emit: Listener,
-        days_every_seconds: float = ROLLUP_INTERVAL_SECONDS,
-    ) -> None:
-        self._days = days
-        self._days_every_seconds = days_every_seconds
-        self._runtime = runtime
-        self._emit = emit
+    store: SignalRollup
+    rollup_seconds: float
+    monotonic: Callable[[], float]
+    _rollup_due: float = -math.inf
 
-    async def run(self) -> None:
-        due = self._runtime.monotonic()
-        while True:
-            if self._runtime.monotonic() >= due:
-                await self._days.roll_up()
-                while await self._days.prune(batch=BATCH) >= BATCH:
-                    pass
-                due = self._runtime.monotonic() + self._days_every_seconds
-            while await self._days.compact_attempts(batch=BATCH) >= BATCH:
-                self._emit(LoopSucceeded(Loop.CONDENSER))
-            self._emit(LoopSucceeded(Loop.CONDENSER))
-            await self._runtime.sleep(INTERVAL_SECONDS)
+    async def step(self) -> Round:
+        if self.monotonic() >= self._rollup_due:
+            await self.store.roll_up()
+            while await self.store.prune(batch=BATCH) >= BATCH:
+                pass
+            self._rollup_due = self.monotonic() + self.rollup_seconds
+        return Round(has_more=await self.store.compact_attempts(batch=BATCH) >= BATCH)

@@ -9,7 +9,8 @@ from relay.services.context import Context, command, known_consumer, query
 from relay.services.dead_letters.models import DeadLettersWanted
 from relay.services.dead_letters.service import store_filter
 from relay.services.parsing import not_found
-from relay.store.dead_letters.jobs import MAX_RUNNING, BulkJob
+from relay.store.dead_letters.jobs import BulkJob
+from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, reject
 
@@ -20,12 +21,12 @@ async def start_bulk_job(ctx: Context, selection: DeadLettersWanted, *, is_disca
     if is_discard:
         require_scope(ctx.caller, Scope.ADMIN)
     job = BulkJob(ctx.new_id(), is_discard, store_filter(selection), total)
-    async with known_consumer(ctx, selection.consumer):
-        started = await ctx.deps.bulk_jobs.start(ctx.tenant, job, ctx.author)
-    if started is None:
+    try:
+        async with known_consumer(ctx, selection.consumer):
+            return await ctx.deps.bulk_jobs.start(ctx.tenant, job, ctx.author)
+    except TooManyJobs:
         detail = f"At most {MAX_RUNNING} bulk actions can run at once. Stop one, or wait for one to finish."
-        raise reject(ErrorCode.LIMIT_REACHED, detail)
-    return started
+        raise reject(ErrorCode.LIMIT_REACHED, detail) from None
 
 
 @query()

@@ -135,7 +135,7 @@ async def _run_bulk(
     after = None if selection.cursor is None else listing.read_cursor(selection.cursor)
 
     async def work(redrive: RedriveTransaction) -> DeadLettersCounted:
-        apply = redrive.discard_dead_letters if discard else redrive.redrive_dead_letters
+        apply = redrive.bulk.discard if discard else redrive.bulk.redrive
         counted = await apply(matching, limit=selection.limit, after=after, dry_run=selection.dry_run)
         return DeadLettersCounted(
             dry_run=selection.dry_run,

@@ -12,7 +12,7 @@ from relay.services.context import Context, command, query
 from relay.services.parsing import invalid_field, not_found
 from relay.services.recoveries.models import RecoveryNew, RecoveryShown
 from relay.store.db.errors import NoSuchTenant
-from relay.store.recoveries.jobs import MAX_RUNNING
+from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.web.problems import ErrorCode, reject
 
 RECENT = 20
@@ -39,9 +39,9 @@ async def create_recovery(ctx: Context, new: RecoveryNew, tenants: str | None = 
         recovery = await ctx.deps.recoveries.create(ctx.new_id(), spec, ctx.author)
     except NoSuchTenant:
         raise not_found("tenant") from None
-    if recovery is None:
+    except TooManyJobs:
         detail = f"A tenant can have at most {MAX_RUNNING} running recoveries. Cancel one, or wait for one to finish."
-        raise reject(ErrorCode.LIMIT_REACHED, detail)
+        raise reject(ErrorCode.LIMIT_REACHED, detail) from None
     return RecoveryShown.of(recovery)
 
 

@@ -14,7 +14,7 @@ from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
 from relay.store.endpoints.config import NEWEST
-from relay.store.replays.jobs import MAX_RUNNING, TooManyReplays
+from relay.store.jobs.history import MAX_RUNNING, TooManyJobs
 from relay.web import paging
 from relay.web.problems import ErrorCode, reject
 
@@ -30,7 +30,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     spec = ReplaySpec(new.mode, since, until, types, new.dry_run)
     try:
         replay = await ctx.deps.replays.create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
-    except TooManyReplays:
+    except TooManyJobs:
         detail = f"An endpoint can have at most {MAX_RUNNING} running resends. Cancel one, or wait for one to finish."
         raise reject(ErrorCode.LIMIT_REACHED, detail) from None
     if replay is None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
+from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
@@ -42,7 +43,7 @@ class ReceiptFilter:
     search: str | None = None
     source: str | None = None
 
-    def event_arguments(self) -> dict[str, object]:
+    def event_arguments(self) -> dict[str, Any]:
         """Return the named arguments of a filter by event id. An id that Relay generated contains its receipt's id."""
         try:
             receipt = ids.parse(ids.EVENT, self.event_id or "")
@@ -70,7 +71,7 @@ class TypeMatch:
     exact: str | None = None
     like: str | None = None
 
-    def arguments(self) -> dict[str, object]:
+    def arguments(self) -> dict[str, Any]:
         """Return the named arguments of a statement that filters by type."""
         return {"exact_type": self.exact, "type_like": self.like}
 

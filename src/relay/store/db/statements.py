@@ -2,7 +2,8 @@
 
 Each statement starts with a `-- name:` line. The comments below that line declare its parameters, the indexes that it
 must use, and whether it must check a lease token. Tests verify those declarations. No SQL is assembled at run time.
-Where statements share SQL that writes or locks, the line `-- include: NAME` stands for the file `fragments/NAME.sql`.
+Where statements share SQL, the line `-- include: NAME` stands for the file `fragments/NAME.sql`.
+`relay.store.jobs.kinds` explains the blocks that start with `-- for each job`.
 
 A statement refers to its parameters either by position (`$1`) or by name (`$tenant`). A name is the first word of the
 parameter's declaration, and is replaced with its position on loading. A statement with more than eight parameters must
@@ -17,6 +18,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 from typing import Any
+
+from relay.store.jobs.kinds import repeat_for_jobs
 
 STORE_DIRECTORY = Path(__file__).parents[1]
 
@@ -49,7 +52,7 @@ class Statement:
 
 def parse(source: str) -> list[Statement]:
     """Split a `.sql` file into statements. Raise `ValueError` if a header is missing or incorrect."""
-    parts = _NAME.split(source)[1:]
+    parts = _NAME.split(repeat_for_jobs(source))[1:]
     return [_statement(name, body) for name, body in zip(parts[::2], parts[1::2], strict=True)]
 
 

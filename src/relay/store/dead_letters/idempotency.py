@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection
 from relay.store.db.errors import StoreBusy
 
@@ -42,17 +42,17 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
     If this returns None, the caller must call `store_response`. Raise `RequestKeyReused` if the key belongs to a
     different request, or `RequestInProgress` if a concurrent request is using it.
     """
-    if not await connection.fetchval(statements.text("try_request_key"), tenant, key.key):
+    if not await on(connection).fetch_value("try_request_key", tenant, key.key):
         # Waiting for the other request would tie up a connection.
         raise RequestInProgress("a request with this idempotency key is in progress")
-    if await connection.fetch(statements.text("claim_request_key"), tenant, key.key, key.fingerprint, seconds):
+    if await on(connection).fetch("claim_request_key", tenant, key.key, key.fingerprint, seconds):
         return None
-    row = await connection.fetchrow(statements.text("read_request_key"), tenant, key.key)
+    row = await on(connection).fetch_one("read_request_key", tenant, key.key)
     assert row is not None, "the claim locked the row"
     if row["fingerprint"] != key.fingerprint:
         raise RequestKeyReused("this idempotency key was used for a different request")
-    return StoredResponse(row["status"], row["body"])
+    return read_row(row, StoredResponse)
 
 
 async def store_response(connection: Connection, tenant: str, key: RequestKey, response: StoredResponse) -> None:
-    await connection.execute(statements.text("store_response"), tenant, key.key, response.status, response.body)
+    await on(connection).execute("store_response", tenant, key.key, response.status, response.body)

@@ -12,21 +12,17 @@ import msgspec
 from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.replay import ReplayStatus
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
-from relay.store.db.errors import NoSuchTenant
 from relay.store.db.filters import DeadLetterFilter, UnknownConsumer, endpoints_named
+from relay.store.dead_letters.bulk import BulkActions
 from relay.store.dead_letters.listing import DeadLetterCursor
-from relay.store.dead_letters.redrive import Entropy, RedriveEffect, RedriveTransaction
-from relay.store.maintenance.jobs import BULK_JOBS, JobQueue
+from relay.store.dead_letters.requeue import Requeuer
+from relay.store.jobs.history import admit_job, cancel_job, get_job, lock_tenant_jobs
+from relay.store.jobs.kinds import BULK_JOBS
+from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 
 BATCH = 500
-
-MAX_RUNNING = 10
-"""Maximum number of running jobs per tenant."""
-
-KEPT = 100
-"""Number of a tenant's newest jobs that are kept."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,83 +42,76 @@ class BulkJob:
 class BulkJobStore:
     """The bulk jobs of all tenants."""
 
-    def __init__(self, database: Database, *, entropy: Entropy, batch: int = BATCH) -> None:
+    def __init__(self, database: Database) -> None:
         self._database = database
-        self._queue = JobQueue(database, BULK_JOBS)
-        self._entropy = entropy
-        self._batch = batch
 
-    async def start(self, tenant: str, job: BulkJob, author: AuditActor) -> BulkJob | None:
-        """Start a job, or return a running one that does the same. Return None if `MAX_RUNNING` others are running.
+    async def start(self, tenant: str, job: BulkJob, author: AuditActor) -> BulkJob:
+        """Start a job, or return a running one that does the same.
 
-        Can raise `UnknownConsumer` or `NoSuchTenant`.
+        Can raise `UnknownConsumer`, `NoSuchTenant` or `TooManyJobs`.
         """
         async with self._database.transaction() as connection:
-            if not await connection.fetchval(statements.text("lock_tenant_jobs"), tenant):
-                raise NoSuchTenant
+            transaction = on(connection)
+            await lock_tenant_jobs(transaction, tenant)
             await endpoints_named(connection, tenant, job.filters.consumer)
-            running = await _running(connection, tenant)
-            for other in running:
+            for other in map(_read, await transaction.fetch("running_bulk_jobs", tenant)):
                 if (other.is_discard, other.filters) == (job.is_discard, job.filters):
                     return other
-            if len(running) >= MAX_RUNNING:
-                return None
-            await connection.execute(
-                *statements.bind(
-                    "insert_bulk_job",
-                    tenant=tenant,
-                    id=job.id,
-                    is_discard=job.is_discard,
-                    filters=_json(job.filters),
-                    total=job.total,
-                    actor=author.actor,
-                    actor_tenant=author.tenant,
-                    user_name=author.user_name,
-                    kept=KEPT,
-                )
+            await admit_job(transaction, BULK_JOBS, tenant)
+            await transaction.execute(
+                "insert_bulk_job",
+                tenant=tenant,
+                id=job.id,
+                is_discard=job.is_discard,
+                filters=_json(job.filters),
+                total=job.total,
+                actor=author.actor,
+                actor_tenant=author.tenant,
+                user_name=author.user_name,
             )
         return job
 
     async def get(self, tenant: str, job_id: UUID) -> BulkJob | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_bulk_job"), tenant, job_id)
+        row = await get_job(self._database, BULK_JOBS, tenant, job_id)
         return None if row is None else _read(row)
 
     async def running(self, tenant: str) -> list[BulkJob]:
-        async with self._database.connection() as connection:
-            return await _running(connection, tenant)
+        return [_read(row) for row in await self._database.fetch("running_bulk_jobs", tenant)]
 
     async def recent(self, tenant: str, limit: int) -> list[BulkJob]:
-        async with self._database.connection() as connection:
-            return [_read(row) for row in await connection.fetch(statements.text("recent_bulk_jobs"), tenant, limit)]
+        return [_read(row) for row in await self._database.fetch("recent_bulk_jobs", tenant, limit)]
 
     async def cancel(self, tenant: str, job_id: UUID) -> None:
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("cancel_bulk_job"), tenant, job_id)
+        await cancel_job(self._database, BULK_JOBS, tenant, job_id)
 
-    async def take_step(self) -> RedriveEffect | None:
-        """Advance the next job. Return None if no job is due. Can raise `StepFailed`."""
-        return await self._queue.take_step(self._step)
 
-    async def _step(self, connection: Connection, row: asyncpg.Record) -> RedriveEffect:
-        job, after = _read(row), msgspec.json.decode(row["cursor"], type=DeadLetterCursor | None)
-        entry_id = ids.uuid7(int(row["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
-        author = AuditActor(row["actor"], row["actor_tenant"], entry_id, row["user_name"])
-        transaction = RedriveTransaction(connection, row["tenant"], self._entropy, author)
-        apply = transaction.discard_dead_letters if job.is_discard else transaction.redrive_dead_letters
-        filters = replace(job.filters, until=min(job.filters.until or row["created_at"], row["created_at"]))
+class BulkSteps(JobSteps):
+    """Re-drives or discards a job's next batch."""
+
+    kind = BULK_JOBS
+
+    def __init__(self, database: Database, *, entropy: Entropy, batch: int = BATCH) -> None:
+        super().__init__(database)
+        self._entropy = entropy
+        self._batch = batch
+
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        bulk, after = _read(job), msgspec.json.decode(job["cursor"], type=DeadLetterCursor | None)
+        entry_id = ids.uuid7(int(job["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
+        author = AuditActor(job["actor"], job["actor_tenant"], entry_id, job["user_name"])
+        requeuer = Requeuer(connection, job["tenant"], self._entropy)
+        actions = BulkActions(requeuer, author)
+        apply = actions.discard if bulk.is_discard else actions.redrive
+        filters = replace(bulk.filters, until=min(bulk.filters.until or job["created_at"], job["created_at"]))
         try:
             result = await apply(filters, limit=self._batch, after=after)
         except UnknownConsumer:  # The endpoint was renamed, so the filter no longer says what the user confirmed.
-            await connection.execute(statements.text("cancel_bulk_job"), row["tenant"], job.id)
+            await cancel_job(on(connection), BULK_JOBS, job["tenant"], bulk.id)
         else:
             progress = (result.count, result.more, _json(result.next))
-            await connection.execute(statements.text("advance_bulk_job"), job.id, *progress)
-        return transaction.effect
-
-
-async def _running(connection: Connection, tenant: str) -> list[BulkJob]:
-    return [_read(row) for row in await connection.fetch(statements.text("running_bulk_jobs"), tenant)]
+            await on(connection).execute("advance_bulk_job", bulk.id, *progress)
+        effect = requeuer.effect
+        return StepResult(events=effect.events, has_new_deliveries=effect.has_new_deliveries)
 
 
 def _json(value: object) -> str:

@@ -11,26 +11,10 @@ select j.* from dead_letter_jobs j where j.tenant = $1 and j.status = 'running' 
 select j.* from dead_letter_jobs j where j.tenant = $1 order by j.created_at desc limit $2;
 
 -- name: insert_bulk_job
--- parameters: tenant, id, is_discard, filters, total, actor, actor_tenant, kept, user_name
--- index: dead_letter_jobs_of_tenant
-with pruned as (
-    delete from dead_letter_jobs j
-    where j.tenant = $tenant and j.status <> 'running' and j.created_at <= (
-        select k.created_at from dead_letter_jobs k where k.tenant = $tenant
-        order by k.created_at desc offset $kept::integer - 1 limit 1)
-)
+-- parameters: tenant, id, is_discard, filters, total, actor, actor_tenant, user_name
+-- index:
 insert into dead_letter_jobs (tenant, id, is_discard, filters, total, actor, actor_tenant, user_name)
 values ($tenant, $id, $is_discard, $filters::text::jsonb, $total, $actor, $actor_tenant, $user_name);
-
--- name: get_bulk_job
--- parameters: tenant, id
--- index: dead_letter_jobs_pkey or dead_letter_jobs_of_tenant
-select j.* from dead_letter_jobs j where j.tenant = $1 and j.id = $2;
-
--- name: cancel_bulk_job
--- parameters: tenant, id
--- index: dead_letter_jobs_pkey or dead_letter_jobs_of_tenant or dead_letter_jobs_running
-update dead_letter_jobs j set status = 'canceled' where j.tenant = $1 and j.id = $2 and j.status = 'running';
 
 -- name: advance_bulk_job
 -- parameters: id, newly counted, whether more remain, cursor as JSON

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from itertools import starmap
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from uuid import UUID
 
 import asyncpg
@@ -19,7 +19,7 @@ from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import RuleSet
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import DeadLetterFilter, endpoints_named, type_match
 from relay.store.db.paging import Page, WindowScan, scan_page
@@ -168,20 +168,18 @@ class DeadLetters:
             async def scan(
                 start: DeadLetterCursor, window: int, most: int
             ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-                (row,) = await connection.fetch(
-                    *statements.bind(
-                        "walk_dead_letters_of_all",
-                        organization=scope.organization,
-                        before_at=start.at,
-                        before_id=start.id,
-                        since=filters.since or MIN_TIME,
-                        window=window,
-                        limit=most,
-                        consumer=filters.consumer,
-                        reason=filters.reason,
-                        receipt=filters.receipt,
-                        **match.arguments(),
-                    )
+                (row,) = await on(connection).fetch(
+                    "walk_dead_letters_of_all",
+                    organization=scope.organization,
+                    before_at=start.at,
+                    before_id=start.id,
+                    since=filters.since or MIN_TIME,
+                    window=window,
+                    limit=most,
+                    consumer=filters.consumer,
+                    reason=filters.reason,
+                    receipt=filters.receipt,
+                    **match.arguments(),
                 )
                 tenants.update(row["tenants"])
                 return _parse_window(row, unrouted)
@@ -192,20 +190,15 @@ class DeadLetters:
     async def groups(self, tenant: str, *, after: GroupCursor = FIRST_GROUP, limit: int) -> GroupPage:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:
-            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, self._max_per_group)
-            rows = await connection.fetch(
-                statements.text("group_dead_letters"),
-                tenant,
-                *after,
-                limit + 1,
-                self._max_counted,
-                self._max_per_group,
+            unrouted = await on(connection).fetch_one("group_unrouted", tenant, self._max_per_group)
+            rows = await on(connection).fetch(
+                "group_dead_letters", tenant, *after, limit + 1, self._max_counted, self._max_per_group
             )
         assert unrouted is not None, "expected one row, got none"
         # Events that matched no routing rule have the nil endpoint id, so they sort first.
         if after == FIRST_GROUP and unrouted["count"]:
             rows.insert(0, unrouted)
-        groups = tuple(_group(row) for row in rows[:limit])
+        groups = tuple(read_row(row, DeadLetterGroup) for row in rows[:limit])
         return GroupPage(groups, groups[-1].cursor if len(rows) > limit else None, unrouted["as_of"])
 
 
@@ -244,7 +237,7 @@ async def pick(
     )
 
 
-def _routable(tenant: str, rules: RuleSet | None) -> dict[str, object]:
+def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
     """Return the statement arguments that select the event types that `rules` match, or all types without rules."""
     if rules is None:
         return {"routes_all": True, "routed_types": [], "routed_like": []}
@@ -256,7 +249,7 @@ def _routable(tenant: str, rules: RuleSet | None) -> dict[str, object]:
 
 def _pick_statement(
     tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
-) -> tuple[str, dict[str, object]]:
+) -> tuple[str, dict[str, Any]]:
     # A re-drive skips deliveries to removed endpoints and events that still match no routing rule.
     common = {"skip_removed": redrivable is not None}
     if endpoints is not None:
@@ -272,7 +265,7 @@ def _pick_scan(
     connection: Connection,
     tenant: str,
     filters: DeadLetterFilter,
-    statement: tuple[str, dict[str, object]],
+    statement: tuple[str, dict[str, Any]],
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
     """Return a function that scans one batch of dead letters, oldest first.
@@ -285,17 +278,15 @@ def _pick_scan(
     async def read(
         after: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-        row = await connection.fetchrow(
-            *statements.bind(
-                name,
-                tenant=tenant,
-                after_at=after.at,
-                after_id=after.id,
-                window=window,
-                limit=limit,
-                **match.arguments(),
-                **more,
-            )
+        row = await on(connection).fetch_one(
+            name,
+            tenant=tenant,
+            after_at=after.at,
+            after_id=after.id,
+            window=window,
+            limit=limit,
+            **match.arguments(),
+            **more,
         )
         floor, cursors = _parse_window(row, unrouted)
         if filters.until is None:
@@ -306,7 +297,7 @@ def _pick_scan(
     return read
 
 
-def _list_statement(filters: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, dict[str, object]]:
+def _list_statement(filters: DeadLetterFilter, endpoints: list[UUID] | None) -> tuple[str, dict[str, Any]]:
     """Choose the statement with the most selective index, and return its name and extra arguments."""
     if endpoints is not None:
         return "walk_dead_letters_of_consumer", {"endpoints": endpoints, "reason": filters.reason}
@@ -335,18 +326,16 @@ def _list_scan(
     async def read(
         before: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-        row = await connection.fetchrow(
-            *statements.bind(
-                name,
-                tenant=tenant,
-                before_at=before.at,
-                before_id=before.id,
-                since=since,
-                window=window,
-                limit=limit,
-                **match.arguments(),
-                **more,
-            )
+        row = await on(connection).fetch_one(
+            name,
+            tenant=tenant,
+            before_at=before.at,
+            before_id=before.id,
+            since=since,
+            window=window,
+            limit=limit,
+            **match.arguments(),
+            **more,
         )
         return _parse_window(row, unrouted)
 
@@ -364,19 +353,17 @@ async def _find_for_receipt(
     """Return the cursors of all of a receipt's matching dead letters, oldest first."""
     match = type_match(filters.type)
     first, last = ids.delivery_range(filters.receipt or _FIRST)
-    rows = await connection.fetch(
-        *statements.bind(
-            "find_dead_letters_of_receipt",
-            tenant=tenant,
-            receipt=filters.receipt,
-            first_delivery=first,
-            last_delivery=last,
-            endpoints=endpoints,
-            reason=filters.reason,
-            skip_removed=redrivable is not None,
-            **match.arguments(),
-            **_routable(tenant, redrivable),
-        )
+    rows = await on(connection).fetch(
+        "find_dead_letters_of_receipt",
+        tenant=tenant,
+        receipt=filters.receipt,
+        first_delivery=first,
+        last_delivery=last,
+        endpoints=endpoints,
+        reason=filters.reason,
+        skip_removed=redrivable is not None,
+        **match.arguments(),
+        **_routable(tenant, redrivable),
     )
     unrouted.update(row["id"] for row in rows if not row["delivery"])
     since, until = filters.since or MIN_TIME, filters.until or DEAD_NEWEST.at
@@ -385,11 +372,6 @@ async def _find_for_receipt(
 
 def _first_page(cursors: Sequence[DeadLetterCursor], limit: int) -> Page[DeadLetterCursor, DeadLetterCursor]:
     return Page(tuple(cursors[:limit]), cursors[limit - 1] if len(cursors) > limit else None)
-
-
-def _group(row: asyncpg.Record) -> DeadLetterGroup:
-    values = {name: row[name] for name in DeadLetterGroup.__slots__}
-    return DeadLetterGroup(**{**values, "reason": DeadReason(row["reason"])})
 
 
 def _parse_window(
@@ -408,16 +390,12 @@ async def _load(
     receipts = [cursor.id for cursor in cursors if cursor.id in unrouted]
     loaded: dict[UUID, DeadLetter] = {}
     if deliveries:
-        rows = await connection.fetch(statements.text("show_dead_deliveries"), tenants, deliveries)
-        loaded |= {row["delivery_id"]: _dead(row) for row in rows}
+        letters = await on(connection).fetch("show_dead_deliveries", tenants, deliveries, into=DeadLetter)
+        loaded |= {each.cursor.id: each for each in letters}
     if receipts:
-        rows = await connection.fetch(statements.text("show_unrouted"), tenants, receipts)
+        rows = await on(connection).fetch("show_unrouted", tenants, receipts)
         loaded |= {row["receipt_id"]: _no_route(row) for row in rows}
     return tuple(loaded[cursor.id] for cursor in cursors)
-
-
-def _dead(row: asyncpg.Record) -> DeadLetter:
-    return DeadLetter(**{**dict(row), "reason": DeadReason(row["reason"])})
 
 
 def _no_route(row: asyncpg.Record) -> DeadLetter:

@@ -10,7 +10,8 @@ from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NoSuchTenant
-from relay.store.maintenance.jobs import DELETIONS, JobQueue
+from relay.store.jobs.kinds import DELETIONS
+from relay.store.jobs.steps import IDLE_RATIO_OF_DELETING, JobSteps, StepResult
 
 BATCH = 500
 """The approximate number of rows that one step deletes from a table."""
@@ -22,11 +23,8 @@ SETTLE_SECONDS = 60.0
 class CustomerDeletions:
     """Deletes customers. All methods can raise `StoreUnavailable`."""
 
-    def __init__(self, database: Database, *, batch: int = BATCH, settle_seconds: float = SETTLE_SECONDS) -> None:
+    def __init__(self, database: Database) -> None:
         self._database = database
-        self._jobs = JobQueue(database, DELETIONS)
-        self._batch = batch
-        self._settle_seconds = settle_seconds
 
     async def start(self, tenant: str, author: AuditActor | None = None) -> None:
         """Remove a customer with its endpoints and credentials, and queue its data. Can raise `NoSuchTenant`."""
@@ -42,11 +40,19 @@ class CustomerDeletions:
                 connection, author, parent, AuditAction.TENANT_REMOVE, tenant, name=name, details=details
             )
 
-    async def advance(self) -> bool:
-        """Take one step of any deletion that is due. Return whether there was one."""
-        return bool(await self._jobs.take_step(self._step))
 
-    async def _step(self, connection: Connection, job: asyncpg.Record) -> bool:
+class DeletionSteps(JobSteps):
+    """Removes a deleted customer's data."""
+
+    kind = DELETIONS
+    idle_ratio = IDLE_RATIO_OF_DELETING
+
+    def __init__(self, database: Database, *, batch: int = BATCH, settle_seconds: float = SETTLE_SECONDS) -> None:
+        super().__init__(database)
+        self._batch = batch
+        self._settle_seconds = settle_seconds
+
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
         is_empty = await connection.fetchval(statements.text("purge_customer"), job["tenant"], self._batch)
         await connection.execute(statements.text("schedule_deletion"), job["tenant"], is_empty, self._settle_seconds)
-        return True
+        return StepResult()

@@ -8,9 +8,12 @@ when the receipt closes. Tenants with due payloads take turns.
 from __future__ import annotations
 
 from datetime import timedelta
+from typing import ClassVar
 
+from relay.domain.telemetry.events import Loop
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
+from relay.store.jobs.steps import StepResult
 
 SCANNED_BATCHES = 10
 """Scanning is faster than erasing by this factor, so that one tenant's backlog does not hide another's payloads."""
@@ -27,17 +30,20 @@ async def overdue_payload_days(connection: Connection) -> float:
 class PayloadExpiry:
     """The sweep of all tenants. Several processes can erase concurrently, while one at a time scans."""
 
+    loop = Loop.ERASER
+    idle_ratio: ClassVar[float] = 1.0
+
     def __init__(self, database: Database, batch: int) -> None:
         self._database = database
         self._batch = batch
         self._last_tenant = ""
 
-    async def advance(self) -> bool:
-        """Take one step, and return whether there may be more to do. Can raise `StoreUnavailable`."""
+    async def take_step(self) -> StepResult | None:
+        """Take one step. Return None if there is nothing more to do. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
             has_more = await connection.fetchval(
                 statements.text("find_expired_payloads"), SCANNED_BATCHES * self._batch
             )
             served = await connection.fetchval(statements.text("expire_payloads"), self._last_tenant, self._batch)
         self._last_tenant = served or self._last_tenant
-        return has_more or served is not None
+        return StepResult() if has_more or served is not None else None

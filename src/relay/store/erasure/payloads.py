@@ -14,11 +14,14 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.tenants import AllTenants
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.auth import audit
 from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
-from relay.store.erasure.expiry import PayloadExpiry
-from relay.store.maintenance.jobs import ERASURES, JobQueue
+from relay.store.jobs.kinds import ERASURES
+from relay.store.jobs.steps import IDLE_RATIO_OF_DELETING, JobSteps, StepResult
 
 BATCH = 200
 """The approximate number of deliveries, and the maximum number of events, in one step."""
@@ -42,9 +45,7 @@ class ErasureStore:
 
     def __init__(self, database: Database, *, batch: int = BATCH) -> None:
         self._database = database
-        self._jobs = JobQueue(database, ERASURES)
         self._batch = batch
-        self.expiry = PayloadExpiry(database, batch)
 
     async def erase_payload(self, tenant: str, receipt: UUID, author: AuditActor | None = None) -> int | None:
         """Erase one event. Return the number of receipts that closed, or None if the event does not exist."""
@@ -84,9 +85,17 @@ class ErasureStore:
             row = await connection.fetchrow(statements.text("get_erasure"), tenant, erasure_id)
         return None if row is None else Erasure(*row)
 
-    async def advance(self) -> int | None:
-        """Take one step of any running erasure. Return the number of receipts that closed, or None if there is none."""
-        return await self._jobs.take_step(self._step)
 
-    async def _step(self, connection: Connection, job: asyncpg.Record) -> int:
-        return int(await connection.fetchval(statements.text("advance_erasure"), job["id"], self._batch))
+class ErasureSteps(JobSteps):
+    """Erases a subject's next events."""
+
+    kind = ERASURES
+    idle_ratio = IDLE_RATIO_OF_DELETING
+
+    def __init__(self, database: Database, *, batch: int = BATCH) -> None:
+        super().__init__(database)
+        self._batch = batch
+
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        closed = await on(connection).fetch_value("advance_erasure", job["id"], self._batch)
+        return StepResult(events=(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed),) if closed else ())

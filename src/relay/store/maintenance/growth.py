@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.maintenance.retention import RetentionPeriods
 
@@ -29,6 +28,5 @@ class Growth:
 async def measure_growth(database: Database, periods: RetentionPeriods) -> Growth:
     """Measure the last week, without the days that retention has already thinned."""
     days = min(7, periods.delivered_days, periods.attempts_days)
-    async with database.connection() as connection:
-        (row,) = await connection.fetch(statements.text("measure_growth"), days)
-    return Growth(*row)
+    (growth,) = await database.fetch("measure_growth", days, into=Growth)
+    return growth

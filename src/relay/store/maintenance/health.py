@@ -21,6 +21,7 @@ from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
 from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
 from relay.store.queue.scans import FIRST_ENDPOINT
@@ -215,7 +216,7 @@ class HealthStore:
         try:
             async with self._database.transaction() as connection:
                 await connection.execute("set local work_mem = '64kB'")
-                row = await connection.fetchrow(statements.text("probe_writes"), _PROBE_KILOBYTES)
+                row = await on(connection).fetch_one("probe_writes", _PROBE_KILOBYTES)
         except StoreUnavailable as error:
             if not isinstance(error.__cause__, asyncpg.ConfigurationLimitExceededError):
                 raise
@@ -226,9 +227,7 @@ class HealthStore:
 
     async def connections_allowed(self) -> ConnectionsAllowed:
         """Return the lowest of the server, database and role connection limits."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("connections_allowed"))
-        assert row is not None, "a session has a role and a database"
+        (row,) = await self._database.fetch("connections_allowed")
         limits = [
             ConnectionsAllowed(row["server"], "max_connections (minus reserved connections)"),
             ConnectionsAllowed(_limit_or_max(row["database"]), "connection limit of the database"),
@@ -238,53 +237,42 @@ class HealthStore:
 
     async def identity(self) -> tuple[int, int]:
         """Return the running server's epoch and the database's OID."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_identity"))
-        assert row is not None, "a session has a database"
+        (row,) = await self._database.fetch("read_identity")
         return row["server"], row["database"]
 
     async def commit_settings(self) -> CommitSettings:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_commit_settings"))
-        assert row is not None, "expected one row, got none"
-        return CommitSettings(**row)
+        (settings,) = await self._database.fetch("read_commit_settings", into=CommitSettings)
+        return settings
 
     async def wal_stats(self) -> WalStats:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_wal_stats"))
-            assert row is not None, "expected one row, got none"
-            return WalStats(row["bytes"], row["transactions"])
+        (stats,) = await self._database.fetch("read_wal_stats", into=WalStats)
+        return stats
 
     async def record_heartbeat(self, process: UUID, kind: str) -> datetime:
         """Record a heartbeat and return the database's current time."""
         async with self._database.connection() as connection:
-            current_time: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
+            current_time: datetime = await on(connection).fetch_value("report_heartbeat", process, kind)
             if self._pruned_at is None or current_time - self._pruned_at >= _HEARTBEAT_PRUNING_INTERVAL:
-                await connection.execute(statements.text("prune_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
+                await on(connection).execute("prune_heartbeats", HEARTBEAT_RETENTION_SECONDS)
                 self._pruned_at = current_time
         return current_time
 
     async def present(self, kind: str) -> int:
         """Count the processes of this kind with a recent heartbeat."""
-        async with self._database.connection() as connection:
-            count: int = await connection.fetchval(statements.text("count_recent_heartbeats"), kind, PRESENT_SECONDS)
+        count: int = await self._database.fetch_value("count_recent_heartbeats", kind, PRESENT_SECONDS)
         return count
 
     async def heartbeats(self) -> tuple[Heartbeat, ...]:
         """Return up to `MAX_HEARTBEATS` processes that sent a heartbeat in the last hour."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_heartbeats"), MAX_HEARTBEATS)
-        return tuple(Heartbeat(*row) for row in rows)
+        return tuple(await self._database.fetch("list_heartbeats", MAX_HEARTBEATS, into=Heartbeat))
 
     async def current_time(self) -> datetime:
-        async with self._database.connection() as connection:
-            current_time: datetime = await connection.fetchval(statements.text("read_clock"))
+        current_time: datetime = await self._database.fetch_value("read_clock")
         return current_time
 
     async def seconds_since(self, kind: str) -> float | None:
         """Return the seconds since the last heartbeat of this kind, or None if there is none."""
-        async with self._database.connection() as connection:
-            seconds: float | None = await connection.fetchval(statements.text("last_heartbeat"), kind)
+        seconds: float | None = await self._database.fetch_value("last_heartbeat", kind)
         return seconds
 
     async def sample_lag(self, after: UUID = FIRST_ENDPOINT) -> LagSample:
@@ -294,8 +282,7 @@ class HealthStore:
 
     async def backlog(self) -> int:
         """Count the pending and in-flight deliveries."""
-        async with self._database.connection() as connection:
-            backlog: int = await connection.fetchval(statements.text("count_backlog"))
+        backlog: int = await self._database.fetch_value("count_backlog")
         return backlog
 
     @asynccontextmanager
@@ -305,13 +292,11 @@ class HealthStore:
         Raise `StoreUnavailable` if the database becomes unavailable.
         """
         async with self._database.dedicated_connection() as connection:
-            held = await connection.fetchval(statements.text("try_reporting_lock"), _REPORTING_LOCK)
+            held = await on(connection).fetch_value("try_reporting_lock", _REPORTING_LOCK)
             try:
                 if held:
-                    await connection.execute(
-                        statements.text("set_reporter_timeouts"),
-                        f"{self._silent_seconds:.0f}s",
-                        f"{self._measuring_seconds:.0f}s",
+                    await on(connection).execute(
+                        "set_reporter_timeouts", f"{self._silent_seconds:.0f}s", f"{self._measuring_seconds:.0f}s"
                     )
                 yield QueueReporter(connection, self._lag_scan_size, self._measuring_seconds) if held else None
             except BaseException:
@@ -319,8 +304,8 @@ class HealthStore:
                 discard_connection(connection)
                 raise
             if held:
-                await connection.execute(statements.text("reset_reporter_timeouts"))
-                await connection.fetchval(statements.text("release_session_lock"))
+                await on(connection).execute("reset_reporter_timeouts")
+                await on(connection).fetch_value("release_session_lock")
 
     async def ensure_partitions(self, days_ahead: int) -> int:
         """Create daily partitions from yesterday to `days_ahead`, and return the number created.
@@ -334,7 +319,7 @@ class HealthStore:
             try:
                 async with self._database.transaction() as connection:
                     await set_lock_timeout(connection)
-                    created += await connection.fetchval(statements.text("ensure_partitions"), parent, days_ahead)
+                    created += await on(connection).fetch_value("ensure_partitions", parent, days_ahead)
             except StoreBusy as error:
                 busy.append(error)
         if busy:

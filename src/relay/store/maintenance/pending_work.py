@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from relay.domain.telemetry.events import Loop
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 
@@ -15,6 +14,5 @@ class PendingWork:
 
     async def idle_loops(self) -> set[Loop]:
         """Return the loops that certainly have nothing to do."""
-        async with self._database.connection() as connection:
-            (row,) = await connection.fetch(statements.text("find_pending_work"))
+        (row,) = await self._database.fetch("find_pending_work")
         return {Loop(name) for name, has_work in row.items() if not has_work}

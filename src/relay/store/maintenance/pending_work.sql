@@ -32,18 +32,18 @@ select
     or (select true from order_marks m order by m.id limit 1)
     as sequencer,
 
-    (select true from replays p where p.status = 'running' or p.listed is not null order by p.next_step_at limit 1)
-    or (select true from recoveries c where c.status = 'running' order by c.next_step_at limit 1)
-    or (select true from recovery_tasks t order by t.id limit 1)
-    or (select true from dead_letter_jobs j where j.status = 'running' order by j.next_step_at limit 1)
-    or (select true from order_changes c order by c.id limit 1)
+    false
+    -- for each job of the replayer
+    or (select true from {job.table} j where {job.unfinished} order by {job.order} limit 1)
+    -- end
     as replayer,
 
-    (select true from erasures e where e.finished_at is null order by e.stepped_at limit 1)
-    or (select true from customer_deletions d where d.due_at <= now() order by d.due_at limit 1)
-    or (select min(t.payload_retention_seconds) is not null from tenants t)
+    (select min(t.payload_retention_seconds) is not null from tenants t)
     or (select bool_or(t.svix_payload_retention) from tenants t where t.svix_payload_retention)
     or (select true from payload_expiries x order by x.deadline limit 1)
     or (select true from payload_scans s order by s.stepped_at limit 1)
     or exists (select from payload_cursors)
+    -- for each job of the eraser
+    or (select true from {job.table} j where {job.unfinished} order by {job.order} limit 1)
+    -- end
     as eraser;

@@ -13,7 +13,7 @@ from enum import StrEnum
 
 from relay.domain import ids
 from relay.domain.telemetry.maintenance import DayTable
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database, set_lock_timeout
 from relay.store.erasure.expiry import overdue_payload_days
 
@@ -107,15 +107,14 @@ class Retention:
 
     async def prune_rejections(self, days: float, *, batch: int) -> int:
         """Delete up to `batch` rejections that are past `days` or their payload retention, and return the count."""
-        async with self._database.connection(self._step_seconds) as connection:
-            deleted: int = await connection.fetchval(statements.text("prune_rejections"), days, batch)
+        deleted: int = await self._database.fetch_value("prune_rejections", days, batch, timeout=self._step_seconds)
         return deleted
 
     async def expire_dead_letters(self, days: float, *, batch: int) -> ExpiredDeadLetters:
         """Discard about `batch` dead letters older than `days`, and close the finished receipts as `expired`."""
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
+            row = await on(connection).fetch_one("expire_dead_letters", days, batch)
         assert row is not None, "expected one row, got none"
         return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
@@ -126,16 +125,14 @@ class Retention:
         """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            day: date | None = await connection.fetchval(
-                statements.text("drop_oldest_day"), DayTable.ATTEMPTS.value, days
-            )
+            day: date | None = await on(connection).fetch_value("drop_oldest_day", DayTable.ATTEMPTS.value, days)
         return day
 
     async def expire_successes(self, days: float, *, batch: int) -> int:
         """Clear the attempts older than `days` from up to `batch` delivery rows. Return the number of rows examined."""
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            return int(await connection.fetchval(statements.text("expire_successes"), days, batch))
+            return int(await on(connection).fetch_value("expire_successes", days, batch))
 
     async def prune_secrets(self, *, grace_seconds: float, batch: int) -> int:
         """Delete about `batch` secrets that have been unused for `grace_seconds`. Return the number of rows changed."""
@@ -148,7 +145,7 @@ class Retention:
                 "delete_unused_transformations",
                 "delete_unused_secrets",
             ):
-                changed += len(await connection.fetch(statements.text(statement), batch, grace_seconds))
+                changed += len(await on(connection).fetch(statement, batch, grace_seconds))
         return changed
 
     async def days_to_prune(self, days: float) -> list[date]:
@@ -156,8 +153,7 @@ class Retention:
 
         Only days that ended at least `days` days ago are included.
         """
-        async with self._database.connection(self._step_seconds) as connection:
-            return [row["day"] for row in await connection.fetch(statements.text("days_to_prune"), days)]
+        return [row["day"] for row in await self._database.fetch("days_to_prune", days, timeout=self._step_seconds)]
 
     async def prune_step(self, day: date, days: float, *, rows: int = STEP_ROWS, size: int = STEP_BYTES) -> PrunedDay:
         """Take the next step in deleting the events of `day` whose receipts closed at least `days` days ago.
@@ -166,8 +162,8 @@ class Retention:
         """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            row = await connection.fetchrow(
-                statements.text("advance_pruning"), day, ids.first_of(day), ids.last_of(day), days, rows, size
+            row = await on(connection).fetch_one(
+                "advance_pruning", day, ids.first_of(day), ids.last_of(day), days, rows, size
             )
         assert row is not None, "expected one row, got none"
         return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
@@ -175,15 +171,12 @@ class Retention:
     async def overdue(self, periods: RetentionPeriods) -> RetentionBacklog:
         """Count the days of data whose deletion is at least a day overdue."""
         async with self._database.connection(self._step_seconds) as connection:
-            row = await connection.fetchrow(
-                statements.text("overdue_days"),
-                float(periods.attempts_days),
-                float(min(periods.delivered_days, periods.dead_days)),
+            row = await on(connection).fetch_one(
+                "overdue_days", float(periods.attempts_days), float(min(periods.delivered_days, periods.dead_days))
             )
             payloads = await overdue_payload_days(connection)
         assert row is not None, "expected one row, got none"
         return RetentionBacklog(row["attempts"], row["events"], row["unswept"], payloads)
 
     async def _remove(self, statement: str, batch: int) -> int:
-        async with self._database.connection(self._step_seconds) as connection:
-            return len(await connection.fetch(statements.text(statement), batch))
+        return len(await self._database.fetch(statement, batch, timeout=self._step_seconds))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 SAVE_TIMEOUT_SECONDS = 3.0
@@ -13,12 +12,10 @@ SAVE_TIMEOUT_SECONDS = 3.0
 
 async def save_service_settings(database: Database, kind: str, settings: Mapping[str, str]) -> None:
     """Replace the stored settings of one kind of service. May raise `StoreUnavailable`."""
-    async with database.connection(SAVE_TIMEOUT_SECONDS) as connection:
-        await connection.execute(statements.text("publish_service_settings"), kind, json.dumps(settings))
+    await database.execute("publish_service_settings", kind, json.dumps(settings), timeout=SAVE_TIMEOUT_SECONDS)
 
 
 async def running_service_settings(database: Database) -> dict[str, dict[str, str]]:
     """Return the settings of the connected services by kind. May raise `StoreUnavailable`."""
-    async with database.connection() as connection:
-        rows = await connection.fetch(statements.text("running_service_settings"))
+    rows = await database.fetch("running_service_settings")
     return {row["kind"]: json.loads(row["settings"]) for row in rows}

@@ -9,8 +9,10 @@ from uuid import UUID
 import asyncpg
 
 from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
-from relay.store.maintenance.jobs import ORDER_CHANGES, JobQueue
+from relay.store.jobs.kinds import ORDER_CHANGES
+from relay.store.jobs.steps import JobSteps, StepResult
 
 RELEASE_BATCH = 200
 """The number of marks that one release consumes. Each ordered delivery waits for one or two releases."""
@@ -39,9 +41,8 @@ class Release:
 class OrderingStore:
     """The queue operations of ordered delivery. Claims must not share a connection with `releases`."""
 
-    def __init__(self, releases: Database, jobs: Database) -> None:
+    def __init__(self, releases: Database) -> None:
         self._releases = releases
-        self._changes = JobQueue(jobs, ORDER_CHANGES)
         self._next_tenant = ""
 
     async def release(self, *, batch: int = RELEASE_BATCH) -> Release:
@@ -51,14 +52,19 @@ class OrderingStore:
         self._next_tenant = row["resume_from"]
         return Release(row["released"], row["endpoints"], row["has_more"], row["is_used"])
 
-    async def apply_change(self, *, batch: int = CHANGE_BATCH) -> bool:
-        """Reorder some of the next tenant's backlog. Return False if no change is due. Can raise `StepFailed`."""
 
-        async def step(connection: Connection, change: asyncpg.Record) -> bool:
-            await connection.execute(statements.text("apply_order_change"), change["endpoint_id"], batch)
-            return True
+class OrderChangeSteps(JobSteps):
+    """Reorders some of an endpoint's backlog."""
 
-        return bool(await self._changes.take_step(step))
+    kind = ORDER_CHANGES
+
+    def __init__(self, database: Database, *, batch: int = CHANGE_BATCH) -> None:
+        super().__init__(database)
+        self._batch = batch
+
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        await on(connection).execute("apply_order_change", job["endpoint_id"], self._batch)
+        return StepResult(has_new_deliveries=True)
 
 
 async def apply_order_change(database: Database, endpoint: UUID) -> None:

@@ -56,7 +56,7 @@ class PullQueue:
 
     async def release_ordered(self) -> None:
         """Make the ordered deliveries due whose turn has come, without waiting for a dispatcher to do so."""
-        await OrderingStore(self._database, self._database).release()
+        await OrderingStore(self._database).release()
 
     async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:
         """Return the endpoints that have a due delivery or no longer exist."""

@@ -18,15 +18,10 @@ from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.delivery.recovery import ManualDisabling, Recovery, RecoveryCounts, RecoveryScope, RecoverySpec
 from relay.domain.delivery.replay import ReplayStatus
 from relay.store.auth import audit
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
-from relay.store.db.errors import NoSuchTenant
-
-MAX_RUNNING = 10
-"""Maximum number of running recoveries per tenant."""
-
-KEPT = 100
-"""Number of a tenant's newest recoveries that are kept. Starting a recovery deletes older finished ones."""
+from relay.store.jobs.history import admit_job, cancel_job, lock_tenant_jobs
+from relay.store.jobs.kinds import RECOVERIES
 
 
 class RecoveryStore:
@@ -39,33 +34,26 @@ class RecoveryStore:
         self, tenant: str, scope: RecoveryScope, endpoint_id: UUID | None, name: str
     ) -> tuple[str, UUID] | None:
         """Return the tenant and ID of the endpoint that has this ID in the scope, or this name in the tenant."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(
-                statements.text("find_recovered_endpoint"), tenant, scope, endpoint_id, name
-            )
+        row = await self._database.fetch_one("find_recovered_endpoint", tenant, scope, endpoint_id, name)
         return None if row is None else (row["tenant"], row["id"])
 
     async def manual_disabling(self, tenant: str, endpoint_id: UUID) -> ManualDisabling:
-        async with self._database.connection() as connection:
-            (row,) = await connection.fetch(statements.text("manual_disabling"), tenant, endpoint_id)
-        return ManualDisabling(row["is_current"], row["skipped_since"])
+        (found,) = await self._database.fetch("manual_disabling", tenant, endpoint_id, into=ManualDisabling)
+        return found
 
-    async def create(self, recovery_id: UUID, spec: RecoverySpec, author: AuditActor) -> Recovery | None:
-        """Start a recovery. Return None if the tenant already has `MAX_RUNNING`. Can raise `NoSuchTenant`."""
-        values = {
-            **asdict(spec),
-            "id": recovery_id,
-            "actor": author.actor,
-            "actor_tenant": author.tenant,
-            "user_name": author.user_name,
-        }
+    async def create(self, recovery_id: UUID, spec: RecoverySpec, author: AuditActor) -> Recovery:
+        """Start a recovery. Can raise `NoSuchTenant` or `TooManyJobs`."""
         async with self._database.transaction() as connection:
-            if not await connection.fetchval(statements.text("lock_tenant_jobs"), spec.tenant):
-                raise NoSuchTenant
-            row = await connection.fetchrow(*statements.bind("insert_recovery", **values, max_running=MAX_RUNNING))
-            if row is None:
-                return None
-            await connection.execute(statements.text("prune_recoveries"), spec.tenant, KEPT)
+            await lock_tenant_jobs(on(connection), spec.tenant)
+            await admit_job(on(connection), RECOVERIES, spec.tenant)
+            (row,) = await on(connection).fetch(
+                "insert_recovery",
+                **asdict(spec),
+                id=recovery_id,
+                actor=author.actor,
+                actor_tenant=author.tenant,
+                user_name=author.user_name,
+            )
             if not spec.dry_run:
                 subject = ids.write(ids.RECOVERY, recovery_id)
                 endpoint = spec.endpoint_id and ids.write(ids.ENDPOINT, spec.endpoint_id)
@@ -74,22 +62,18 @@ class RecoveryStore:
         return _read(row)
 
     async def get(self, tenant: str, scope: RecoveryScope, recovery_id: UUID) -> Recovery | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_recovery"), tenant, scope, recovery_id)
+        row = await self._database.fetch_one("get_recovery", tenant, scope, recovery_id)
         return None if row is None else _read(row)
 
     async def list(self, tenant: str, scope: RecoveryScope, limit: int) -> Sequence[Recovery]:
         """List the tenant's own recoveries, newest first."""
-        async with self._database.connection() as connection:
-            return [
-                _read(row) for row in await connection.fetch(statements.text("list_recoveries"), tenant, scope, limit)
-            ]
+        return [_read(row) for row in await self._database.fetch("list_recoveries", tenant, scope, limit)]
 
     async def cancel(self, recovery: Recovery, author: AuditActor) -> None:
         """Cancel a recovery if it is running. Steps that are in progress still finish."""
         tenant, subject = recovery.spec.tenant, ids.write(ids.RECOVERY, recovery.id)
         async with self._database.transaction() as connection:
-            was_running = await connection.fetchval(statements.text("cancel_recovery"), tenant, recovery.id)
+            was_running = await cancel_job(on(connection), RECOVERIES, tenant, recovery.id)
             if was_running and not recovery.spec.dry_run:
                 details = {"mode": "recovery", "count": recovery.counts.queued}
                 await audit.append(connection, author, tenant, AuditAction.REPLAY_CANCEL, subject, details=details)

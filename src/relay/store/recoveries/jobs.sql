@@ -8,29 +8,12 @@ where e.removed_at is null and is_in_scope(e.tenant, $1, $2)
 union all
 select e.tenant, e.id from endpoints e where e.tenant = $1 and e.name = $4 and e.removed_at is null;
 
--- name: lock_tenant_jobs
--- parameters: tenant
--- index: tenants_pkey
--- Serialize the creation of a tenant's jobs. There is no row if the tenant does not exist.
-select true, pg_advisory_xact_lock(hashtext('tenant_jobs'), hashtext(t.id)) from tenants t
-where t.id = $1 and t.removed_at is null;
-
 -- name: insert_recovery
--- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name, max_running
--- index: recoveries_of_tenant or recoveries_running
+-- parameters: id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name
+-- index:
 insert into recoveries (id, tenant, scope, endpoint_id, since, dry_run, actor, actor_tenant, user_name)
-select $id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant, $user_name
-where (select count(*) from recoveries c where c.tenant = $tenant and c.status = 'running') < $max_running
+values ($id, $tenant, $scope, $endpoint_id, $since, $dry_run, $actor, $actor_tenant, $user_name)
 returning *, null::text as task_error;
-
--- name: prune_recoveries
--- parameters: tenant, number to keep
--- index: recoveries_of_tenant
-delete from recoveries c
-where c.tenant = $1 and c.status <> 'running'
-  and not exists (select from recovery_tasks t where t.recovery_id = c.id offset 0)
-  and c.created_at <= (select k.created_at from recoveries k where k.tenant = $1
-                       order by k.created_at desc offset $2 limit 1);
 
 -- name: get_recovery
 -- parameters: tenant, the caller's scope, id
@@ -52,13 +35,6 @@ select bool_or(p.enabled_at is null) is true as is_current, min(p.disabled_at) f
 from disabled_periods p
 where p.endpoint_id = $2 and (p.cause = 'manual' or p.is_confirmed)
   and (select e.tenant from endpoints e where e.id = $2) = $1;
-
--- name: cancel_recovery
--- parameters: tenant, id
--- index: recoveries_pkey or recoveries_running or recoveries_of_tenant
-update recoveries c set status = 'canceled', finished_at = now()
-where c.tenant = $1 and c.id = $2 and c.status = 'running'
-returning true;
 
 -- name: has_enough_tasks
 -- parameters: recovery, number

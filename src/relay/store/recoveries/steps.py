@@ -13,66 +13,67 @@ import asyncpg
 import msgspec
 
 from relay.domain.delivery.recovery import RecoveryCounts
-from relay.store.db import statements
+from relay.domain.telemetry.events import ReceiptsRedriven
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
-from relay.store.dead_letters.redrive import Entropy
-from relay.store.maintenance.jobs import RECOVERIES, RECOVERY_TASKS, JobQueue
+from relay.store.jobs.kinds import RECOVERIES, RECOVERY_TASKS
+from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 from relay.store.recoveries.task import RecoveryLimits, TaskStep
 
 
-class RecoverySteps:
-    """Advances the recoveries of all tenants. Several processes can do so concurrently.
+class RecoverySteps(JobSteps):
+    """Searches a recovery's next tenants, or checks whether it is done."""
 
-    Both public methods return None if nothing is due, and can raise `StepFailed`.
-    """
+    kind = RECOVERIES
 
-    def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
-        self._recoveries = JobQueue(database, RECOVERIES)
-        self._tasks = JobQueue(database, RECOVERY_TASKS)
-        self._entropy = entropy
+    def __init__(self, database: Database, *, limits: RecoveryLimits | None = None) -> None:
+        super().__init__(database)
         self._limits = limits or RecoveryLimits()
 
-    async def advance_recovery(self) -> int | None:
-        """Search the next recovery's next tenants, or check whether it is done. Return the number of new tasks."""
-        return await self._recoveries.take_step(self._supervise)
-
-    async def advance_task(self) -> int | None:
-        """Take a step for the next endpoint, and return the number of deliveries that it queued."""
-        return await self._tasks.take_step(self._step)
-
-    async def _supervise(self, connection: Connection, job: asyncpg.Record) -> int:
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
         after, found, wait = job["search_after"], 0, self._limits.poll_seconds
-        if after is not None and not await connection.fetchval(
-            statements.text("has_enough_tasks"), job["id"], self._limits.tenants
+        if after is not None and not await on(connection).fetch_value(
+            "has_enough_tasks", job["id"], self._limits.tenants
         ):
             after, found = await self._search(connection, job)
             wait = 0.0
-        await connection.execute(statements.text("advance_recovery"), job["id"], after, wait)
-        return found
+        await on(connection).execute("advance_recovery", job["id"], after, wait)
+        return StepResult(found)
 
     async def _search(self, connection: Connection, job: asyncpg.Record) -> tuple[str | None, int]:
         """Add the next tenants' tasks. Return the last tenant, or None at the end, and the number of tasks."""
         scope, size = (job["tenant"], job["scope"]), self._limits.tenants
-        rows = await connection.fetch(statements.text("tenants_to_recover"), *scope, job["search_after"], size)
+        rows = await on(connection).fetch("tenants_to_recover", *scope, job["search_after"], size)
         tenants = [row["id"] for row in rows]
         counts = RecoveryCounts(searched=len(tenants))
         if not job["search_after"]:
-            counts.tenants = await connection.fetchval(statements.text("count_tenants_to_recover"), *scope)
-        counts.found = await connection.fetchval(
-            statements.text("add_recovery_tasks"), job["id"], tenants, job["endpoint_id"], job["since"]
+            counts.tenants = await on(connection).fetch_value("count_tenants_to_recover", *scope)
+        counts.found = await on(connection).fetch_value(
+            "add_recovery_tasks", job["id"], tenants, job["endpoint_id"], job["since"]
         )
         await _add_counts(connection, job["id"], counts)
         return tenants[-1] if len(tenants) == size else None, counts.found
 
-    async def _step(self, connection: Connection, job: asyncpg.Record) -> int:
-        (task,) = await connection.fetch(statements.text("read_recovery_task"), job["id"])
+
+class RecoveryTaskSteps(JobSteps):
+    """Advances the recovery of one endpoint."""
+
+    kind = RECOVERY_TASKS
+
+    def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
+        super().__init__(database)
+        self._entropy = entropy
+        self._limits = limits or RecoveryLimits()
+
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        (task,) = await on(connection).fetch("read_recovery_task", job["id"])
         counts = await TaskStep(connection, task, self._entropy, self._limits).take(job["failures"])
         await _add_counts(connection, task["recovery_id"], counts)
-        return 0 if task["dry_run"] else counts.queued
+        if not counts.queued or task["dry_run"]:
+            return StepResult(0)
+        return StepResult(counts.queued, (ReceiptsRedriven(counts.queued),), has_new_deliveries=True)
 
 
 async def _add_counts(connection: Connection, recovery_id: UUID, counts: RecoveryCounts) -> None:
     if counts != RecoveryCounts():
-        await connection.execute(
-            statements.text("add_recovery_counts"), recovery_id, msgspec.json.encode(counts).decode()
-        )
+        await on(connection).execute("add_recovery_counts", recovery_id, msgspec.json.encode(counts).decode())

@@ -19,10 +19,10 @@ from relay.domain.auth.audit import AuditActor
 from relay.domain.delivery.recovery import RecoveryCounts, may_enable
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import TEST_EVENT_TYPE
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
-from relay.store.dead_letters.redrive import Entropy
 from relay.store.endpoints.config import change_state
+from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes
 from relay.store.replays.sender import EventSender, endpoint_rule
 from relay.store.replays.steps import LISTED_PAGES, PAGE_SIZE
@@ -97,46 +97,44 @@ class TaskStep:
 
     async def _hold_order(self) -> None:
         """Stop the release of ordered deliveries, and take the turn from those that have it."""
-        await self._connection.execute(statements.text("hold_order"), self._task["id"])
-        await self._connection.execute(statements.text("add_order_change"), *self._endpoint)
-        await self._connection.execute(statements.text("apply_order_change"), self._task["endpoint_id"], PAGE_SIZE)
+        await on(self._connection).execute("hold_order", self._task["id"])
+        await on(self._connection).execute("add_order_change", *self._endpoint)
+        await on(self._connection).execute("apply_order_change", self._task["endpoint_id"], PAGE_SIZE)
 
     async def _enable(self) -> bool:
         """Enable the endpoint unless someone has changed its state meanwhile. Return whether it was enabled."""
         connection = self._connection
-        await connection.execute(statements.text("lock_endpoint_state"), *self._endpoint)
-        locked = await connection.fetchrow(statements.text("lock_endpoint"), *self._endpoint)
-        (task,) = await connection.fetch(statements.text("read_recovery_task"), self._task["id"])
+        await on(connection).execute("lock_endpoint_state", *self._endpoint)
+        locked = await on(connection).fetch_one("lock_endpoint", *self._endpoint)
+        (task,) = await on(connection).fetch("read_recovery_task", self._task["id"])
         if locked is None or not may_enable(task["cause"], is_named=task["is_named"]):
             return False
         entry_id = ids.uuid7(int(task["now"].timestamp() * 1000), self._entropy(ids.ENTROPY_BYTES))
         author = AuditActor(task["actor"], task["actor_tenant"], entry_id, task["user_name"])
-        await connection.execute(statements.text("unblock_endpoint"), *self._endpoint)
+        await on(connection).execute("unblock_endpoint", *self._endpoint)
         await change_state(connection, locked, EndpointState.ACTIVE, None, author)
         return True
 
     async def _list(self) -> None:
         task, limits = self._task, self._limits
-        (skipped,) = await self._connection.fetch(
-            statements.text("read_skipped_span"), task["endpoint_id"], task["since"], limits.settle_seconds
+        (skipped,) = await on(self._connection).fetch(
+            "read_skipped_span", task["endpoint_id"], task["since"], limits.settle_seconds
         )
         if skipped["is_settling"]:
             await self._continue(Phase.LIST, limits.poll_seconds)
             return
         began, ended = skipped["began"], skipped["ended"]
-        (page,) = await self._connection.fetch(
-            *statements.bind(
-                "list_recovery_events",
-                task=task["id"],
-                tenant=task["tenant"],
-                endpoint=task["endpoint_id"],
-                since=task["since"],
-                after=ids.delivery_range(task["listed"])[1],
-                before=ids.first_at(task["started_at"] + CLOCK_MARGIN),
-                skipped_from=began and ids.first_at(max(task["since"], began - CLOCK_MARGIN)),
-                skipped_before=ended and ids.first_at(ended + CLOCK_MARGIN),
-                limit=limits.listed,
-            )
+        (page,) = await on(self._connection).fetch(
+            "list_recovery_events",
+            task=task["id"],
+            tenant=task["tenant"],
+            endpoint=task["endpoint_id"],
+            since=task["since"],
+            after=ids.delivery_range(task["listed"])[1],
+            before=ids.first_at(task["started_at"] + CLOCK_MARGIN),
+            skipped_from=began and ids.first_at(max(task["since"], began - CLOCK_MARGIN)),
+            skipped_before=ended and ids.first_at(ended + CLOCK_MARGIN),
+            limit=limits.listed,
         )
         self._counts.listed = page["added"]
         await self._continue(Phase.SEND if page["is_last"] else Phase.LIST)
@@ -144,12 +142,12 @@ class TaskStep:
     async def _send(self) -> None:
         connection, task, counts = self._connection, self._task, self._counts
         sender = EventSender(connection, endpoint_rule(task), self._entropy, dry_run=task["dry_run"])
-        page = await connection.fetch(statements.text("next_replay_events"), *self._list_key, self._limits.page, None)
+        page = await on(connection).fetch("next_replay_events", *self._list_key, self._limits.page, None)
         skipped, examined = await self._match_skipped(page)
         subscribed, counts.examined = await sender.match(page[:examined], _is_replayable)
         locked = await sender.lock([receipt for receipt, _ in page[: counts.examined]])
-        selected = await connection.fetch(
-            statements.text("select_recoverable"),
+        selected = await on(connection).fetch(
+            "select_recoverable",
             [row["id"] for row in locked if row["id"]],
             list({row["receipt_id"] for row in locked if not row["id"]}.intersection(skipped, subscribed)),
             task["since"],
@@ -169,8 +167,8 @@ class TaskStep:
 
         A step stops where the subscription changed.
         """
-        subscriptions = await self._connection.fetch(
-            statements.text("subscriptions_when_skipped"), self._task["endpoint_id"], [receipt for receipt, _ in page]
+        subscriptions = await on(self._connection).fetch(
+            "subscriptions_when_skipped", self._task["endpoint_id"], [receipt for receipt, _ in page]
         )
         if not subscriptions:
             return set(), len(page)
@@ -182,17 +180,17 @@ class TaskStep:
     async def _end(self) -> None:
         """Let ordered deliveries go, and delete the task as soon as its list is gone."""
         is_empty = await self._drop_listed(self._limits.listed)
-        await self._connection.execute(statements.text("end_order_hold"), self._task["id"])
+        await on(self._connection).execute("end_order_hold", self._task["id"])
         if is_empty:
-            await self._connection.execute(statements.text("delete_recovery_task"), self._task["id"])
+            await on(self._connection).execute("delete_recovery_task", self._task["id"])
         else:
             await self._continue(Phase.CLEAN_UP)
 
     async def _drop_listed(self, count: int) -> bool:
-        return bool(await self._connection.fetchval(statements.text("drop_replay_events"), *self._list_key, count))
+        return bool(await on(self._connection).fetch_value("drop_replay_events", *self._list_key, count))
 
     async def _continue(self, phase: Phase, wait_seconds: float = 0.0) -> None:
-        await self._connection.execute(statements.text("advance_recovery_task"), self._task["id"], phase, wait_seconds)
+        await on(self._connection).execute("advance_recovery_task", self._task["id"], phase, wait_seconds)
 
 
 def _is_replayable(event_type: str) -> bool:

@@ -12,19 +12,11 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.delivery.replay import Replay, ReplayMode, ReplaySpec, ReplayStatus
 from relay.store.auth import audit
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
+from relay.store.jobs.history import admit_job, cancel_job, get_job
+from relay.store.jobs.kinds import REPLAYS
 from relay.store.queue.probes import request_probes
-
-MAX_RUNNING = 10
-"""Maximum number of running replays per endpoint."""
-
-KEPT = 100
-"""Number of an endpoint's newest replays that are kept. Starting a replay deletes older finished ones."""
-
-
-class TooManyReplays(Exception):
-    """The endpoint already has `MAX_RUNNING` running replays."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,46 +38,40 @@ class ReplayStore:
     async def create(
         self, tenant: str, endpoint_id: UUID, replay_id: UUID, spec: ReplaySpec, author: AuditActor | None = None
     ) -> Replay | None:
-        """Start a replay. Return None if the endpoint does not exist. Can raise `TooManyReplays`."""
+        """Start a replay. Return None if the endpoint does not exist. Can raise `TooManyJobs`."""
         async with self._database.transaction() as connection:
             if not spec.dry_run:
                 await request_probes(connection, tenant, {endpoint_id: None})
-            name = await connection.fetchval(statements.text("lock_replayed_endpoint"), tenant, endpoint_id)
+            name = await on(connection).fetch_value("lock_replayed_endpoint", tenant, endpoint_id)
             if name is None:
                 return None
-            if await connection.fetchval(statements.text("count_running_replays"), tenant, endpoint_id) >= MAX_RUNNING:
-                raise TooManyReplays
-            row = await connection.fetchrow(
-                *statements.bind(
-                    "insert_replay",
-                    tenant=tenant,
-                    endpoint=endpoint_id,
-                    id=replay_id,
-                    mode=spec.mode,
-                    types=spec.types,
-                    since=spec.since,
-                    until=spec.until,
-                    dry_run=spec.dry_run,
-                    from_id=ids.first_at(spec.since),
-                    before_id=ids.first_at(spec.until),
-                )
+            await admit_job(on(connection), REPLAYS, endpoint_id)
+            row = await on(connection).fetch_one(
+                "insert_replay",
+                tenant=tenant,
+                endpoint=endpoint_id,
+                id=replay_id,
+                mode=spec.mode,
+                types=spec.types,
+                since=spec.since,
+                until=spec.until,
+                dry_run=spec.dry_run,
+                from_id=ids.first_at(spec.since),
+                before_id=ids.first_at(spec.until),
             )
             assert row is not None, "an insert returns its row"
-            await connection.execute(statements.text("prune_replays"), tenant, endpoint_id, KEPT)
             if not spec.dry_run:
                 subject, details = ids.write(ids.REPLAY, replay_id), {"consumer": name, **asdict(spec)}
                 await audit.append(connection, author, tenant, AuditAction.REPLAY_CREATE, subject, details=details)
         return read_replay(row)
 
     async def get(self, tenant: str, replay_id: UUID) -> Replay | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_replay"), tenant, replay_id)
+        row = await get_job(self._database, REPLAYS, tenant, replay_id)
         return None if row is None else read_replay(row)
 
     async def list(self, tenant: str, endpoint_id: UUID, *, before: UUID, limit: int) -> Sequence[Replay]:
         """List an endpoint's replays older than `before`, newest first."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_replays"), tenant, endpoint_id, before, limit)
+        rows = await self._database.fetch("list_replays", tenant, endpoint_id, before, limit)
         return [read_replay(row) for row in rows]
 
     async def of_customers(
@@ -93,16 +79,14 @@ class ReplayStore:
     ) -> Sequence[Replay]:
         """List the replays of an organization's customers, except dry runs."""
         statement = "list_customer_replays_ascending" if ascending else "list_customer_replays_descending"
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text(statement), organization, *astuple(wanted), limit)
+        rows = await self._database.fetch(statement, organization, *astuple(wanted), limit)
         return [read_replay(row) for row in rows]
 
     async def cancel(self, tenant: str, replay_id: UUID, author: AuditActor | None = None) -> Replay | None:
         """Cancel a replay if it is running, and return it. Return None if it does not exist."""
         async with self._database.transaction() as connection:
-            count = await connection.fetchval(statements.text("cancel_replay"), tenant, replay_id)
-            if count is not None:
-                subject, details = ids.write(ids.REPLAY, replay_id), {"count": count}
+            if canceled := await cancel_job(on(connection), REPLAYS, tenant, replay_id):
+                subject, details = ids.write(ids.REPLAY, replay_id), {"count": canceled["count"]}
                 await audit.append(connection, author, tenant, AuditAction.REPLAY_CANCEL, subject, details=details)
         return await self.get(tenant, replay_id)
 

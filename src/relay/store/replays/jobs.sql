@@ -6,11 +6,6 @@
 -- Serialize the creation of an endpoint's replays.
 select e.name from endpoints e where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
--- name: count_running_replays
--- parameters: tenant, endpoint
--- index: replays_of_endpoint or replays_running
-select count(*) from replays p where p.tenant = $1 and p.endpoint_id = $2 and p.status = 'running';
-
 -- name: insert_replay
 -- parameters: tenant, endpoint, id, mode, types, since, until, dry_run, from_id, before_id
 -- index: receipts_page
@@ -24,32 +19,12 @@ values ($tenant, $endpoint, $id, $mode, $types, $since, $until, $dry_run,
          order by r.tenant desc, r.id desc limit 1))
 returning *;
 
--- name: prune_replays
--- parameters: tenant, endpoint, number to keep
--- index: replays_of_endpoint
-delete from replays p
-where p.tenant = $1 and p.endpoint_id = $2 and p.status <> 'running' and p.listed is null
-  and p.id <= (select k.id from replays k where k.endpoint_id = $2 order by k.id desc offset $3 limit 1);
-
--- name: get_replay
--- parameters: tenant, id
--- index: replays_pkey
-select p.* from replays p where p.tenant = $1 and p.id = $2;
-
 -- name: list_replays
 -- parameters: tenant, endpoint, before id, limit
 -- index: replays_of_endpoint
 select p.* from replays p
 where p.tenant = $1 and (p.endpoint_id, p.id) < ($2::uuid, $3::uuid) and p.endpoint_id >= $2
 order by p.endpoint_id desc, p.id desc limit $4;
-
--- name: cancel_replay
--- parameters: tenant, id
--- index: replays_pkey or replays_running
--- This waits for a step in progress, so nothing more is queued once it commits.
-update replays p set status = 'canceled', finished_at = now()
-where p.tenant = $1 and p.id = $2 and p.status = 'running'
-returning p.count;
 
 -- name: list_customer_replays_ascending
 -- parameters: organization, lowest id, highest id, status, mode, limit

@@ -14,9 +14,9 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
-from relay.store.db import statements
 from relay.store.db.database import Connection
-from relay.store.dead_letters.redrive import Entropy
+from relay.store.dead_letters.requeue import Requeuer
+from relay.store.jobs.steps import Entropy
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 
@@ -34,7 +34,7 @@ class EventSender:
         self._rule = rule
         self._tenant = rule.tenant
         self._endpoint = rule.endpoint_id
-        self._entropy = entropy
+        self._requeuer = Requeuer(connection, rule.tenant, entropy)
         self._dry_run = dry_run
         self._erased: set[UUID] = set()
 
@@ -57,14 +57,11 @@ class EventSender:
         """Lock events, and return the `receipt_id`, delivery `id` and `history` of those that exist."""
         if not receipts:
             return []
-        connection, tenant, endpoint = self._connection, self._tenant, self._endpoint
         if not self._dry_run:
-            await connection.execute(statements.text("lock_replayed_deliveries"), tenant, endpoint, receipts)
-            await connection.execute(statements.text("lock_receipts"), tenant, receipts)
+            await self._requeuer.fetch("lock_replayed_deliveries", self._endpoint, receipts)
+            await self._requeuer.lock_receipts(receipts)
         days = [ids.day_of(receipt) for receipt in receipts]
-        rows: Sequence[asyncpg.Record] = await connection.fetch(
-            statements.text("delivery_histories"), tenant, endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX
-        )
+        rows = await self._requeuer.fetch("delivery_histories", self._endpoint, receipts, days, EXAMPLE_SOURCE_PREFIX)
         self._erased = {row["receipt_id"] for row in rows if row["is_erased"]}
         return rows
 
@@ -76,36 +73,10 @@ class EventSender:
         missing = [row["receipt_id"] for row in sendable if not row["id"]]
         if self._dry_run or not sendable:
             return len(existing), len(missing), expired
-        connection, tenant, endpoint = self._connection, self._tenant, self._endpoint
-        redriven, created = await self._redrive(existing), await self._create(missing)
-        await connection.execute(statements.text("mark_replayed"), tenant, redriven + created)
-        await connection.execute(statements.text("lock_endpoint_states"), tenant, [endpoint])
-        await connection.execute(statements.text("queue_behind_live"), tenant, [endpoint], redriven + created)
+        redriven = await self._requeuer.restart(existing, "any")
+        await self._requeuer.reopen(redriven)
+        created = await self._requeuer.add_deliveries(missing, self._endpoint)
+        queued = [row["id"] for row in redriven] + created
+        await self._requeuer.fetch("mark_replayed", queued)
+        await self._requeuer.queue_behind_live(dict.fromkeys(queued, self._endpoint))
         return len(redriven), len(created), expired
-
-    async def _redrive(self, deliveries: list[UUID]) -> list[UUID]:
-        rows = await self._connection.fetch(
-            statements.text("redrive_deliveries"), self._tenant, deliveries, "any", None
-        )
-        await self._connection.execute(
-            statements.text("reopen_receipts"),
-            self._tenant,
-            [row["receipt_id"] for row in rows],
-            [int(row["acked"]) for row in rows],
-            [int(row["discarded"]) for row in rows],
-        )
-        return [row["id"] for row in rows]
-
-    async def _create(self, receipts: list[UUID]) -> list[UUID]:
-        deliveries = [ids.delivery_id(receipt, self._entropy(ids.SIBLING_BYTES)) for receipt in receipts]
-        await self._connection.execute(
-            statements.text("insert_routed_deliveries"),
-            self._tenant,
-            deliveries,
-            receipts,
-            [self._endpoint] * len(receipts),
-            [ids.day_of(receipt) for receipt in receipts],
-        )
-        await self._connection.execute(statements.text("order_routed_deliveries"), self._tenant, deliveries)
-        await self._connection.execute(statements.text("expect_replayed"), self._tenant, receipts)
-        return deliveries

@@ -17,10 +17,11 @@ import asyncpg
 from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import Rule
-from relay.store.db import statements
+from relay.domain.telemetry.events import ReceiptsRedriven
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
-from relay.store.dead_letters.redrive import Entropy
-from relay.store.maintenance.jobs import REPLAYS, JobQueue
+from relay.store.jobs.kinds import REPLAYS
+from relay.store.jobs.steps import Entropy, JobSteps, StepResult
 from relay.store.replays.jobs import read_replay
 from relay.store.replays.sender import EventSender, endpoint_rule
 
@@ -35,8 +36,8 @@ INACTIVE_WAIT_SECONDS = 2.0
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
-    """The result of one step. `counted` is the number of deliveries that it queued, or would have in a dry run."""
+class _Progress:
+    """The progress of one step. `counted` is the number of deliveries that it queued, or would have in a dry run."""
 
     status: ReplayStatus
     reached: UUID | None
@@ -44,65 +45,66 @@ class Step:
     counted: int = 0
     expired: int = 0
     wait_seconds: float = 0.0
-    is_dry_run: bool = False
 
 
-class ReplaySteps:
-    """Advances the replays of all tenants. Several processes can do so concurrently."""
+class ReplaySteps(JobSteps):
+    """Advances replays."""
+
+    kind = REPLAYS
 
     def __init__(self, database: Database, *, entropy: Entropy, page_size: int = PAGE_SIZE) -> None:
-        self._jobs = JobQueue(database, REPLAYS)
+        super().__init__(database)
         self._entropy = entropy
         self._page_size = page_size
 
-    async def take_step(self) -> Step | None:
-        """Advance the next replay. Return None if no replay is due. Can raise `StepFailed`."""
-        return await self._jobs.take_step(self._step)
-
-    async def _step(self, connection: Connection, job: asyncpg.Record) -> Step:
-        (row,) = await connection.fetch(statements.text("read_replay_step"), self._page_size, job["id"])
+    async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
+        (row,) = await on(connection).fetch("read_replay_step", self._page_size, job["id"])
         replay, state = read_replay(row), EndpointState(row["endpoint_status"])
         if replay.status is not ReplayStatus.RUNNING:
             await self._drop_listed(connection, replay, LISTED_PAGES * self._page_size)
-            step = Step(replay.status, replay.reached)
+            step = _Progress(replay.status, replay.reached)
         elif row["is_removed"]:
-            step = Step(ReplayStatus.CANCELED, replay.reached)
+            step = _Progress(ReplayStatus.CANCELED, replay.reached)
         elif not replay.spec.dry_run and (row["is_held"] or row["backlog"] >= row["page_size"]):
             wait = BACKLOG_WAIT_SECONDS if state is EndpointState.ACTIVE else INACTIVE_WAIT_SECONDS
-            step = Step(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
+            step = _Progress(ReplayStatus.RUNNING, replay.reached, wait_seconds=wait)
         else:
             step = await self._examine_page(connection, replay, endpoint_rule(row), row["page_size"])
         progress = (step.status, step.reached, step.examined, step.counted, step.wait_seconds, step.expired)
-        await connection.execute(statements.text("advance_replay"), replay.id, *progress)
-        return step
+        await on(connection).execute("advance_replay", replay.id, *progress)
+        if not step.counted or replay.spec.dry_run:
+            return StepResult(step.examined)
+        return StepResult(step.examined, (ReceiptsRedriven(step.counted),), has_new_deliveries=True)
 
-    async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule, size: int) -> Step:
+    async def _examine_page(self, connection: Connection, replay: Replay, rule: Rule, size: int) -> _Progress:
         if replay.first_receipt is None:
-            return Step(ReplayStatus.DONE, None)
+            return _Progress(ReplayStatus.DONE, None)
         after = replay.listed or replay.reached or UUID(int=replay.first_receipt.int - 1)
         if replay.spec.dry_run:
             return await self._count_page(connection, replay, rule, after)
         key = (replay.tenant, replay.id)
-        if after != replay.last_receipt and not await connection.fetchval(
-            statements.text("list_replay_events"), *key, after, replay.last_receipt, LISTED_PAGES * self._page_size
+        if after != replay.last_receipt and not await on(connection).fetch_value(
+            "list_replay_events", *key, after, replay.last_receipt, LISTED_PAGES * self._page_size
         ):
-            return Step(ReplayStatus.RUNNING, replay.reached)
-        page = await connection.fetch(statements.text("next_replay_events"), *key, size, replay.reached)
+            return _Progress(ReplayStatus.RUNNING, replay.reached)
+        page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
         examined, counted, expired = await self._examine(connection, replay, rule, page)
         is_done = await self._drop_listed(connection, replay, examined)
-        return Step(ReplayStatus.DONE if is_done else ReplayStatus.RUNNING, replay.reached, examined, counted, expired)
+        return _Progress(
+            ReplayStatus.DONE if is_done else ReplayStatus.RUNNING, replay.reached, examined, counted, expired
+        )
 
-    async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> Step:
-        page = await connection.fetch(
-            statements.text("receipts_to_replay"), replay.tenant, after, replay.last_receipt, self._page_size
+    async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> _Progress:
+        page = await on(connection).fetch(
+            "receipts_to_replay", replay.tenant, after, replay.last_receipt, self._page_size
         )
         examined, counted, expired = await self._examine(connection, replay, rule, page)
         reached = page[examined - 1]["id"] if examined else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
-        return Step(status, reached, examined, counted, expired, is_dry_run=True)
+        return _Progress(status, reached, examined, counted, expired)
 
     async def _drop_listed(self, connection: Connection, replay: Replay, count: int) -> bool:
-        return bool(await connection.fetchval(statements.text("drop_replay_events"), replay.tenant, replay.id, count))
+        return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count))
 
     async def _examine(
         self, connection: Connection, replay: Replay, rule: Rule, page: Sequence[asyncpg.Record]

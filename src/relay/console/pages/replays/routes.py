@@ -17,7 +17,7 @@ from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
 from relay.services.replays.models import ReplayNew
 from relay.services.replays.service import cancel_replay, create_replay, get_replay, list_replays
-from relay.store.replays.jobs import KEPT
+from relay.store.jobs.history import KEPT
 from relay.web.problems import ProblemError
 
 PATH = "/console/replays"

@@ -1,0 +1,115 @@
+"""Re-drive or discard a batch of the dead letters that match a filter, oldest first."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import asdict, dataclass, field
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.store.auth import audit
+from relay.store.db.filters import DeadLetterFilter
+from relay.store.dead_letters.listing import PICK_WINDOWS, DeadLetterCursor, pick
+from relay.store.dead_letters.requeue import Requeuer
+from relay.store.dead_letters.unrouted import MAX_FAN_OUT, current_rules, route_again
+
+
+@dataclass(frozen=True, slots=True)
+class BulkResult:
+    """The number of dead letters that a bulk operation covered, and whether more remain.
+
+    `next` is the cursor for the next call, or None to start from the oldest dead letter.
+    """
+
+    count: int
+    more: bool
+    next: DeadLetterCursor | None = field(default=None, compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class BulkLimits:
+    """Limits on the rows that one bulk call scans and the deliveries that it creates."""
+
+    windows: tuple[int, ...] = PICK_WINDOWS
+    fan_out: int = MAX_FAN_OUT
+
+
+DEFAULT_BULK_LIMITS = BulkLimits()
+
+
+@dataclass(frozen=True, slots=True)
+class BulkActions:
+    """The bulk actions of one transaction. With `dry_run`, they only count. Both can raise `UnknownConsumer`."""
+
+    requeuer: Requeuer
+    author: AuditActor | None
+    limits: BulkLimits = DEFAULT_BULK_LIMITS
+
+    async def redrive(
+        self,
+        filters: DeadLetterFilter,
+        *,
+        limit: int = 1000,
+        after: DeadLetterCursor | None = None,
+        dry_run: bool = False,
+    ) -> BulkResult:
+        """Skip deliveries to removed endpoints and events that still match no rule, and do not count them."""
+        requeuer = self.requeuer
+        rules = await current_rules(requeuer)
+        picked = await pick(
+            requeuer.connection,
+            requeuer.tenant,
+            filters,
+            limit=limit,
+            after=after,
+            redrivable=rules,
+            windows=self.limits.windows,
+        )
+        if dry_run:
+            return BulkResult(picked.count, picked.next is not None, picked.next)
+        rows = await requeuer.restart(picked.deliveries, "dead", filters.until)
+        locked = await requeuer.lock_receipts({*(row["receipt_id"] for row in rows), *picked.unrouted})
+        await requeuer.reopen(rows)
+        unrouted = [row for row in locked if row["unrouted"]]
+        routed, has_more = await route_again(requeuer, unrouted, rules, self.limits.fan_out)
+        await requeuer.queue_behind_live(
+            {row["id"]: row["endpoint_id"] for row in rows} | {each.id: each.endpoint_id for each in routed}
+        )
+        count = len(rows) + len({each.receipt_id for each in routed}) + requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS]
+        await self._audit(AuditAction.DEAD_LETTERS_REDRIVE, filters, count)
+        # Events that were left for later come before `picked.next`, so keep the old cursor.
+        return BulkResult(count, has_more or picked.next is not None, after if has_more else picked.next)
+
+    async def discard(
+        self,
+        filters: DeadLetterFilter,
+        *,
+        limit: int = 1000,
+        after: DeadLetterCursor | None = None,
+        dry_run: bool = False,
+    ) -> BulkResult:
+        """Close each receipt that has no outstanding deliveries left as incomplete."""
+        requeuer = self.requeuer
+        picked = await pick(
+            requeuer.connection, requeuer.tenant, filters, limit=limit, after=after, windows=self.limits.windows
+        )
+        if dry_run:
+            return BulkResult(picked.count, picked.next is not None, picked.next)
+        rows = await requeuer.fetch("discard_deliveries", list(picked.deliveries), filters.until)
+        given_up = Counter(row["receipt_id"] for row in rows)
+        locked = await requeuer.lock_receipts({*given_up, *picked.unrouted})
+        given_up.update(row["id"] for row in locked if row["unrouted"])
+        closed = await requeuer.fetch("count_discards", list(given_up), list(given_up.values()))
+        requeuer.closed[ReceiptOutcome.CLOSED_INCOMPLETE] += sum(row["closed"] for row in closed)
+        await self._audit(AuditAction.DEAD_LETTERS_DISCARD, filters, given_up.total())
+        return BulkResult(given_up.total(), picked.next is not None, picked.next)
+
+    async def _audit(self, action: AuditAction, filters: DeadLetterFilter, count: int) -> None:
+        """Write an audit entry unless the action matched nothing."""
+        if count:
+            criteria = {name: value for name, value in asdict(filters).items() if value is not None}
+            receipt = criteria.pop("receipt", None)
+            subject = None if receipt is None else ids.write(ids.RECEIPT, receipt)
+            connection, tenant = self.requeuer.connection, self.requeuer.tenant
+            await audit.append(connection, self.author, tenant, action, subject, details={"count": count, **criteria})

@@ -1,0 +1,111 @@
+"""Queue deliveries again or for the first time, and keep their receipts' counts right.
+
+Re-drives, replays and recoveries share these writes. To avoid deadlocks, a transaction locks deliveries, then all of
+its receipts in one call, then endpoint states.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import date, datetime
+from typing import Literal, NamedTuple
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven, TelemetryEvent
+from relay.store.db.calls import on
+from relay.store.db.database import Connection
+from relay.store.jobs.steps import Entropy
+
+
+@dataclass(frozen=True, slots=True)
+class RedriveEffect:
+    """The work to do after commit: whether to wake dispatchers, and which telemetry events to emit."""
+
+    has_new_deliveries: bool = False
+    events: tuple[TelemetryEvent, ...] = ()
+
+
+class NewDelivery(NamedTuple):
+    """A delivery of a stored event to an endpoint that had none."""
+
+    id: UUID
+    receipt_id: UUID
+    endpoint_id: UUID
+    day: date
+
+
+@dataclass(slots=True)
+class Requeuer:
+    """One transaction's writes for one tenant, and a tally of them."""
+
+    connection: Connection
+    tenant: str
+    entropy: Entropy
+    has_new_deliveries: bool = False
+    redriven: set[UUID] = field(default_factory=set)
+    closed: Counter[ReceiptOutcome] = field(default_factory=Counter)
+
+    @property
+    def effect(self) -> RedriveEffect:
+        redriven = [ReceiptsRedriven(len(self.redriven))] if self.redriven else []
+        closed = [ReceiptsClosed(outcome, count) for outcome, count in self.closed.items() if count]
+        return RedriveEffect(self.has_new_deliveries, (*redriven, *closed))
+
+    async def fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+        """Run a statement whose first parameter is the tenant."""
+        return await on(self.connection).fetch(statement, self.tenant, *arguments)
+
+    async def lock_receipts(self, receipts: Iterable[UUID]) -> list[asyncpg.Record]:
+        return await self.fetch("lock_receipts", list(receipts))
+
+    async def restart(
+        self, deliveries: Iterable[UUID], which: Literal["any", "unacked", "dead"], until: datetime | None = None
+    ) -> list[asyncpg.Record]:
+        """Start a new generation of the deliveries that qualify. Lock their receipts next, and then call `reopen`."""
+        return await self.fetch("redrive_deliveries", list(deliveries), which, until)
+
+    async def reopen(self, restarted: Sequence[asyncpg.Record]) -> None:
+        """Reopen the receipts of restarted deliveries, and correct their acknowledged and discarded counts."""
+        acks: Counter[UUID] = Counter()
+        discards: Counter[UUID] = Counter()
+        for row in restarted:
+            acks[row["receipt_id"]] += row["acked"]
+            discards[row["receipt_id"]] += row["discarded"]
+        await self.fetch("reopen_receipts", list(acks), list(acks.values()), list(discards.values()))
+        self.redriven.update(acks)
+        self.has_new_deliveries |= bool(restarted)
+
+    async def insert(self, new: Sequence[NewDelivery]) -> None:
+        """Insert deliveries, and park those of ordered endpoints. The caller updates their receipts."""
+        deliveries = [each.id for each in new]
+        await self.fetch(
+            "insert_routed_deliveries",
+            deliveries,
+            [each.receipt_id for each in new],
+            [each.endpoint_id for each in new],
+            [each.day for each in new],
+        )
+        await self.fetch("order_routed_deliveries", deliveries)
+        self.has_new_deliveries |= bool(new)
+
+    async def add_deliveries(self, receipts: Sequence[UUID], endpoint: UUID) -> list[UUID]:
+        """Give each locked receipt a delivery to the endpoint, and return their IDs."""
+        new = [
+            NewDelivery(ids.delivery_id(each, self.entropy(ids.SIBLING_BYTES)), each, endpoint, ids.day_of(each))
+            for each in receipts
+        ]
+        await self.insert(new)
+        await self.fetch("expect_replayed", receipts)
+        return [each.id for each in new]
+
+    async def queue_behind_live(self, endpoint_by_delivery: Mapping[UUID, UUID]) -> None:
+        """Make deliveries that this transaction queued yield to the other deliveries of their endpoints."""
+        endpoints = list(set(endpoint_by_delivery.values()))
+        await self.fetch("lock_endpoint_states", endpoints)
+        await self.fetch("queue_behind_live", endpoints, list(endpoint_by_delivery))

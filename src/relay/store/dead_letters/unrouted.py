@@ -1,0 +1,83 @@
+"""Route events that had matched no routing rule again, with the current rules."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain import ids
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.events.routing import Rule, RuleSet
+from relay.store.dead_letters.requeue import NewDelivery, Requeuer
+from relay.store.journal.matching import read_events
+from relay.store.journal.routing_rules import read_rule
+
+MAX_FAN_OUT = 20_000
+"""Maximum number of deliveries that one bulk re-drive creates for events that had matched no routing rule.
+
+At least one event is always routed, even if it alone exceeds this limit.
+"""
+
+_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None, list[str]]])
+
+
+async def current_rules(requeuer: Requeuer) -> RuleSet:
+    (row,) = await requeuer.fetch("tenant_rules")
+    return RuleSet(
+        row["rules"],
+        tuple(
+            read_rule(endpoint, name, requeuer.tenant, patterns, filter_text, channels)
+            for endpoint, name, patterns, filter_text, channels in _RULES.decode(row["rules_json"] or "[]")
+        ),
+    )
+
+
+async def route_again(
+    requeuer: Requeuer, locked: Sequence[asyncpg.Record], rules: RuleSet, max_fan_out: int = MAX_FAN_OUT
+) -> tuple[list[NewDelivery], bool]:
+    """Create the deliveries of locked receipts, and close the receipts that only filters reject.
+
+    Return the deliveries, and whether some events were skipped because a limit on the work was reached.
+    """
+    created: list[NewDelivery] = []
+    fan_outs: dict[UUID, int] = {}
+    filtered_out: list[UUID] = []
+    matches, has_more = await _match(requeuer, locked, rules)
+    for row in locked:
+        matched = matches.get(row["id"])
+        if matched is None:
+            continue
+        if fan_outs and len(created) + len(matched) > max_fan_out:
+            has_more = True
+            break
+        for delivery, rule in zip(ids.delivery_ids(row["id"], len(matched), requeuer.entropy), matched, strict=True):
+            created.append(NewDelivery(delivery, row["id"], rule.endpoint_id, row["journal_day"]))
+        if matched:
+            fan_outs[row["id"]] = len(matched)
+        elif row["unrouted"]:
+            filtered_out.append(row["id"])
+    if filtered_out:
+        await requeuer.fetch("close_filtered_out", filtered_out)
+        requeuer.closed[ReceiptOutcome.NO_SUBSCRIBERS] += len(filtered_out)
+    await requeuer.insert(created)
+    await requeuer.fetch("route_receipts", list(fan_outs), list(fan_outs.values()), rules.version)
+    requeuer.redriven.update(fan_outs)
+    return created, has_more
+
+
+async def _match(
+    requeuer: Requeuer, locked: Sequence[asyncpg.Record], rules: RuleSet
+) -> tuple[dict[UUID, Sequence[Rule]], bool]:
+    """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
+    by_type = {row["id"]: found for row in locked if (found := rules.route(requeuer.tenant, row["type"]))}
+    conditional = [receipt for receipt, found in by_type.items() if any(rule.is_conditional for rule in found)]
+    matches: dict[UUID, Sequence[Rule]] = {receipt: by_type[receipt] for receipt in by_type.keys() - conditional}
+    if not conditional:
+        return matches, False
+    events, unread = await read_events(requeuer.connection, requeuer.tenant, conditional)
+    for receipt, event in events.items():
+        matches[receipt] = [rule for rule in by_type[receipt] if rule.accepts(event)]
+    return matches, bool(unread)

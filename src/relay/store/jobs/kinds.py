@@ -1,0 +1,137 @@
+"""Declare the kinds of background job.
+
+Each kind has its own table, with a key and the columns `tenant`, `next_step_at`, `failures` and `last_error`. The
+statements that all kinds share are written once, between the lines `-- for each job` and `-- end`. Loading repeats such
+a block for each kind, and fills in fields such as `{job.table}`. The table's alias is `j`.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from relay.domain.telemetry.events import Loop
+
+
+@dataclass(frozen=True, slots=True)
+class History:
+    """How a table keeps the jobs that users start, read and cancel. It needs the columns `id` and `status`."""
+
+    index: str
+    """The index on `owner` and `age`."""
+    owner: str = "tenant"
+    """The column whose jobs are limited and pruned together."""
+    age: str = "created_at"
+    prunable: str = "true"
+    """A further condition for deleting a finished job."""
+    on_cancel: str = "status = 'canceled', finished_at = now()"
+
+
+@dataclass(frozen=True, slots=True)
+class JobKind:
+    """A kind of job. The fields after `loop` are pieces of SQL."""
+
+    name: str
+    """The name that `relay doctor` shows."""
+    loop: Loop
+    """The loop that takes its steps: the replayer or the eraser."""
+    table: str
+    index: str
+    """The index of unfinished jobs."""
+    order: str = "j.next_step_at"
+    """The columns of `index`."""
+    unfinished: str = "j.status = 'running'"
+    turn: str = "j.tenant || ''"
+    """The job's tenant. The concatenation keeps the planner off indexes of tenants that include finished jobs."""
+    key: str = "id"
+    due: str = "next_step_at"
+    columns: str = "j.*"
+    """The columns that a step receives. They include the key, `tenant` and `failures`."""
+    on_failure: str = ""
+    """Further assignments when the job backs off for $4 seconds."""
+    history: History | None = None
+
+    def statement(self, name: str) -> str:
+        """Return the name of this kind's copy of a shared statement."""
+        return f"{name}_in_{self.table}"
+
+
+REPLAYS = JobKind(
+    "replay",
+    Loop.REPLAYER,
+    "replays",
+    index="replays_unfinished",
+    unfinished="j.status = 'running' or j.listed is not null",
+    # See advance_replay.
+    on_failure=", due_at = greatest(j.due_at, now() + 2 * $4 * interval '1 second')",
+    history=History("replays_of_endpoint", owner="endpoint_id", age="id"),
+)
+RECOVERIES = JobKind(
+    "recovery",
+    Loop.REPLAYER,
+    "recoveries",
+    index="recoveries_running",
+    history=History(
+        "recoveries_of_tenant", prunable="not exists (select from recovery_tasks t where t.recovery_id = j.id offset 0)"
+    ),
+)
+RECOVERY_TASKS = JobKind(
+    "recovery",
+    Loop.REPLAYER,
+    "recovery_tasks",
+    index="recovery_tasks_of_tenant",
+    order="j.tenant, j.next_step_at",
+    unfinished="true",
+    turn="j.tenant",
+)
+BULK_JOBS = JobKind(
+    "bulk action",
+    Loop.REPLAYER,
+    "dead_letter_jobs",
+    index="dead_letter_jobs_running",
+    history=History("dead_letter_jobs_of_tenant", on_cancel="status = 'canceled'"),
+)
+ORDER_CHANGES = JobKind(
+    "ordering change",
+    Loop.REPLAYER,
+    "order_changes",
+    index="order_changes_of_tenant",
+    order="j.tenant, j.next_step_at",
+    unfinished="true",
+    turn="j.tenant",
+)
+ERASURES = JobKind(
+    "erasure",
+    Loop.ERASER,
+    "erasures",
+    index="erasures_running",
+    order="j.stepped_at",
+    unfinished="j.finished_at is null",
+    columns="j.id, j.tenant, j.failures",
+)
+DELETIONS = JobKind(
+    "deletion",
+    Loop.ERASER,
+    "customer_deletions",
+    index="customer_deletions_due or customer_deletions_pkey",
+    order="j.due_at",
+    unfinished="true",
+    turn="j.tenant",
+    key="tenant",
+    due="due_at",
+)
+
+KINDS = (REPLAYS, RECOVERIES, RECOVERY_TASKS, BULK_JOBS, ORDER_CHANGES, ERASURES, DELETIONS)
+
+_GROUPS = {
+    "job": KINDS,
+    "job with a history": [kind for kind in KINDS if kind.history],
+    "job of the replayer": [kind for kind in KINDS if kind.loop is Loop.REPLAYER],
+    "job of the eraser": [kind for kind in KINDS if kind.loop is Loop.ERASER],
+}
+_BLOCK = re.compile(r"^ *-- for each (job.*?)\n(.*?)^ *-- end\n", re.MULTILINE | re.DOTALL)
+
+
+def repeat_for_jobs(sql: str) -> str:
+    """Replace each `-- for each job` block with a copy for each kind that it selects."""
+    return _BLOCK.sub(lambda block: "".join(block[2].format(job=kind) for kind in _GROUPS[block[1]]), sql)

@@ -1,0 +1,33 @@
+-- Schedule the steps of background jobs. kinds.py declares the fields in braces.
+
+-- for each job
+-- name: any_due_in_{job.table}
+-- parameters:
+-- index: {job.index}
+select true from {job.table} j where ({job.unfinished}) and j.{job.due} <= now()
+order by {job.order} limit 1;
+
+-- name: lock_next_in_{job.table}
+-- parameters: after tenant
+-- index: {job.index}
+-- Take the next tenant's job that has waited longest.
+select {job.columns}, now() from {job.table} j
+where ({job.unfinished}) and j.{job.due} <= now() and {job.turn} > $1
+order by {job.turn}, {job.order} limit 1 for no key update skip locked;
+
+-- name: set_failures_in_{job.table}
+-- parameters: key, failures, last error, seconds until the next step
+-- index: {job.table}_pkey
+update {job.table} j
+set failures = $2, last_error = $3, {job.due} = now() + $4 * interval '1 second' {job.on_failure}
+where j.{job.key} = $1;
+
+-- end
+-- name: list_failing_jobs
+-- parameters: limit
+-- index:
+select '' as kind, '' as tenant, '' as last_error where false
+-- for each job
+union all select '{job.name}', j.tenant, j.last_error from {job.table} j where ({job.unfinished}) and j.failures > 0
+-- end
+limit $1;
