@@ -119,16 +119,8 @@ select (select count(*) from deliveries where status = 'pending')
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found while counting these deliveries.
-with recursive pending_queue as (
-    (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
-    union all
-    select n.endpoint_id
-    from pending_queue l cross join lateral (
-        select d.endpoint_id from deliveries d
-        where d.status = 'pending' and d.endpoint_id > l.endpoint_id
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
-), held as materialized (
+-- include: pending_queue
+, held as materialized (
     select d.endpoint_id, count(*) as rows, count(*) filter (where d.lease_until < now()) as expired
     from deliveries d where d.status = 'in_flight' group by d.endpoint_id
 ), endpoint_queue as (

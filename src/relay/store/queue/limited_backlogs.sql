@@ -4,17 +4,8 @@
 -- parameters: min backlog integer, max endpoints integer, failure window seconds
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey, deliveries_leased, deliveries_in_order, deliveries_troubled, deliveries_to_delivered
 -- Measure the largest backlogs of accepting endpoints. Organizations take turns, so that one cannot hide the others'.
--- The skip scan visits only endpoints with pending deliveries.
-with recursive pending_queue as (
-    (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
-    union all
-    select n.endpoint_id
-    from pending_queue q cross join lateral (
-        select d.endpoint_id from deliveries d
-        where d.status = 'pending' and d.endpoint_id > q.endpoint_id
-        order by d.endpoint_id, d.due_at limit 1
-    ) n
-), largest as materialized (
+-- include: pending_queue
+, largest as materialized (
     select a.*, b.*, o.parked
     from pending_queue q
     cross join lateral (
