@@ -14,6 +14,7 @@ from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.vendors import VendorStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db import statements
+from relay.store.db.calls import StatementRunner
 from relay.store.encryption.vault import Vault, new_key
 from tests.store.harness import TENANT
 from tests.store.reuse import own_database, reuse_database
@@ -204,15 +205,15 @@ async def test_bulk_change_is_loaded_in_pages(harness, admin):
 async def test_revocation_between_pages_is_applied(harness, admin):
     keys = sorted([await admin.key("admin") for _ in range(3)], key=lambda each: hash_secret(each.secret))
 
-    class Interrupted:
+    class Interrupted(StatementRunner):
         queries = 0
 
         @asynccontextmanager
-        async def connection(self):
+        async def connection(self, timeout=None):
             self.queries += 1
             if self.queries == 3:  # The version and the first page have been read.
                 await admin.revoke(keys[0])
-            async with harness.database.connection() as connection:
+            async with harness.database.connection(timeout) as connection:
                 yield connection
 
     found = await new_reader(Interrupted(), page_size=1).read()

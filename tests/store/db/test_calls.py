@@ -129,6 +129,11 @@ async def test_mistyped_column_is_rejected(database, define, kind, sql):
         read_row(await select(database, f"{sql} as value"), define("Sample", [("value", kind)]))
 
 
+async def test_computed_fields_replace_and_add_to_columns(database):
+    sample = make_dataclass("Sample", [("n", int), ("inner", Number)])
+    assert read_row(await select(database, "1 as n"), sample, n=2, inner=Number(3)) == sample(2, Number(3))
+
+
 async def test_missing_column_is_rejected_although_its_field_has_a_default(database):
     with pytest.raises(TypeError, match="note"):
         read_row(await select(database, "1 as n"), make_dataclass("Sample", [("n", int), ("note", str, "")]))

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import ast
 import re
+from importlib import import_module
 
 import asyncpg
 import pytest
+from msgspec.inspect import type_info
 
 from relay.store.db import statements
 from relay.store.db.statements import Statement
@@ -76,6 +79,27 @@ async def test_statements_prepare_with_declared_parameters(shared_harness: Harne
                 if len(parameters) != len(statement.parameters):
                     offenders[statement.name] = parameters
     assert offenders == {}
+
+
+async def test_statements_return_the_columns_of_their_row_types(shared_harness: Harness) -> None:
+    mapped = [
+        (ast.literal_eval(call.args[0]), getattr(_import(path), keyword.value.id))
+        for path in modules()
+        if path.is_relative_to(STORE)
+        for call in ast.walk(ast.parse(path.read_text()))
+        if isinstance(call, ast.Call) and call.args and isinstance(call.args[0], ast.Constant)
+        for keyword in call.keywords
+        if keyword.arg == "into" and isinstance(keyword.value, ast.Name)
+    ]
+    assert mapped
+    async with shared_harness.database.connection() as connection:
+        for name, row_type in mapped:
+            columns = {each.name for each in (await connection.prepare(statements.text(name))).get_attributes()}
+            assert {field.name for field in type_info(row_type).fields} <= columns, name
+
+
+def _import(path):
+    return import_module(".".join(path.relative_to(SOURCE.parent).with_suffix("").parts))
 
 
 async def test_declared_indexes_exist(shared_harness: Harness) -> None:
@@ -181,9 +205,10 @@ def test_no_function_call_takes_more_than_eight_parameters_by_position() -> None
 
 
 def test_named_statements_are_not_called_by_position() -> None:
-    called = {name for path in modules() for name in re.findall(r'statements\.text\("(\w+)"', path.read_text())}
+    by_position = re.compile(r'(?:statements\.text\(|\.(?:fetch\w*|execute)\(\s*(?="\w+"(?!,\s*(?:\w+=|\*\*))))"(\w+)"')
+    called = {name for path in modules() for name in by_position.findall(path.read_text())}
     assert called
-    assert [name for name in called if statements.load()[name].parameter_names] == []
+    assert [each.name for each in STATEMENTS if each.parameter_names and each.name in called] == []
 
 
 def test_no_parameter_has_the_name_of_a_call_option() -> None:

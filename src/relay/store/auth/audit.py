@@ -20,8 +20,8 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.config import Endpoint
-from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import on, read_row
+from relay.store.db.database import Connection, Database, Queryable
 from relay.store.db.paging import Page, WindowScan, scan_page
 from relay.store.dead_letters.listing import DEAD_NEWEST, MIN_TIME
 
@@ -84,7 +84,7 @@ def with_user_name(details: Mapping[str, object], author: AuditActor | None) -> 
 
 
 async def append(
-    connection: Connection,
+    connection: Queryable,
     author: AuditActor | None,
     tenant: str,
     action: AuditAction,
@@ -99,19 +99,17 @@ async def append(
         return
     if action in _STORED_AS:
         action, details = _STORED_AS[action], {**(details or {}), "action": action}
-    await connection.execute(
-        *statements.bind(
-            "insert_audit_entry",
-            id=author.entry_id,
-            tenant=tenant,
-            actor=author.actor,
-            actor_tenant=author.tenant,
-            action=action,
-            subject=subject,
-            name=name,
-            changes=msgspec.json.encode(changes).decode(),
-            details=msgspec.json.encode(with_user_name(details or {}, author)).decode(),
-        )
+    await on(connection).execute(
+        "insert_audit_entry",
+        id=author.entry_id,
+        tenant=tenant,
+        actor=author.actor,
+        actor_tenant=author.tenant,
+        action=action,
+        subject=subject,
+        name=name,
+        changes=msgspec.json.encode(changes).decode(),
+        details=msgspec.json.encode(with_user_name(details or {}, author)).decode(),
     )
 
 
@@ -124,10 +122,9 @@ class AuditLog:
     async def record_test(self, author: AuditActor, endpoint: Endpoint, event_type: str) -> None:
         """Record a request for a test event. Events are stored in shared batches, so this commits on its own."""
         subject, name, details = ids.write(ids.ENDPOINT, endpoint.id), endpoint.config.name, {"type": event_type}
-        async with self._database.connection() as connection:
-            await append(
-                connection, author, endpoint.tenant, AuditAction.ENDPOINT_TEST, subject, name=name, details=details
-            )
+        await append(
+            self._database, author, endpoint.tenant, AuditAction.ENDPOINT_TEST, subject, name=name, details=details
+        )
 
     async def list(
         self, tenant: str | AllTenants, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int
@@ -146,22 +143,20 @@ def _window_scan(
 ) -> WindowScan[AuditCursor]:
     """Return a function that scans one batch of audit entries and adds those that match the filters to `found`."""
     if isinstance(tenant, str):
-        bind = partial(statements.bind, "walk_audit", tenant=tenant, hides_users=filters.hides_users)
+        walk = partial(on(connection).fetch, "walk_audit", tenant=tenant, hides_users=filters.hides_users)
     else:
-        bind = partial(statements.bind, "walk_audit_of_all", organization=tenant.organization)
+        walk = partial(on(connection).fetch, "walk_audit_of_all", organization=tenant.organization)
 
     async def read(before: AuditCursor, window: int, limit: int) -> tuple[AuditCursor | None, Sequence[AuditCursor]]:
-        rows = await connection.fetch(
-            *bind(
-                before_at=before.at,
-                before_id=before.id,
-                since=filters.since or MIN_TIME,
-                window=window,
-                limit=limit,
-                actor=filters.actor,
-                action=filters.action,
-                subject=filters.subject,
-            )
+        rows = await walk(
+            before_at=before.at,
+            before_id=before.id,
+            since=filters.since or MIN_TIME,
+            window=window,
+            limit=limit,
+            actor=filters.actor,
+            action=filters.action,
+            subject=filters.subject,
         )
         entries = {AuditCursor(row["at"], row["id"]): _entry(row) for row in rows if row["id"] is not None}
         found.update(entries)
@@ -172,15 +167,4 @@ def _window_scan(
 
 
 def _entry(row: asyncpg.Record) -> AuditEntry:
-    return AuditEntry(
-        id=row["id"],
-        at=row["at"],
-        tenant=row["tenant"],
-        actor=row["actor"],
-        actor_tenant=row["actor_tenant"],
-        action=AuditAction(row["action"]),
-        subject=row["subject"],
-        name=row["name"],
-        changes=_decode_changes(row["changes"]),
-        details=_decode_details(row["details"]),
-    )
+    return read_row(row, AuditEntry, changes=_decode_changes(row["changes"]), details=_decode_details(row["details"]))

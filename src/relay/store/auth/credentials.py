@@ -27,8 +27,8 @@ from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth import audit
 from relay.store.auth.source_rows import SourceRow, read_source
 from relay.store.auth.versions import bump_credentials, exclude_applies, require_unchanged
-from relay.store.db import statements
-from relay.store.db.database import Connection, Database, set_lock_timeout
+from relay.store.db.calls import on, read_row
+from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import current_shared
 from relay.store.encryption.keys import store_secret
@@ -136,12 +136,12 @@ class CredentialStore:
         `NoSuchPullEndpoint` or `OlderProcessRunning` on failure. With `first`, also raise `NotFirstCredential`.
         """
         async with self.change_transaction(tenant, credentials_version) as connection:
-            if first and await connection.fetchval(statements.text("has_had_credential")):
+            if first and await on(connection).fetch_value("has_had_credential"):
                 raise NotFirstCredential
-            if not ADMIN_SCOPES & set(scopes) and await _is_open(connection):
+            if not ADMIN_SCOPES & set(scopes) and await on(connection).fetch_value("is_open"):
                 raise AdminKeyRequired
             if endpoint is not None:
-                found = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint)
+                found = await on(connection).fetch_one("get_endpoint", tenant, endpoint)
                 if found is None or not DRIVERS[read_transport(found)].is_pulled:
                     raise NoSuchPullEndpoint
             source_id = None if source is None else await _source_for_key(connection, tenant, source)
@@ -163,36 +163,29 @@ class CredentialStore:
             if expires_at is not None:
                 details["expires_at"] = expires_at.isoformat()
             await self.audit(connection, tenant, AuditAction.KEY_CREATE, ids.write(ids.KEY, key_id), name, details)
-        return _key(row, source)
+        return read_row(row, KeyRow, source=source)
 
     async def keys(self, tenant: str, *, before: UUID, limit: int) -> list[KeyRow]:
         """List the tenant's keys older than `before`, newest first."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_keys"), tenant, before, limit)
-        return [_key(row, row["source"]) for row in rows]
+        return await self._database.fetch("list_keys", tenant, before, limit, into=KeyRow)
 
     async def key(self, tenant: str, key_id: UUID) -> KeyRow | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_key"), tenant, key_id)
-        return None if row is None else _key(row, row["source"])
+        return await self._database.fetch_one("get_key", tenant, key_id, into=KeyRow)
 
     async def mark_keys_used(self, digests: Sequence[bytes]) -> None:
         """Set `last_used_at` on the keys with these secrets. The credentials version stays the same."""
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("mark_keys_used"), digests)
+        await self._database.execute("mark_keys_used", digests)
 
     async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, credentials_version: int) -> None:
         """Revoke a key. Raise `NoSuchKey`, `OperatorKeyProtected` or `LastAdminKey` on failure."""
         async with self.change_transaction(tenant, credentials_version) as connection:
-            key = await connection.fetchrow(statements.text("revoke_key"), tenant, key_id)
+            key = await on(connection).fetch_one("revoke_key", tenant, key_id)
             if key is None:
                 raise NoSuchKey
             if Scope.OPERATOR in key["scopes"] and not by_operator:
                 # A caller cannot revoke a key with more permissions than its own.
                 raise OperatorKeyProtected
-            if ADMIN_SCOPES & set(key["scopes"]) and not await connection.fetchval(
-                statements.text("has_admin_key"), tenant
-            ):
+            if ADMIN_SCOPES & set(key["scopes"]) and not await on(connection).fetch_value("has_admin_key", tenant):
                 raise LastAdminKey
             await self.audit(connection, tenant, AuditAction.KEY_REVOKE, ids.write(ids.KEY, key_id), key["name"])
 
@@ -214,7 +207,7 @@ class CredentialStore:
         `NameTaken` or `OperatorRequired` on failure.
         """
         async with self.change_transaction(tenant, credentials_version) as connection:
-            if await _is_open(connection):
+            if await on(connection).fetch_value("is_open"):
                 raise AdminKeyRequired
             await _check_certificate_subject(connection, config.certificate_subject, is_operator=is_operator)
             sha256, encrypted_id = await self._store_secret(connection, config.auth, secret, secret_id)
@@ -238,17 +231,15 @@ class CredentialStore:
 
     async def sources(self, tenant: str, *, before: UUID, limit: int) -> list[SourceRow]:
         """List the tenant's sources older than `before`, newest first."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_sources"), tenant, before, limit)
+        rows = await self._database.fetch("list_sources", tenant, before, limit)
         return [read_source(row, self.vault) for row in rows]
 
     async def source(self, tenant: str, source_id: UUID) -> SourceRow:
         """Return a source, or raise `NoSuchSource`."""
-        async with self._database.connection() as connection:
-            return await self.fetch_source(connection, tenant, source_id)
+        return await self.fetch_source(self._database, tenant, source_id)
 
-    async def fetch_source(self, connection: Connection, tenant: str, source_id: UUID) -> SourceRow:
-        row = await connection.fetchrow(statements.text("get_source"), tenant, source_id)
+    async def fetch_source(self, connection: Queryable, tenant: str, source_id: UUID) -> SourceRow:
+        row = await on(connection).fetch_one("get_source", tenant, source_id)
         if row is None:
             raise NoSuchSource
         return read_source(row, self.vault)
@@ -259,8 +250,7 @@ class CredentialStore:
         encoded = {(source_id, type(record)): msgspec.json.encode(record).decode() for source_id, record in activity}
         kinds = (LastEvent, LastDuplicate, LastRejection, NotKept)
         columns = [[encoded.get((each, kind)) for each in source_ids] for kind in kinds]
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("record_source_activity"), source_ids, *columns, MAX_DAYS)
+        rows = await self._database.fetch("record_source_activity", source_ids, *columns, MAX_DAYS)
         return {row["id"] for row in rows}
 
     async def change_source(
@@ -289,8 +279,8 @@ class CredentialStore:
                 return source, False
             if desired.certificate_subject != source.certificate_subject:
                 await _check_certificate_subject(connection, desired.certificate_subject, is_operator=is_operator)
-            if Proof.BEARER not in desired.auth and await connection.fetchval(
-                statements.text("has_keys_of_source"), tenant, source_id
+            if Proof.BEARER not in desired.auth and await on(connection).fetch_value(
+                "has_keys_of_source", tenant, source_id
             ):
                 raise SourceHasKeys
             stored = await self._store_secret(connection, desired.auth, secret if is_new else None, secret_id)
@@ -336,8 +326,8 @@ class CredentialStore:
             if not source.has_secret:
                 raise NoSecret
             sha256, encrypted_id = await self._store_secret(connection, source.auth, secret, secret_id)
-            row = await connection.fetchrow(
-                statements.text("rotate_source"), tenant, source_id, sha256, encrypted_id, overlap_seconds
+            row = await on(connection).fetch_one(
+                "rotate_source", tenant, source_id, sha256, encrypted_id, overlap_seconds
             )
             assert row is not None, "credential changes are serialized"
             subject = ids.write(ids.SOURCE, source_id)
@@ -347,11 +337,11 @@ class CredentialStore:
     async def remove_source(self, tenant: str, source_id: UUID, *, credentials_version: int) -> None:
         """Remove a source with its rejections, and revoke its keys. Raise `NoSuchSource` if it does not exist."""
         async with self.change_transaction(tenant, credentials_version) as connection:
-            name = await connection.fetchval(statements.text("remove_source"), tenant, source_id)
+            name = await on(connection).fetch_value("remove_source", tenant, source_id)
             if name is None:
                 raise NoSuchSource
-            await connection.execute(statements.text("delete_rejections_of_source"), source_id)
-            keys = await connection.fetch(statements.text("revoke_keys_of_source"), tenant, source_id)
+            await on(connection).execute("delete_rejections_of_source", source_id)
+            keys = await on(connection).fetch("revoke_keys_of_source", tenant, source_id)
             details = {"keys": sorted(key["name"] for key in keys)}
             subject = ids.write(ids.SOURCE, source_id)
             await self.audit(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
@@ -359,28 +349,24 @@ class CredentialStore:
     async def remove_tenant(self, tenant: str, *, credentials_version: int) -> None:
         """Remove a tenant. Raise `TenantInUse` if it still has endpoints, sources or keys."""
         async with self.change_transaction(tenant, credentials_version, lock_tenant=True) as connection:
-            if await connection.fetchval(statements.text("remove_tenant"), tenant) is None:
+            if await on(connection).fetch_value("remove_tenant", tenant) is None:
                 raise TenantInUse
             await delete_tenant_signals(connection, tenant)
             await self.audit(connection, tenant, AuditAction.TENANT_REMOVE, tenant)
 
     async def is_open(self) -> bool:
         """Return whether no credentials exist, in which case all callers are anonymous."""
-        async with self._database.connection() as connection:
-            return await _is_open(connection)
+        return bool(await self._database.fetch_value("is_open"))
 
     async def has_had_credential(self) -> bool:
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statements.text("has_had_credential")))
+        return bool(await self._database.fetch_value("has_had_credential"))
 
     async def is_active_key(self, secret: Secret) -> bool:
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statements.text("is_active_key"), hash_secret(secret.expose())))
+        return bool(await self._database.fetch_value("is_active_key", hash_secret(secret.expose())))
 
     async def is_shared(self) -> bool:
         """Return whether the installation has more than one tenant."""
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statements.text("is_shared")))
+        return bool(await self._database.fetch_value("is_shared"))
 
     async def require_unchanged(self, credentials_version: int, tenants: Collection[str] | None) -> None:
         """Let the shared transaction commit only if no other one changes these tenants' credentials."""
@@ -388,8 +374,7 @@ class CredentialStore:
             await require_unchanged(connection, credentials_version, tenants)
 
     async def wait_for_apply(self, tenant: str) -> None:
-        async with self._database.connection() as connection:
-            await exclude_applies(connection, tenant, None)
+        await exclude_applies(self._database, tenant, None)
 
     @asynccontextmanager
     async def change_transaction(
@@ -401,9 +386,9 @@ class CredentialStore:
             if lock_tenant:
                 # Lock the tenant before the versions row, in the same order as other writers. The next statement then
                 # sees anything they created.
-                await connection.execute(statements.text("lock_tenant"), tenant)
+                await on(connection).execute("lock_tenant", tenant)
             await bump_credentials(connection, credentials_version)
-            if tenant is not None and not await connection.fetchval(statements.text("has_tenant"), tenant):
+            if tenant is not None and not await on(connection).fetch_value("has_tenant", tenant):
                 raise NoSuchTenant
             yield connection
 
@@ -439,19 +424,14 @@ class CredentialStore:
 
 
 async def _check_certificate_subject(connection: Connection, subject: str | None, *, is_operator: bool) -> None:
-    if subject is not None and not is_operator and await connection.fetchval(statements.text("is_shared")):
+    if subject is not None and not is_operator and await on(connection).fetch_value("is_shared"):
         raise OperatorRequired
     if subject is not None and not current_shared():
         await set_lock_timeout(connection)  # Do not hold the versions row while an apply claims the same subject.
 
 
-async def _is_open(connection: Connection) -> bool:
-    is_open: bool = await connection.fetchval(statements.text("is_open"))
-    return is_open
-
-
 async def _source_for_key(connection: Connection, tenant: str, name: str) -> UUID:
-    row = await connection.fetchrow(statements.text("find_source"), tenant, name)
+    row = await on(connection).fetch_one("find_source", tenant, name)
     if row is None:
         raise NoSuchSource
     if Proof.BEARER not in row["auth"]:
@@ -462,23 +442,8 @@ async def _source_for_key(connection: Connection, tenant: str, name: str) -> UUI
 
 async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
     try:
-        row = await connection.fetchrow(statements.text(statement), *arguments)
+        row = await on(connection).fetch_one(statement, *arguments)
     except asyncpg.UniqueViolationError as error:
         raise NameTaken(error.constraint_name or "") from error
     assert row is not None, "expected one row, got none"
     return row
-
-
-def _key(row: asyncpg.Record, source: str | None) -> KeyRow:
-    scopes = tuple(Scope(scope) for scope in row["scopes"])
-    return KeyRow(
-        row["id"],
-        row["tenant"],
-        row["name"],
-        scopes,
-        source,
-        row["created_at"],
-        row["expires_at"],
-        row["endpoint_id"],
-        row["last_used_at"],
-    )

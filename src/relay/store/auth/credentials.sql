@@ -69,12 +69,13 @@ select count(*) > 1 from (select from tenants t where t.removed_at is null limit
 -- index: keys_name
 insert into keys (id, tenant, name, scopes, source_id, secret_sha256, expires_at, endpoint_id)
 values ($1, $2, $3, $4, $5, $6, $7, $8)
-returning id, tenant, name, scopes, null::text as source, created_at, expires_at, endpoint_id, last_used_at;
+returning id, tenant, name, scopes, created_at, expires_at, endpoint_id as endpoint, last_used_at;
 
 -- name: list_keys
 -- parameters: tenant, before id, limit
 -- index: keys_page
-select k.id, k.tenant, k.name, k.scopes, source_name(s.name) as source, k.created_at, k.expires_at, k.endpoint_id, k.last_used_at
+select k.id, k.tenant, k.name, k.scopes, source_name(s.name) as source, k.created_at, k.expires_at,
+       k.endpoint_id as endpoint, k.last_used_at
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id < $2 and k.revoked_at is null
 order by k.id desc limit $3;
@@ -82,7 +83,8 @@ order by k.id desc limit $3;
 -- name: get_key
 -- parameters: tenant, id
 -- index: keys_page or keys_pkey
-select k.id, k.tenant, k.name, k.scopes, source_name(s.name) as source, k.created_at, k.expires_at, k.endpoint_id, k.last_used_at
+select k.id, k.tenant, k.name, k.scopes, source_name(s.name) as source, k.created_at, k.expires_at,
+       k.endpoint_id as endpoint, k.last_used_at
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id = $2 and k.revoked_at is null;
 

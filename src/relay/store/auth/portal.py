@@ -14,7 +14,7 @@ from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.portal import PortalQuota, PortalSession, session_actor
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 
 PRUNE_BATCH_SIZE = 100
@@ -45,9 +45,9 @@ class PortalSessions:
         """
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
-            await connection.execute(statements.text("prune_portal_sessions"), PRUNE_BATCH_SIZE)
-            expires_at: datetime = await connection.fetchval(
-                statements.text("open_portal_session"),
+            await on(connection).execute("prune_portal_sessions", PRUNE_BATCH_SIZE)
+            expires_at: datetime = await on(connection).fetch_value(
+                "open_portal_session",
                 token,
                 code,
                 session_id,
@@ -64,25 +64,21 @@ class PortalSessions:
 
     async def read(self, token: bytes) -> PortalSession | None:
         """Return the token's session if it is active."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_portal_session"), token)
-        return None if row is None else PortalSession(*row)
+        return await self._database.fetch_one("read_portal_session", token, into=PortalSession)
 
     async def redeem(self, organization: str, *, code: bytes, token: bytes) -> PortalSession | None:
         """Replace an unused code with `token`. Return its session if that is active and belongs to `organization`."""
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("redeem_portal_code"), code, organization, token)
+        await self._database.execute("redeem_portal_code", code, organization, token)
         return await self.read(token)
 
     async def revoke(self, tenant: str, author: AuditActor, session_id: UUID | None = None) -> None:
         """Revoke one of a customer's sessions, or by default all of them."""
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("revoke_portal_sessions"), tenant, session_id)
+            await on(connection).execute("revoke_portal_sessions", tenant, session_id)
             await audit.append(connection, author, tenant, AuditAction.PORTAL_SESSION_REVOKE, tenant)
 
     async def count_request(self, tenant: str, quota: PortalQuota) -> tuple[int, int]:
         """Count a request. Return how many there were in the current minute, and the seconds left in that minute."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("count_portal_request"), tenant, quota)
+        row = await self._database.fetch_one("count_portal_request", tenant, quota)
         assert row is not None, "an upsert returns its row"
         return row[0], row[1]

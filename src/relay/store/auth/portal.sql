@@ -11,7 +11,8 @@ returning expires_at;
 -- name: read_portal_session
 -- parameters: token's sha256
 -- index: portal_tokens_pkey, tenants_pkey
-select p.session_id, t.id, t.name, t.uid, t.parent, p.read_only, p.expires_at, p.feature_flags, p.actor
+select p.session_id as id, t.id as tenant, t.name, t.uid, t.parent as organization, p.read_only, p.expires_at,
+       p.feature_flags, p.actor as "user"
 from portal_tokens p
 cross join lateral (select t0.* from tenants t0 where t0.id = p.tenant offset 0) t
 where p.sha256 = $1 and not p.is_code and clock_timestamp() < p.expires_at and t.removed_at is null;

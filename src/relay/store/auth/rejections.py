@@ -19,7 +19,7 @@ from relay.domain.vendors.rejections import MAX_DAYS, KeptRequest, NewRejection,
 from relay.store.auth import audit
 from relay.store.auth.source_rows import SourceRow, readable_secret
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
@@ -61,9 +61,8 @@ class RejectionStore:
         """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
         kept = set()
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("lock_rejections"), source_id)
-            (measured,) = await connection.fetch(statements.text("measure_rejections"), source_id)
-            usage = Usage(*measured)
+            await on(connection).execute("lock_rejections", source_id)
+            (usage,) = await on(connection).fetch("measure_rejections", source_id, into=Usage)
             for each in rejections:
                 if not usage.admits(each.cause, each.request.size):
                     continue
@@ -71,14 +70,8 @@ class RejectionStore:
                 request = AESGCM(key).encrypt(_NONCE, msgspec.msgpack.encode(each.request), None)
                 await store_secret(connection, self._vault, each.id, Secret(key.hex()))
                 shown = (each.received_at, each.cause.value, len(each.request.body))
-                await connection.execute(
-                    statements.text("insert_rejection"),
-                    each.id,
-                    tenant,
-                    source_id,
-                    *shown,
-                    each.subject_digest,
-                    request,
+                await on(connection).execute(
+                    "insert_rejection", each.id, tenant, source_id, *shown, each.subject_digest, request
                 )
                 kept.add(each.id)
                 usage = usage.plus(len(request))
@@ -88,8 +81,8 @@ class RejectionStore:
         """Return a source's rejections after a position, oldest first, and the number of all of them."""
         scope = (source.tenant, source.id, MAX_DAYS)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_rejections"), *scope, *after, limit)
-            total: int = await connection.fetchval(statements.text("count_rejections"), *scope)
+            rows = await on(connection).fetch("list_rejections", *scope, *after, limit)
+            total: int = await on(connection).fetch_value("count_rejections", *scope)
         return [RejectionRow(Position(at, row_id), cause, size) for row_id, at, cause, size in rows], total
 
     async def wrong_secrets(self, tenant: str, limit: int) -> list[SuspectSource]:
@@ -97,14 +90,14 @@ class RejectionStore:
 
     async def audit_retry(self, source: SourceRow, author: AuditActor) -> None:
         async with self._database.transaction() as connection:
-            total = await connection.fetchval(statements.text("count_rejections"), source.tenant, source.id, MAX_DAYS)
+            total = await on(connection).fetch_value("count_rejections", source.tenant, source.id, MAX_DAYS)
             await _audit(connection, author, source, AuditAction.SOURCE_RETRY_REJECTIONS, total)
 
     async def discard(self, source: SourceRow, author: AuditActor) -> None:
         """Delete a source's rejections, and reset its count of those that were not kept."""
         async with self._database.transaction() as connection:
-            deleted = await connection.fetch(statements.text("delete_rejections_of_source"), source.id)
-            await connection.execute(statements.text("reset_not_kept"), source.id)
+            deleted = await on(connection).fetch("delete_rejections_of_source", source.id)
+            await on(connection).execute("reset_not_kept", source.id)
             await _audit(connection, author, source, AuditAction.SOURCE_DISCARD_REJECTIONS, len(deleted))
 
     async def retry_next(
@@ -115,9 +108,7 @@ class RejectionStore:
         The row stays locked meanwhile. After a crash it is still there, so `verify` must be idempotent.
         """
         async with self._database.transaction() as connection:
-            row = await connection.fetchrow(
-                statements.text("take_rejection"), source.tenant, source.id, MAX_DAYS, *after
-            )
+            row = await on(connection).fetch_one("take_rejection", source.tenant, source.id, MAX_DAYS, *after)
             if row is None:
                 return None
             position = Position(row["received_at"], row["id"])
@@ -127,9 +118,9 @@ class RejectionStore:
             encoded = AESGCM(bytes.fromhex(key.expose())).decrypt(_NONCE, row["request"], None)
             result = await verify(position, msgspec.msgpack.decode(encoded, type=KeptRequest))
             if isinstance(result, Retried):
-                await connection.execute(statements.text("delete_rejection"), position.id)
+                await on(connection).execute("delete_rejection", position.id)
             else:
-                await connection.execute(statements.text("set_rejection_cause"), position.id, str(result))
+                await on(connection).execute("set_rejection_cause", position.id, str(result))
         return position, result
 
 

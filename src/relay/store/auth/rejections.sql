@@ -10,7 +10,7 @@ select pg_advisory_xact_lock(hashtext('rejections'), hashtext($1::uuid::text));
 -- parameters: source id
 -- index: rejections_of_source
 -- Reading a value's length does not fetch it.
-select count(*), coalesce(sum(octet_length(r.request)), 0) from rejections r where r.source_id = $1;
+select count(*) as count, coalesce(sum(octet_length(r.request)), 0) as size from rejections r where r.source_id = $1;
 
 -- name: insert_rejection
 -- parameters: id, tenant, source id, received at, cause, body bytes, subject digest, request

@@ -10,7 +10,7 @@ import msgspec
 
 from relay.domain.auth.credentials import hash_secret
 from relay.domain.auth.sso import UserSession
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 
 PRUNE_BATCH_SIZE = 100
@@ -30,18 +30,16 @@ class Sessions:
         """Open a session for a user, or for the API key with the given SHA-256."""
         digest, user = (owner, None) if isinstance(owner, bytes) else (_NO_KEY, msgspec.json.encode(owner).decode())
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("prune_sessions"), PRUNE_BATCH_SIZE)
-            await connection.execute(statements.text("open_session"), hash_secret(token), digest, seconds, user)
+            await on(connection).execute("prune_sessions", PRUNE_BATCH_SIZE)
+            await on(connection).execute("open_session", hash_secret(token), digest, seconds, user)
 
     async def read(self, token: str) -> bytes | UserSession | None:
         """Return the session's owner, or None if the token is unknown or expired."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_session"), hash_secret(token))
+        row = await self._database.fetch_one("read_session", hash_secret(token))
         if row is None:
             return None
         digest, user = row
         return bytes(digest) if user is None else msgspec.json.decode(user, type=UserSession)
 
     async def close(self, token: str) -> None:
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("close_session"), hash_secret(token))
+        await self._database.execute("close_session", hash_secret(token))

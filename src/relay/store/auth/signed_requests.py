@@ -10,7 +10,6 @@ from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from relay.domain.auth.signed_requests import REPLAY_RETENTION_SECONDS
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 
@@ -49,8 +48,5 @@ class SignedRequests:
         key_columns = [[*column] for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
         # This write does not need a synchronous commit. It precedes the event in the WAL, so it reaches the disk no
         # later than the event does.
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("claim_signed_requests"), *arguments, float(seconds), *key_columns
-            )
+        rows = await self._database.fetch("claim_signed_requests", *arguments, float(seconds), *key_columns)
         return {SignedRequest(tenant, source, digest): fingerprint for tenant, source, digest, fingerprint in rows}

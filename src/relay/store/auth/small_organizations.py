@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 
 MAX_CUSTOMERS = 500
@@ -12,5 +12,5 @@ async def customers_if_few(connection: Connection, organization: str | None) -> 
     """Return the ids of the organization's customers. Return None if it has too many, or if `organization` is None."""
     if organization is None:
         return None
-    found: list[str] = await connection.fetchval(statements.text("customer_ids"), organization, MAX_CUSTOMERS + 1)
+    found: list[str] = await on(connection).fetch_value("customer_ids", organization, MAX_CUSTOMERS + 1)
     return found if len(found) <= MAX_CUSTOMERS else None

@@ -31,7 +31,6 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
 from relay.domain.events.type_from import parse_type_from
 from relay.store.auth.source_rows import readable_secret
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 
@@ -124,10 +123,10 @@ class CredentialReader:
 
     async def _load_all(self) -> _Snapshot:
         """Load all credentials in pages. The version is read first, so the pages may include later changes."""
-        current, _ = await self._fetch(statements.text("changed_credentials"), None, None)
+        current, _ = await self._read_changes("changed_credentials", None, None)
         credentials, after, has_more = CredentialSet(current["version"]), ("", b"", UUID(int=0)), True
         while has_more:
-            page, changes = await self._fetch(statements.text("page_of_credentials"), *after, self._page_size)
+            page, changes = await self._read_changes("page_of_credentials", *after, self._page_size)
             assert changes is not None, "even an empty page is described"
             credentials = credentials.with_changes(credentials.version, changes)
             after, has_more = (page["tenant"], page["key"], page["source"]), page["has_more"]
@@ -136,17 +135,17 @@ class CredentialReader:
     async def _apply_changes(self, known: _Snapshot) -> _Snapshot | None:
         """Return `known` with later changes applied, or None if the change log is incomplete."""
         version = known.credentials.version
-        row, changes = await self._fetch(statements.text("changed_credentials"), version, known.mark)
+        row, changes = await self._read_changes("changed_credentials", version, known.mark)
         if changes is not None:
             return _Snapshot(known.credentials.with_changes(row["version"], changes), row["mark"])
         return known if (row["version"], row["mark"]) == (version, known.mark) else None
 
-    async def _fetch(self, statement: str, *arguments: object) -> tuple[asyncpg.Record, CredentialChanges | None]:
+    async def _read_changes(
+        self, statement: str, *arguments: object
+    ) -> tuple[asyncpg.Record, CredentialChanges | None]:
         # Count expiry from before the query, so that a slow response cannot extend a credential's life.
         requested_at = self._monotonic()
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statement, *arguments)
-        assert row is not None, "expected one row, got none"
+        (row,) = await self._database.fetch(statement, *arguments)
         return row, None if row["changes"] is None else _changes(_decode(row["changes"]), self._vault, requested_at)
 
 

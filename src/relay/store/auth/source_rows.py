@@ -14,6 +14,7 @@ import msgspec
 from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept
+from relay.store.db.calls import read_row
 from relay.store.encryption.vault import DecryptionFailed, Vault
 
 
@@ -62,18 +63,8 @@ class SourceRow:
 
 
 def read_source(row: asyncpg.Record, vault: Vault) -> SourceRow:
-    return SourceRow(
-        row["id"],
-        row["tenant"],
-        row["name"],
-        tuple(Proof(proof) for proof in row["auth"]),
-        row["certificate_subject"],
-        row["type_from"],
-        row["previous_secret_expires_at"],
-        row["created_at"],
-        sha256(repr((row["secret_sha256"], row["secret_id"])).encode()).hexdigest()[:16],
-        None if row["auth"] else _read_vendor(row, vault),
-    )
+    version = sha256(repr((row["secret_sha256"], row["secret_id"])).encode()).hexdigest()[:16]
+    return read_row(row, SourceRow, secret_version=version, vendor=None if row["auth"] else _read_vendor(row, vault))
 
 
 def readable_secret(vault: Vault, ciphertext: bytes | None) -> Secret | None:

@@ -20,7 +20,7 @@ from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
 from relay.domain.vendors.options import VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.errors import NameTaken
 from relay.store.encryption.keys import store_secret
@@ -53,11 +53,11 @@ class VendorStore:
         url_is_secret = not options.provider.needs_secret
         async with self._credentials.change_transaction(self._tenant, self._version) as connection:
             # A vendor must be able to reach the gateway, which is unsafe while anonymous callers are operators.
-            if await connection.fetchval(statements.text("is_open")):
+            if await on(connection).fetch_value("is_open"):
                 raise AdminKeyRequired
-            if await connection.fetchval(statements.text("count_vendor_sources"), self._tenant) >= MAX_VENDOR_SOURCES:
+            if await on(connection).fetch_value("count_vendor_sources", self._tenant) >= MAX_VENDOR_SOURCES:
                 raise TooManySources
-            insert = statements.bind(
+            inserted = await on(connection).fetch_value(
                 "insert_vendor_source",
                 id=source_id,
                 tenant=self._tenant,
@@ -71,7 +71,7 @@ class VendorStore:
                     connection, options.provider.name, url_token if url_is_secret else secret
                 ),
             )
-            if await connection.fetchval(*insert) is None:
+            if inserted is None:
                 raise NameTaken("sources_name")
             details = {"provider": options.provider.name, **options.to_json()}
             return await self._audited(connection, source_id, AuditAction.SOURCE_CREATE, details)
@@ -86,9 +86,7 @@ class VendorStore:
                 return source
             check_key(parse_options(vendor.provider, new), secret or vendor.secret)
             secret_id = await self._encrypt(connection, vendor.provider, secret)
-            await connection.execute(
-                statements.text("change_vendor_source"), self._tenant, source_id, json.dumps(new), secret_id
-            )
+            await on(connection).execute("change_vendor_source", self._tenant, source_id, json.dumps(new), secret_id)
             changed = [name for name in overrides if old.get(name) != new.get(name)]
             changes = [FieldChange(name, hidden=False, old=old.get(name), new=new.get(name)) for name in changed]
             details = {"new_secret": secret is not None}
@@ -104,9 +102,7 @@ class VendorStore:
             check_key(parse_options(vendor.provider, vendor.overrides), secret)
             sha256 = hash_secret(secret.expose()) if vendor.url_token is None else None
             secret_id = await self._encrypt(connection, vendor.provider, secret)
-            await connection.execute(
-                statements.text("rotate_source"), self._tenant, source_id, sha256, secret_id, overlap_seconds
-            )
+            await on(connection).execute("rotate_source", self._tenant, source_id, sha256, secret_id, overlap_seconds)
             return await self._audited(connection, source_id, AuditAction.SOURCE_ROTATE, None)
 
     async def _get(self, connection: Connection, source_id: UUID) -> tuple[SourceRow, VendorRow]:
@@ -120,9 +116,9 @@ class VendorStore:
             return None
         # Version 0.3.0 would reject every event. The secret is encrypted, so `gated_features` cannot see it.
         if provider == "stripe" and len(stripe_secrets(secret.expose())) > 1:
-            await connection.execute(statements.text("require_feature"), "a list of Stripe secrets")
+            await on(connection).execute("require_feature", "a list of Stripe secrets")
         if provider == "standard" and secret.expose().startswith(ED25519_PREFIX):
-            await connection.execute(statements.text("require_feature"), "a public key as a source secret")
+            await on(connection).execute("require_feature", "a public key as a source secret")
         return await store_secret(connection, self._credentials.vault, None, secret)
 
     async def _audited(

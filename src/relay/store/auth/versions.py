@@ -10,8 +10,8 @@ from collections.abc import Collection
 
 import asyncpg
 
-from relay.store.db import statements
-from relay.store.db.database import Connection, set_lock_timeout
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Queryable, set_lock_timeout
 from relay.store.db.shared_transaction import bump_version, current_shared
 
 
@@ -27,23 +27,22 @@ class ApplyInProgress(Exception):
         self.tenant = tenant
 
 
-async def exclude_applies(connection: Connection, tenant: str, seen_version: int | None) -> None:
+async def exclude_applies(connection: Queryable, tenant: str, seen_version: int | None) -> None:
     """Keep applies out of the tenant until the transaction ends. Call this before taking any other lock.
 
     A caller with a version holds its process's turn to change credentials, so it gets `ApplyInProgress` at once.
     """
     if seen_version is None:
-        await connection.execute(statements.text("wait_for_apply"), tenant)
-    elif not await connection.fetchval(statements.text("try_exclude_applies"), tenant):
+        await on(connection).execute("wait_for_apply", tenant)
+    elif not await on(connection).fetch_value("try_exclude_applies", tenant):
         raise ApplyInProgress(tenant)
 
 
 async def bump_credentials(connection: Connection, seen_version: int | None) -> None:
     """Increment the version, or raise `CredentialsChanged`. A shared transaction uses `require_unchanged` instead."""
-    statement = statements.text("bump_credentials")
     if current_shared():
-        await bump_version(lambda: connection.execute(statement, None))
-    elif await connection.fetchval(statement, seen_version) is None:
+        await bump_version(lambda: on(connection).execute("bump_credentials", None))
+    elif await on(connection).fetch_value("bump_credentials", seen_version) is None:
         raise CredentialsChanged
 
 
@@ -54,14 +53,14 @@ async def require_unchanged(connection: Connection, seen_version: int, tenants: 
     """
 
     async def check() -> None:
-        if await connection.fetchval(statements.text("have_credentials_changed"), seen_version, tenants):
+        if await on(connection).fetch_value("have_credentials_changed", seen_version, tenants):
             raise CredentialsChanged
 
     async def lock_and_check() -> None:
         # Version 0.3.0 can hold the versions row while it waits for a source, so give way before that is a deadlock.
         await set_lock_timeout(connection)
         try:
-            await connection.execute(statements.text("lock_versions"))
+            await on(connection).execute("lock_versions")
         except asyncpg.LockNotAvailableError:
             raise CredentialsChanged from None
         await connection.execute("set local lock_timeout to default")

@@ -6,7 +6,6 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.vendors.rejections import MAX_DAYS
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 _MAX_CHECKED_FOR_TENANT, _MAX_CHECKED_FOR_ALL = 500, 10_000
@@ -26,6 +25,4 @@ class SuspectSource(NamedTuple):
 async def find_wrong_secrets(database: Database, tenant: str | None, limit: int) -> list[SuspectSource]:
     """Check a tenant and its customers, or all tenants. The tenant's own sources come first, then the newest."""
     checked = _MAX_CHECKED_FOR_ALL if tenant is None else _MAX_CHECKED_FOR_TENANT
-    async with database.connection() as connection:
-        rows = await connection.fetch(statements.text("find_wrong_secrets"), tenant, MAX_DAYS, checked, limit)
-    return [SuspectSource(*row) for row in rows]
+    return await database.fetch("find_wrong_secrets", tenant, MAX_DAYS, checked, limit, into=SuspectSource)

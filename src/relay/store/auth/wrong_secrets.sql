@@ -16,7 +16,8 @@ with recursive rejecting (id, number) as (
     union
     select s.id from sources s where s.tenant = $1 and s.removed_at is null and s.provider is not null
 )
-select s.id, source_name(s.name), s.tenant, coalesce(nullif(t.name, ''), s.tenant), s.tenant is distinct from $1
+select s.id, source_name(s.name) as name, s.tenant, coalesce(nullif(t.name, ''), s.tenant) as tenant_name,
+       s.tenant is distinct from $1 as is_in_other_tenant
 from candidates c
 cross join lateral (
     select s.id, s.name, s.tenant, s.removed_at, (select k.created_at from secrets k where k.id = s.secret_id) as secret_at,

@@ -14,7 +14,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, closing
 from typing import cast
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, discard_connection
 
 _PARAMETERS = ("server_version", "client_encoding", "standard_conforming_strings", "integer_datetimes")
@@ -29,8 +29,8 @@ async def dump_session(database: Database) -> AsyncIterator[str]:
     """
     async with database.transaction() as guard, database.dedicated_connection() as lent:
         for connection in (guard, lent):
-            await connection.execute(statements.text("prepare_bulk_session"))
-        await guard.execute(statements.text("hold_partitions"))
+            await on(connection).execute("prepare_bulk_session")
+        await on(guard).execute("hold_partitions")
         client = _Client(lent._transport, _greeting(lent))  # type: ignore[union-attr] # asyncpg has no public API for this
         try:
             # The directory has mode 0700. It is not in TMPDIR, whose path may be too long for a socket.

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cache
 from importlib.resources import files
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.db.migrate.files import read_sql_files
 from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources
@@ -45,14 +45,13 @@ def _created() -> frozenset[tuple[str, str]]:
 async def find_dump_scope(database: Database) -> DumpScope | None:
     """Return what to dump, or None if the database has no Relay tables."""
     async with database.connection() as connection:
-        if (schema := await connection.fetchval(statements.text("relay_schema"))) is None:
+        if (schema := await on(connection).fetch_value("relay_schema")) is None:
             return None
-        rows = await connection.fetch(statements.text("unreadable_relations"), schema)
+        rows = await on(connection).fetch("unreadable_relations", schema)
     # If one of Relay's own tables is unreadable, the dump must fail.
     return DumpScope(schema, [row["name"] for row in rows if not is_relay_object("table", row["table_name"])])
 
 
 async def find_outside_dependencies(database: Database, oids: list[int]) -> list[str]:
     """Describe the parts of these objects that cannot be created without some other object."""
-    async with database.connection() as connection:
-        return [row["description"] for row in await connection.fetch(statements.text("outside_dependencies"), oids)]
+    return [row["description"] for row in await database.fetch("outside_dependencies", oids)]

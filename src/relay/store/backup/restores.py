@@ -15,8 +15,8 @@ import asyncpg
 
 from relay.domain.events.restores import Restore, plan_restore
 from relay.store.backup.objects import is_relay_object
-from relay.store.db import statements
-from relay.store.db.database import Connection, Database, transaction
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Database, Queryable, transaction
 from relay.store.db.migrate import MIGRATION_LOCK, migrations
 
 
@@ -60,8 +60,7 @@ class LoadedDump:
 
 
 async def describe_schema(database: Database) -> SchemaContents:
-    async with database.connection() as connection:
-        return await _describe(connection)
+    return await _describe(database)
 
 
 @asynccontextmanager
@@ -104,7 +103,7 @@ async def _restoring(database: Database) -> AsyncIterator[Connection]:
     """Open a transaction that excludes migrations and other restores."""
     with _rejections():
         async with database.transaction() as connection:
-            await connection.execute(statements.text("prepare_bulk_session"))
+            await on(connection).execute("prepare_bulk_session")
             await connection.execute("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
             yield connection
 
@@ -117,9 +116,9 @@ def _rejections() -> Iterator[None]:
         raise RestoreRejected(f"PostgreSQL rejected the restore, and nothing was changed: {error}") from error
 
 
-async def _describe(connection: Connection) -> SchemaContents:
-    (row,) = await connection.fetch(statements.text("describe_schema"))
-    return SchemaContents(*row)
+async def _describe(connection: Queryable) -> SchemaContents:
+    (contents,) = await on(connection).fetch("describe_schema", into=SchemaContents)
+    return contents
 
 
 def _require_empty(target: SchemaContents, schema: str) -> None:
@@ -137,21 +136,21 @@ def _require_empty(target: SchemaContents, schema: str) -> None:
 
 async def _require_free_function_names(connection: Connection) -> None:
     """Protect other applications' functions, which the migration after a restore could replace."""
-    names = [row["name"] for row in await connection.fetch(statements.text("function_names"))]
+    names = [row["name"] for row in await on(connection).fetch("function_names")]
     if taken := next((name for name in names if is_relay_object("function", name)), None):
         raise RestoreRejected(f"Relay needs the name of the existing function {taken}. Restore into a new database.")
 
 
 async def _record(connection: Connection, since: datetime | None) -> Restore:
     # An older backup lacks some tables, and another schema on the search path may have tables with their names.
-    schema = await connection.fetchval(statements.text("relay_schema"))
+    schema = await on(connection).fetch_value("relay_schema")
     await connection.execute("select set_config('search_path', $1, true)", schema)
     await connection.execute(next(each.sql for each in migrations() if each.name.endswith("_restores")))
-    heads = [row["next_number"] for row in await connection.fetch(statements.text("lock_heads"))]
-    (activity,) = await connection.fetch(statements.text("last_activity"))
+    heads = [row["next_number"] for row in await on(connection).fetch("lock_heads")]
+    (activity,) = await on(connection).fetch("last_activity")
     restore = plan_restore(since or activity["since"], activity["now"], max(heads))
-    await connection.execute(statements.text("record_restore"), restore.resumed_at, heads, restore.since, restore.until)
+    await on(connection).execute("record_restore", restore.resumed_at, heads, restore.since, restore.until)
     if await connection.fetchval("select to_regclass('portal_tokens') is not null"):
-        await connection.execute(statements.text("end_portal_sessions"))
-    await connection.execute(statements.text("reset_restored_deliveries"))
+        await on(connection).execute("end_portal_sessions")
+    await on(connection).execute("reset_restored_deliveries")
     return restore

@@ -80,4 +80,4 @@ from stale s where d.id = s.id;
 -- name: list_restores
 -- parameters:
 -- index:
-select r.since, r.restored_at, r.resumed_at from restores r order by r.resumed_at;
+select r.since, r.restored_at as until, r.resumed_at from restores r order by r.resumed_at;

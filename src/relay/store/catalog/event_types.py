@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass
 from datetime import datetime
 
 import asyncpg
@@ -11,7 +11,7 @@ import asyncpg
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import LimitReached
 
@@ -75,12 +75,10 @@ class EventTypeStore:
         """
         async with self._database.transaction() as connection:
             await _hold_own_entry(connection, tenant, event_type)
-            before = await connection.fetchrow(statements.text("get_catalog_entry"), tenant, event_type)
+            before = await on(connection).fetch_one("get_catalog_entry", tenant, event_type)
             entry = decide(None if before is None else _catalog_row(before).entry)
-            row = await connection.fetchrow(
-                *statements.bind(
-                    "put_event_type", tenant=tenant, type=event_type, **asdict(entry), max_types=MAX_EVENT_TYPES
-                )
+            row = await on(connection).fetch_one(
+                "put_event_type", tenant=tenant, type=event_type, **asdict(entry), max_types=MAX_EVENT_TYPES
             )
             if row is None:
                 raise LimitReached(MAX_EVENT_TYPES)
@@ -94,7 +92,7 @@ class EventTypeStore:
         """Remove an entry, and return whether it existed. Raise `CatalogInherited` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
             await _hold_own_entry(connection, tenant, event_type)
-            if await connection.fetchval(statements.text("delete_event_type"), tenant, event_type) is None:
+            if await on(connection).fetch_value("delete_event_type", tenant, event_type) is None:
                 return False
             await audit.append(connection, author, tenant, AuditAction.EVENT_TYPE_REMOVE, event_type, name=event_type)
         return True
@@ -109,16 +107,14 @@ class EventTypeStore:
 
     async def entry(self, organization: str, event_type: str) -> CatalogRow | None:
         """Return an entry with all of its fields. `get` and `page` omit most of those that only Svix has."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_catalog_entry"), organization, event_type)
+        row = await self._database.fetch_one("get_catalog_entry", organization, event_type)
         return None if row is None else _catalog_row(row)
 
     async def unavailable(
         self, organization: str, types: Sequence[str], feature_flags: Sequence[str] | None
     ) -> list[str]:
         """Return the types that have no entry, are archived, or are hidden from a portal session with these flags."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("unavailable_types"), organization, types, feature_flags)
+        rows = await self._database.fetch("unavailable_types", organization, types, feature_flags)
         return [row["type"] for row in rows]
 
     async def entries(
@@ -136,17 +132,16 @@ class EventTypeStore:
 
         Unless `feature_flags` is None, skip the types that are hidden from a portal session with those flags.
         """
-        statement = statements.text("list_catalog_ascending" if ascending else "list_catalog_descending")
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statement, organization, start, with_archived, feature_flags, with_schemas, limit
-            )
+        statement = "list_catalog_ascending" if ascending else "list_catalog_descending"
+        rows = await self._database.fetch(
+            statement, organization, start, with_archived, feature_flags, with_schemas, limit
+        )
         return [_catalog_row(row) for row in rows]
 
     async def _list(self, tenant: str, start: str, skipped: str, limit: int) -> list[EventType]:
         async with self._database.connection() as connection:
-            owner = await connection.fetchval(statements.text("catalog_owner"), tenant)
-            rows = await connection.fetch(statements.text("list_event_types"), tenant, owner, start, skipped, limit)
+            owner = await on(connection).fetch_value("catalog_owner", tenant)
+            rows = await on(connection).fetch("list_event_types", tenant, owner, start, skipped, limit)
         return [
             EventType(
                 name, CatalogEntry(description, example, archived, feature_flags=flags), tuple(versions), has_entry
@@ -157,11 +152,10 @@ class EventTypeStore:
 
 async def _hold_own_entry(connection: Connection, tenant: str, event_type: str) -> None:
     await hold_tenant(connection, tenant)
-    if await connection.fetchval(statements.text("catalog_owner"), tenant) != tenant:
+    if await on(connection).fetch_value("catalog_owner", tenant) != tenant:
         raise CatalogInherited
-    await connection.execute(statements.text("lock_event_type"), tenant, event_type)
+    await on(connection).execute("lock_event_type", tenant, event_type)
 
 
 def _catalog_row(row: asyncpg.Record) -> CatalogRow:
-    entry = CatalogEntry(*(row[each.name] for each in fields(CatalogEntry)))
-    return CatalogRow(row["type"], entry, row["created_at"], row["updated_at"])
+    return read_row(row, CatalogRow, entry=read_row(row, CatalogEntry))

@@ -18,7 +18,7 @@ from relay.domain.schemas.name import SchemaName
 from relay.domain.shared_map import SharedMap
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Database
 from relay.store.db.errors import SchemaLimitReached
 from relay.store.db.filters import type_match
@@ -87,68 +87,61 @@ class SchemaStore:
         """
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
-            created_at = await connection.fetchval(
-                statements.text("insert_schema"), tenant, name.type, name.number, text, MAX_SCHEMAS
+            created_at = await on(connection).fetch_value(
+                "insert_schema", tenant, name.type, name.number, text, MAX_SCHEMAS
             )
             if created_at is not None:
-                await bump_version(lambda: connection.execute(statements.text("bump_schemas")))
+                await bump_version(lambda: on(connection).execute("bump_schemas"))
                 details = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
                 await audit.append(
                     connection, self._author, tenant, AuditAction.SCHEMA_PUT, str(name), name=name.type, details=details
                 )
                 return PutResult(StoredSchema(text, created_at), is_new=True)
-            row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
-        if row is None:
+            stored = await on(connection).fetch_one("read_schema", tenant, name.type, name.number, into=StoredSchema)
+        if stored is None:
             raise SchemaLimitReached(f"the tenant has reached the limit of {MAX_SCHEMAS:,} schemas")
-        return PutResult(StoredSchema(*row), is_new=False)
+        return PutResult(stored, is_new=False)
 
     async def withdraw(self, tenant: str, name: SchemaName) -> bool:
         """Withdraw one of the tenant's own versions. Return False if there is none to withdraw."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
-            if await connection.fetchval(statements.text("withdraw_schema"), tenant, name.type, name.number) is None:
+            if await on(connection).fetch_value("withdraw_schema", tenant, name.type, name.number) is None:
                 return False
-            await bump_version(lambda: connection.execute(statements.text("bump_schemas")))
+            await bump_version(lambda: on(connection).execute("bump_schemas"))
             await audit.append(connection, self._author, tenant, AuditAction.SCHEMA_WITHDRAW, str(name), name=name.type)
         return True
 
     async def count(self, tenant: str) -> int:
         """Count the tenant's own versions, including withdrawn ones."""
-        async with self._database.connection() as connection:
-            return int(await connection.fetchval(statements.text("count_schemas"), tenant))
+        return int(await self._database.fetch_value("count_schemas", tenant))
 
     async def read_own(self, tenant: str, name: SchemaName) -> StoredSchema | None:
         """Return one of the tenant's own schemas, even if it is withdrawn."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
-        return StoredSchema(*row) if row else None
+        return await self._database.fetch_one("read_schema", tenant, name.type, name.number, into=StoredSchema)
 
     async def read(self, tenant: str, name: SchemaName) -> StoredSchema | None:
         """Return one of the tenant's own schemas, or one that it inherits, unless it is withdrawn."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_inherited_schema"), tenant, name.type, name.number)
-        return StoredSchema(row["schema"], row["created_at"]) if row else None
+        return await self._database.fetch_one(
+            "read_inherited_schema", tenant, name.type, name.number, into=StoredSchema
+        )
 
     async def page(
         self, tenant: str, *, after: SchemaName, event_type: str | None = None, limit: int
     ) -> list[ListedSchema]:
         """List the tenant's schemas after `after`, ordered by type and version. `event_type` can be a pattern."""
         match = type_match(event_type)
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("list_schemas"), tenant, after.type, after.number, match.exact, match.like, limit
-            )
-        return [
-            ListedSchema(SchemaName(row["type"], row["version"]), row["size"], row["sha256"], row["created_at"])
-            for row in rows
-        ]
+        rows = await self._database.fetch(
+            "list_schemas", tenant, after.type, after.number, match.exact, match.like, limit
+        )
+        return [read_row(row, ListedSchema, name=SchemaName(row["type"], row["version"])) for row in rows]
 
     async def set_strict(self, tenant: str, *, strict: bool) -> None:
         """Set whether the tenant's events require a schema. Do nothing if the tenant does not exist."""
         async with self._database.transaction() as connection:
-            name = await connection.fetchval(statements.text("set_strict_schemas"), tenant, strict)
+            name = await on(connection).fetch_value("set_strict_schemas", tenant, strict)
             if name is not None:
-                await connection.execute(statements.text("bump_schemas"))
+                await on(connection).execute("bump_schemas")
                 changes = [FieldChange("strict_schemas", hidden=False, old=not strict, new=strict)]
                 await audit.append(
                     connection, self._author, tenant, AuditAction.TENANT_CHANGE, tenant, name=name, changes=changes
@@ -156,10 +149,7 @@ class SchemaStore:
 
     async def catalog(self, known: SchemaCatalog | None = None) -> SchemaCatalog:
         """Return the current catalog. If `known` is given, try to load only the changes since then."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(
-                statements.text("load_catalog"), known and known.version, known and known.mark
-            )
+        row = await self._database.fetch_one("load_catalog", known and known.version, known and known.mark)
         assert row is not None, "the first migration creates the versions row"
         if known is None or row["is_whole"]:
             known = SchemaCatalog(row["schemas"])
@@ -173,16 +163,14 @@ class SchemaStore:
 
     async def reserves_relay_types(self, tenant: str) -> bool:
         """Return whether the tenant is a customer or receives operational events, which senders must not forge."""
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statements.text("reserves_relay_types"), tenant))
+        return bool(await self._database.fetch_value("reserves_relay_types", tenant))
 
     async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
         """Return the current schema catalog version, and whether the source has already used this idempotency key.
 
         Call this before rejecting an event, because the cached schemas may be outdated or the request may be a retry.
         """
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("check_before_rejecting"), tenant, source, key)
+        row = await self._database.fetch_one("check_before_rejecting", tenant, source, key)
         assert row is not None, "the first migration creates the versions row"
         return row["schemas"], row["taken"]
 

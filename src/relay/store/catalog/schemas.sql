@@ -18,12 +18,13 @@ update versions set schemas = schemas + 1;
 -- name: read_schema
 -- parameters: tenant, type, version
 -- index: schemas_pkey
-select s.schema, s.created_at, s.withdrawn_at from schemas s where s.tenant = $1 and s.type = $2 and s.version = $3;
+select s.schema as text, s.created_at, s.withdrawn_at from schemas s
+where s.tenant = $1 and s.type = $2 and s.version = $3;
 
 -- name: read_inherited_schema
 -- parameters: tenant, type, version
 -- index: schemas_pkey
-select s.schema, s.created_at from schemas s
+select s.schema as text, s.created_at, s.withdrawn_at from schemas s
 where s.tenant = schema_owner($1, $2) and s.type = $2 and s.version = $3 and s.withdrawn_at is null;
 
 -- name: withdraw_schema

@@ -1,7 +1,7 @@
 """Run a named statement, and map its rows to a dataclass, `NamedTuple` or `Struct`.
 
-    await database.fetch_one("get_job", tenant, job_id, into=Job)
-    await on(connection).execute("insert_job", tenant=tenant, id=job_id)
+    await database.fetch_one("get_key", tenant, key_id, into=KeyRow)
+    await on(connection).execute("lock_tenant", tenant)
 
 Each field takes the column of the same name, even if the field has a default. Other columns are ignored. A missing
 column, or a value that does not have the field's type, raises `TypeError`. Text becomes an enum, an array becomes the
@@ -10,11 +10,10 @@ field's collection, and a number becomes a float where the field says so. Nothin
 
 from __future__ import annotations
 
-import asyncio
 import dataclasses
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager, nullcontext
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from functools import cache
@@ -29,7 +28,7 @@ import msgspec
 from relay.store.db import statements
 
 if TYPE_CHECKING:
-    from relay.store.db.database import Connection
+    from relay.store.db.database import Connection, Queryable
 
 T = TypeVar("T")
 
@@ -62,7 +61,7 @@ class StatementRunner(ABC):
     ) -> list[Any]:
         """Return all rows."""
         async with self.connection(timeout) as connection:
-            rows = await connection.fetch(*statements.bind(name, *args, **named))
+            rows = await connection.fetch(*statements.bind(name, *args, **named), timeout=timeout)
         return rows if into is None else read_rows(rows, into)
 
     @overload
@@ -80,58 +79,58 @@ class StatementRunner(ABC):
     ) -> object:
         """Return the first row, or None if there is none."""
         async with self.connection(timeout) as connection:
-            row = await connection.fetchrow(*statements.bind(name, *args, **named))
+            row = await connection.fetchrow(*statements.bind(name, *args, **named), timeout=timeout)
         return row if row is None or into is None else read_row(row, into)
 
     async def fetch_value(self, name: str, /, *args: object, timeout: float | None = None, **named: object) -> Any:  # noqa: ANN401 - the statement decides
         """Return the first column of the first row, or None if there is no row."""
         async with self.connection(timeout) as connection:
-            return await connection.fetchval(*statements.bind(name, *args, **named))
+            return await connection.fetchval(*statements.bind(name, *args, **named), timeout=timeout)
 
     async def execute(self, name: str, /, *args: object, timeout: float | None = None, **named: object) -> None:
         async with self.connection(timeout) as connection:
-            await connection.execute(*statements.bind(name, *args, **named))
+            await connection.execute(*statements.bind(name, *args, **named), timeout=timeout)
 
 
 class _Borrowed(StatementRunner):
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
 
-    @asynccontextmanager
-    async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
-        async with asyncio.timeout(timeout):
-            yield self._connection
+    def connection(self, timeout: float | None = None) -> AbstractAsyncContextManager[Connection]:  # noqa: ARG002 - the driver applies it to the statement
+        return nullcontext(self._connection)
 
 
-def on(connection: Connection) -> StatementRunner:
-    """Return a runner for a borrowed connection, such as that of a transaction."""
-    return _Borrowed(connection)
+def on(connection: Queryable) -> StatementRunner:
+    """Return a runner for a borrowed connection, such as that of a transaction. A pool is its own runner."""
+    return connection if isinstance(connection, StatementRunner) else _Borrowed(connection)
 
 
 def read_rows(rows: Sequence[asyncpg.Record], into: type[T]) -> list[T]:
     """Map the rows of one statement by column name."""
+    return _convert(rows if issubclass(into, tuple) else [dict(row.items()) for row in rows], into)
+
+
+def read_row(row: asyncpg.Record, into: type[T], /, **computed: object) -> T:
+    """Map a row by column name. `computed` gives the fields that are not plain columns."""
+    return _convert([dict(row.items(), **computed)], into)[0]
+
+
+def _convert(rows: Sequence[asyncpg.Record | dict[str, object]], into: type[T]) -> list[T]:
     if not rows:
         return []
     row_type: type = into
     names, list_type = _shape(row_type)
     if missing := set(names).difference(rows[0].keys()):
         raise TypeError(f"the rows lack columns that {into.__name__} needs: {', '.join(sorted(missing))}")
-    values: list[object]
-    if not issubclass(into, tuple):
-        values = [dict(row.items()) for row in rows]
-    elif len(names) == 1:
-        values = [(row[names[0]],) for row in rows]
-    else:
-        values = list(map(itemgetter(*names), rows))
+    values: Sequence[object] = rows
+    if issubclass(into, tuple):
+        columns = itemgetter(*names)
+        values = list(map(columns, rows) if len(names) > 1 else zip(map(columns, rows)))
     try:
         mapped: list[T] = msgspec.convert(values, list_type, builtin_types=_DECODED_BY_DRIVER)
     except msgspec.ValidationError as error:
         raise TypeError(f"a row does not match {into.__name__}: {error}") from error
     return mapped
-
-
-def read_row(row: asyncpg.Record, into: type[T]) -> T:
-    return read_rows((row,), into)[0]
 
 
 @cache

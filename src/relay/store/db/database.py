@@ -51,6 +51,9 @@ select set_config('transaction_timeout', '0', {is_local}) where current_setting(
 
 Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
+Queryable = Connection | StatementRunner
+"""A connection or a pool. A function that runs a single statement accepts either."""
+
 TCP_SETTINGS = {
     "tcp_keepalives_idle": "10",
     "tcp_keepalives_interval": "5",

@@ -13,8 +13,8 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import ALL
-from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.calls import on
+from relay.store.db.database import Queryable
 
 MAX_ENDPOINTS_PER_NAME = 100
 """Maximum number of endpoints, current or removed, that a name filter matches. Each match adds an index scan."""
@@ -85,7 +85,7 @@ def type_match(pattern: str | None) -> TypeMatch:
 
 
 async def endpoints_named(
-    connection: Connection, tenant: str, consumer: str | None, *, most: int = MAX_ENDPOINTS_PER_NAME
+    connection: Queryable, tenant: str, consumer: str | None, *, most: int = MAX_ENDPOINTS_PER_NAME
 ) -> list[UUID] | None:
     """Return the ids of the tenant's current and removed endpoints with that name, or None if no name is given.
 
@@ -93,7 +93,7 @@ async def endpoints_named(
     """
     if consumer is None:
         return None
-    rows = await connection.fetch(statements.text("endpoints_named"), tenant, consumer, most)
+    rows = await on(connection).fetch("endpoints_named", tenant, consumer, most)
     if not rows:
         raise UnknownConsumer(f"no current or removed endpoint is named {consumer}")
     return [row[0] for row in rows]

@@ -13,7 +13,6 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 MIN_POSTGRES_VERSION = 15
@@ -77,8 +76,7 @@ class DatabaseInspector:
         self._database = database
 
     async def server(self) -> ServerInfo:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("examine_server"))
+        row = await self._database.fetch_one("examine_server")
         assert row is not None, "expected one row, got none"
         return ServerInfo(
             version=row["version"],
@@ -90,73 +88,61 @@ class DatabaseInspector:
 
     async def unowned_tables(self) -> tuple[str, ...]:
         """Return the Relay tables that the connected role does not own."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("foreign_tables"), list(tables()))
+        rows = await self._database.fetch("foreign_tables", list(tables()))
         return tuple(row["name"] for row in rows)
 
     async def missing_privileges(self) -> tuple[str, ...]:
         """Return the privileges that the connected role lacks, such as `DELETE ON deliveries`."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("missing_privileges"), list(tables()))
+        rows = await self._database.fetch("missing_privileges", list(tables()))
         return tuple(row["name"] for row in rows)
 
     async def other_writers(self) -> tuple[str, ...]:
         """Return the roles that were granted write access to a Relay table, and are not members of its owner."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("other_writers"), list(tables()))
+        rows = await self._database.fetch("other_writers", list(tables()))
         return tuple(row["name"] for row in rows)
 
     async def sessions(self) -> dict[str, int]:
         """Count Relay's sessions by `application_name`."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("sessions_by_name"))
+        rows = await self._database.fetch("sessions_by_name")
         return {row["name"]: row["sessions"] for row in rows}
 
     async def has_older_processes(self) -> bool:
         """Return whether a gateway or dispatcher of an earlier version is connected."""
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statements.text("has_older_processes")))
+        return bool(await self._database.fetch_value("has_older_processes"))
 
     async def lock_holders(self, seconds: float) -> tuple[LockHolder, ...]:
         """Return the sessions that have blocked Relay for at least `seconds`, longest wait first."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_lock_holders"), seconds)
+        rows = await self._database.fetch("list_lock_holders", seconds)
         return tuple(LockHolder(**row) for row in rows)
 
     async def endpoints(self, limit: int) -> tuple[EndpointAddress, ...]:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoints_to_probe"), limit)
+        rows = await self._database.fetch("endpoints_to_probe", limit)
         return tuple(map(_endpoint_address, rows))
 
     async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("find_endpoints_to_probe"), name, endpoint)
+        rows = await self._database.fetch("find_endpoints_to_probe", name, endpoint)
         return tuple(map(_endpoint_address, rows))
 
     async def failing(self, limit: int) -> tuple[FailingEndpoint, ...]:
         """Return up to `limit` failing endpoints, most recent first. Requires a migrated database."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoints_with_failures"), limit)
+        rows = await self._database.fetch("endpoints_with_failures", limit)
         return tuple(FailingEndpoint(**row) for row in rows)
 
     async def disabled(self, limit: int) -> tuple[tuple[str, str, str | None], ...]:
         """Return the name, tenant and reason of up to `limit` disabled endpoints. Requires a migrated database."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("disabled_endpoints"), limit)
+        rows = await self._database.fetch("disabled_endpoints", limit)
         return tuple((row["name"], row["tenant"], row["reason"]) for row in rows)
 
     async def open_breakers(self) -> tuple[tuple[str, str, str], ...]:
         """Return the name, tenant and tenant's name of endpoints whose circuit breaker is not closed."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("open_breakers"))
+        rows = await self._database.fetch("open_breakers")
         return tuple((row["name"], row["tenant"], row["tenant_name"]) for row in rows)
 
     async def dead_letters(self) -> int:
         """Count the deliveries in the dead-letter queue. Requires a migrated database."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("dead_by_consumer"))
+        rows = await self._database.fetch("dead_by_consumer")
         return sum(row["count"] for row in rows)
 
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 
 import asyncpg
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 
 
 @dataclass(slots=True)
@@ -53,7 +53,7 @@ async def record_timeline(
     """Record the connection's timeline if tracking is active. Only a `pooled` one can move to another server."""
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open and (pooled or connection is not tracker.last_session):
-        timeline = await connection.fetchval(statements.text(tracker.statement))
+        timeline = await on(connection).fetch_value(tracker.statement)
         tracker.last_session = connection
         if timeline is not None:
             tracker.timelines.add(timeline)

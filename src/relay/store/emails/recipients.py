@@ -8,13 +8,11 @@ from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
-import asyncpg
 import msgspec
 
 from relay.domain.emails.changes import BURST, DEFAULT_NOTIFY_AFTER_SECONDS, REFILL, Reported, WatchedEndpoint
 from relay.domain.emails.widespread import MIN_DURATION, QUIET_TIME, Stage, WidespreadFailure
 from relay.domain.telemetry.customers import CustomerActivity
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.stats.activity import read_customer_activity
 
@@ -65,44 +63,44 @@ class EmailStore:
 
     async def watched_tenants(self) -> dict[str, list[str]]:
         """Return the tenants that may be due an email, by top-level tenant."""
-        return {row["owner"]: row["tenants"] for row in await self._fetch("watched_tenants")}
+        return {row["owner"]: row["tenants"] for row in await self._database.fetch("watched_tenants")}
 
     async def observe_customers(self, organization: str) -> CustomerActivity:
         """Count the organization's failing customers, and record any outage or widespread failure."""
         async with self._database.connection() as connection:
             activity = await read_customer_activity(connection, organization)
         if activity.is_outage:
-            await self._fetch("hold_emails", organization)
+            await self._database.execute("hold_emails", organization)
         if activity.is_widespread:
-            await self._fetch("record_widespread_failure", organization, msgspec.json.encode(activity).decode())
+            await self._database.execute(
+                "record_widespread_failure", organization, msgspec.json.encode(activity).decode()
+            )
         return activity
 
     async def available_recipients(self, tenants: Sequence[str]) -> list[Recipient]:
-        rows = await self._fetch("available_recipients", tenants, DEFAULT_NOTIFY_AFTER_SECONDS, _BURST_INTERVAL)
+        rows = await self._database.fetch(
+            "available_recipients", tenants, DEFAULT_NOTIFY_AFTER_SECONDS, _BURST_INTERVAL
+        )
         return [msgspec.json.decode(row[0], type=Recipient) for row in rows]
 
     async def lease(self, recipient: Recipient, token: UUID, duration: timedelta) -> Lease | None:
         """Lease a recipient, unless another dispatcher has done so since it was read."""
         lease = Lease(recipient.tenant, recipient.address, token)
-        return lease if await self._fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
+        return lease if await self._database.fetch("lease_recipient", *lease, recipient.lease_token, duration) else None
 
     async def record_sent(self, lease: Lease, reported: Reported, dead_letters: Mapping[UUID, datetime]) -> None:
         failures, letters = (msgspec.json.encode(each).decode() for each in (reported, dead_letters))
-        await self._fetch("record_email_sent", *lease, failures, REFILL, _BURST_INTERVAL, letters)
+        await self._database.execute("record_email_sent", *lease, failures, REFILL, _BURST_INTERVAL, letters)
 
     async def record_widespread_sent(self, lease: Lease, stage: Stage) -> None:
-        await self._fetch("record_widespread_email_sent", *lease, stage is Stage.STARTED, _BURST_INTERVAL)
+        await self._database.execute("record_widespread_email_sent", *lease, stage is Stage.STARTED, _BURST_INTERVAL)
 
     async def record_failed(self, lease: Lease, error: str, delay: timedelta) -> None:
-        await self._fetch("record_email_failed", *lease, error, delay)
+        await self._database.execute("record_email_failed", *lease, error, delay)
 
     async def prune(self) -> None:
-        await self._fetch("forget_brief_failures", MIN_DURATION, QUIET_TIME)
-        await self._fetch("prune_recipients", _PRUNE_BATCH)
+        await self._database.execute("forget_brief_failures", MIN_DURATION, QUIET_TIME)
+        await self._database.execute("prune_recipients", _PRUNE_BATCH)
 
     async def failing(self, limit: int) -> list[FailingEmails]:
-        return [FailingEmails(*row) for row in await self._fetch("failing_emails", limit)]
-
-    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
-        async with self._database.connection() as connection:
-            return await connection.fetch(statements.text(statement), *arguments)
+        return await self._database.fetch("failing_emails", limit, into=FailingEmails)

@@ -172,6 +172,6 @@ delete from email_recipients where ctid = any (array(
 -- parameters: limit
 -- index:
 -- An email whose retry is long overdue is no longer needed, or is held.
-select r.last_error, count(*) as emails, min(r.tenant) as tenant from email_recipients r
+select r.last_error as error, count(*) as emails, min(r.tenant) as tenant from email_recipients r
 where r.last_error is not null and r.due_at > now() - interval '2 minutes'
 group by r.last_error order by emails desc, r.last_error limit $1;

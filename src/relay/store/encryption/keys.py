@@ -15,7 +15,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.auth.secret import Secret
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.vault import Vault
@@ -53,8 +53,8 @@ async def register_keys(
     Raise `EncryptionKeyMismatch` if more keys are missing than `allow_missing` permits.
     """
     async with database.transaction() as connection:
-        await connection.execute(statements.text("lock_key_marks"))
-        rows = await connection.fetch(statements.text("list_key_marks"))
+        await on(connection).execute("lock_key_marks")
+        rows = await on(connection).fetch("list_key_marks")
         known = {row["key_id"] for row in rows}
         missing = []
         markers = _active_markers(rows)
@@ -63,14 +63,14 @@ async def register_keys(
             if key_id is None:
                 missing.append(marker)
             elif marker.key_id is None:
-                await connection.execute(statements.text("set_key_mark_id"), marker.ciphertext, key_id)
+                await on(connection).execute("set_key_mark_id", marker.ciphertext, key_id)
                 known.add(key_id)
         if missing and (
             allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == len(markers))
         ):
             raise _key_mismatch(len(missing), len(markers))
         if vault.newest not in known:
-            await connection.execute(statements.text("insert_key_mark"), vault.encrypt(_MARKER_PLAINTEXT), vault.newest)
+            await on(connection).execute("insert_key_mark", vault.encrypt(_MARKER_PLAINTEXT), vault.newest)
     return missing
 
 
@@ -79,8 +79,7 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
     Raise `EncryptionKeyMismatch` if a key is missing. Can raise `StoreUnavailable`.
     """
-    async with database.connection() as connection:
-        rows = await connection.fetch(statements.text("list_key_marks"))
+    rows = await database.fetch("list_key_marks")
     markers = _active_markers(rows)
     missing = sum(vault.key_of(marker.ciphertext) is None for marker in markers)
     if missing:
@@ -90,8 +89,7 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
 async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]:
     """Return {fingerprint: is retired} for each of this process's keys that is registered in the database."""
-    async with database.connection() as connection:
-        rows = await connection.fetch(statements.text("list_key_marks"))
+    rows = await database.fetch("list_key_marks")
     found = {row["key_id"] or vault.key_of(row["ciphertext"]): row["is_retired"] for row in rows}
     return {key_id: found[key_id] for key_id in vault.key_ids if key_id in found}
 
@@ -106,8 +104,8 @@ async def store_secret(
     """
     for key_id in vault.key_ids:
         ciphertext = vault.encrypt(secret, key_id, is_private_key=is_private_key)
-        stored_id: UUID | None = await connection.fetchval(
-            statements.text("insert_secret"), secret_id, ciphertext, key_id, list(vault.key_ids)
+        stored_id: UUID | None = await on(connection).fetch_value(
+            "insert_secret", secret_id, ciphertext, key_id, list(vault.key_ids)
         )
         if stored_id is not None:
             return stored_id
@@ -119,7 +117,7 @@ async def has_encrypted_data(database: Database) -> bool:
     async with database.connection() as connection:
         for statement in ("has_secrets", "has_key_marks"):
             try:
-                if await connection.fetchval(statements.text(statement)):
+                if await on(connection).fetch_value(statement):
                     return True
             except asyncpg.UndefinedTableError:  # The migration that creates this table has not run yet.
                 continue

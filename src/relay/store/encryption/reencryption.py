@@ -11,8 +11,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import on
+from relay.store.db.database import Database, Queryable
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.keys import KeyMarker, registered_keys
 from relay.store.encryption.vault import Vault
@@ -87,8 +87,7 @@ class Reencryption:
         Some secrets are stored without a key fingerprint. If `identify_keys` is set, decrypt those secrets in batches
         of `window` to determine their keys.
         """
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("count_secrets_by_key"))
+        rows = await self._database.fetch("count_secrets_by_key")
         counts = Counter[bytes | None]({row["key_id"]: row["secrets"] for row in rows})
         unnamed = counts.pop(None, 0)
         if unnamed and identify_keys:
@@ -103,8 +102,7 @@ class Reencryption:
         found: list[bytes | None] = []
         last = FIRST
         while True:
-            async with self._database.connection() as connection:
-                rows = await connection.fetch(statements.text("secrets_without_key_id"), last, window)
+            rows = await self._database.fetch("secrets_without_key_id", last, window)
             if not rows:
                 return found
             found += [self._vault.key_of(row["ciphertext"]) for row in rows]
@@ -112,16 +110,14 @@ class Reencryption:
 
     async def remaining(self, unreadable: Collection[UUID] = ()) -> int:
         """Count the secrets that are not encrypted with the newest key, excluding `unreadable`."""
-        async with self._database.connection() as connection:
-            return await self._remaining(connection, unreadable)
+        return await self._remaining(self._database, unreadable)
 
     async def reencrypt(self, after: UUID, limit: int) -> ReencryptionBatch:
         """Atomically re-encrypt up to `limit` secrets after the given id.
 
         A secret that changed concurrently is left for the next pass. Can raise `KeysRetired`.
         """
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("secrets_under_other_keys"), self._vault.newest, after, limit)
+        rows = await self._database.fetch("secrets_under_other_keys", self._vault.newest, after, limit)
         unreadable, replacements = [], []
         for row in rows:
             key_id = self._vault.key_of(row["ciphertext"])
@@ -136,12 +132,12 @@ class Reencryption:
 
     async def _write(self, replacements: Sequence[tuple[UUID, bytes, bytes]]) -> int:
         async with self._database.transaction() as connection:
-            held = await connection.fetch(statements.text("hold_key_marks"), [self._vault.newest])
+            held = await on(connection).fetch("hold_key_marks", [self._vault.newest])
             if any(row["is_retired"] for row in held):
                 raise KeysRetired(_RETIRED)
             ids, old, new = zip(*replacements, strict=True)
-            rows = await connection.fetch(
-                statements.text("replace_ciphertexts"), self._vault.newest, list(ids), list(old), list(new)
+            rows = await on(connection).fetch(
+                "replace_ciphertexts", self._vault.newest, list(ids), list(old), list(new)
             )
         written = {row["id"] for row in rows}
         return sum(before is not now for secret_id, before, now in replacements if secret_id in written)
@@ -153,8 +149,8 @@ class Reencryption:
         if the newest key is already retired, because no active key would remain.
         """
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("lock_key_marks"))
-            markers = await connection.fetch(statements.text("hold_all_key_marks"))
+            await on(connection).execute("lock_key_marks")
+            markers = await on(connection).fetch("hold_all_key_marks")
             if all(marker["key_id"] != self._vault.newest for marker in markers):
                 raise KeysRetired(_RETIRED)
             if await self._remaining(connection, unreadable):
@@ -163,8 +159,8 @@ class Reencryption:
             for marker in markers:
                 in_vault = marker["key_id"] in self._vault.key_ids
                 if marker["ciphertext"] in given_up or (in_vault and marker["key_id"] != self._vault.newest):
-                    await connection.execute(statements.text("retire_key_mark"), marker["ciphertext"])
-                    await connection.execute(statements.text("discard_shared_tokens"))
+                    await on(connection).execute("retire_key_mark", marker["ciphertext"])
+                    await on(connection).execute("discard_shared_tokens")
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
@@ -176,24 +172,20 @@ class Reencryption:
 
     async def has_users_without_key(self) -> bool:
         """Return whether any endpoint or source uses a secret that this process may be unable to decrypt."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("secrets_under_unknown_keys"), list(self._vault.key_ids))
+        rows = await self._database.fetch("secrets_under_unknown_keys", list(self._vault.key_ids))
         return bool(rows) and bool(await self.users([row["id"] for row in rows]))
 
     async def users(self, secret_ids: Collection[UUID]) -> tuple[SecretUser, ...]:
         """Return the endpoints and sources that still need these secrets."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("users_of_secrets"), list(secret_ids))
-        return tuple(SecretUser(*row) for row in rows)
+        return tuple(await self._database.fetch("users_of_secrets", list(secret_ids), into=SecretUser))
 
     async def sessions(self, names: Sequence[str]) -> int:
         """Count the sessions whose `application_name` starts with one of `names`."""
-        async with self._database.connection() as connection:
-            counts = [await connection.fetchval(statements.text("count_sessions_named"), f"{name}%") for name in names]
+        counts = [await self._database.fetch_value("count_sessions_named", f"{name}%") for name in names]
         return sum(counts)
 
-    async def _remaining(self, connection: Connection, unreadable: Collection[UUID]) -> int:
-        count: int = await connection.fetchval(
-            statements.text("count_secrets_under_other_keys"), self._vault.newest, list(unreadable)
+    async def _remaining(self, connection: Queryable, unreadable: Collection[UUID]) -> int:
+        count: int = await on(connection).fetch_value(
+            "count_secrets_under_other_keys", self._vault.newest, list(unreadable)
         )
         return count

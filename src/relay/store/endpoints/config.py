@@ -39,7 +39,7 @@ from relay.domain.endpoints.signing import public_key
 from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
 from relay.store.db.shared_transaction import bump_version, run_after_commit
@@ -111,11 +111,11 @@ class EndpointStore:
         """
         async with self._database.shared_transaction() as connection:
             for statement in ("lock_for_apply", "lock_tenant"):
-                await connection.execute(statements.text(statement), tenant)
-            await connection.execute(statements.text("lock_endpoints_for_apply"), tenant, endpoint_ids)
+                await on(connection).execute(statement, tenant)
+            await on(connection).execute("lock_endpoints_for_apply", tenant, endpoint_ids)
             for statement in ("lock_endpoint_state", "lock_endpoint"):
                 for endpoint_id in sorted(endpoint_ids):
-                    await connection.execute(statements.text(statement), tenant, endpoint_id)
+                    await on(connection).execute(statement, tenant, endpoint_id)
             yield
 
     async def create(
@@ -161,10 +161,10 @@ class EndpointStore:
                     connection, "set_endpoint_status", tenant, endpoint_id, state, CREATED_STOPPED
                 )
             await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
-            await bump_version(lambda: connection.execute(statements.text("bump_rules"), endpoint_id))
+            await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
             # That lock, or a shared transaction's on the tenant, serializes creations, so this count misses none.
-            if limit is not None and await connection.fetchval(
-                statements.text("exceeds_endpoint_limit"), tenant, limit + replacing
+            if limit is not None and await on(connection).fetch_value(
+                "exceeds_endpoint_limit", tenant, limit + replacing
             ):
                 raise LimitReached(limit)
             await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
@@ -172,12 +172,12 @@ class EndpointStore:
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint_id)
+            row = await on(connection).fetch_one("get_endpoint", tenant, endpoint_id)
             return await self._read_one(connection, row) if row else None
 
     async def get_many(self, tenant: str, endpoint_ids: Collection[UUID]) -> builtins.list[Endpoint]:
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("get_endpoints"), tenant, endpoint_ids)
+            rows = await on(connection).fetch("get_endpoints", tenant, endpoint_ids)
             return await read_endpoints(connection, self._vault, rows)
 
     async def list(
@@ -199,19 +199,17 @@ class EndpointStore:
 
     async def subscriptions(self, tenant: str) -> builtins.list[Subscription]:
         """List the distinct subscriptions of all of the tenant's endpoints, newest first."""
-        async with self._database.connection() as connection:
-            return [*map(read_subscription, await connection.fetch(statements.text("list_subscriptions"), tenant))]
+        return [*map(read_subscription, await self._database.fetch("list_subscriptions", tenant))]
 
     async def find(self, tenant: str, reference: str, endpoint_id: UUID | None) -> Endpoint | None:
         """Return the endpoint with `endpoint_id`, or the one whose imported ID or uid is `reference`."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("find_endpoint"), tenant, reference, endpoint_id)
+            row = await on(connection).fetch_one("find_endpoint", tenant, reference, endpoint_id)
             return await self._read_one(connection, row) if row else None
 
     async def find_imported(self, tenant: str, svix_id: str) -> UUID | None:
         """Return the ID of the current or removed endpoint that was imported with this Svix ID."""
-        async with self._database.connection() as connection:
-            found: UUID | None = await connection.fetchval(statements.text("find_imported_endpoint"), tenant, svix_id)
+        found: UUID | None = await self._database.fetch_value("find_imported_endpoint", tenant, svix_id)
         return found
 
     async def page(
@@ -220,7 +218,7 @@ class EndpointStore:
         """List the endpoints whose first event type has a prefix, in ID order, starting just past `start`."""
         name, edge = ("page_endpoints_ascending", UUID(int=0)) if ascending else ("page_endpoints_descending", NEWEST)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text(name), tenant, start or edge, type_prefix, limit)
+            rows = await on(connection).fetch(name, tenant, start or edge, type_prefix, limit)
             return await read_endpoints(connection, self._vault, rows)
 
     async def update(
@@ -240,8 +238,8 @@ class EndpointStore:
         same transaction.
         """
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("lock_endpoint_state"), tenant, endpoint_id)
-            row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
+            await on(connection).execute("lock_endpoint_state", tenant, endpoint_id)
+            row = await on(connection).fetch_one("lock_endpoint", tenant, endpoint_id)
             if row is None:
                 return None
             _require_revision(row, revisions)
@@ -257,7 +255,7 @@ class EndpointStore:
             saved = await save_transformation(connection, self._vault, row, old.transformation, config.transformation)
             await delete_exposed_revisions(connection, endpoint_id, old, config, by_customer=by_customer)
             if config.url != old.url:
-                await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
+                await on(connection).execute("reset_endpoint_state", tenant, endpoint_id)
             row = await _write_unique(
                 connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
             )
@@ -265,10 +263,10 @@ class EndpointStore:
             if rotation is not None:
                 row = await self._rotate(connection, row, rotation)
                 changes.append(FieldChange("secret", hidden=True))
-            await bump_version(lambda: connection.execute(statements.text("bump_rules"), endpoint_id))
+            await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
             is_reordered = (config.ordering, config.on_dead_letter) != (old.ordering, old.on_dead_letter)
             if is_reordered:
-                await connection.execute(statements.text("add_order_change"), tenant, endpoint_id)
+                await on(connection).execute("add_order_change", tenant, endpoint_id)
             if changes:
                 await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
                 await _report_update(connection, row, [change.field for change in changes])
@@ -282,20 +280,18 @@ class EndpointStore:
         deliveries.
         """
         async with self._database.transaction() as connection:
-            removed = await connection.fetchrow(statements.text("remove_endpoint"), tenant, endpoint_id)
+            removed = await on(connection).fetch_one("remove_endpoint", tenant, endpoint_id)
             if removed is not None:
-                await bump_version(lambda: connection.execute(statements.text("bump_rules"), endpoint_id))
-                revoke_keys = statements.text("revoke_keys_of_endpoint")
-                await bump_version(lambda: connection.execute(revoke_keys, tenant, endpoint_id))
-                await connection.execute(statements.text("delete_shared_token"), endpoint_id)
+                await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
+                await bump_version(lambda: on(connection).execute("revoke_keys_of_endpoint", tenant, endpoint_id))
+                await on(connection).execute("delete_shared_token", endpoint_id)
                 await self._audit(connection, removed, AuditAction.ENDPOINT_REMOVE)
                 await append_endpoint_event(connection, OperationalType.ENDPOINT_DELETED, endpoint_id)
         return removed is not None
 
     async def request_probe(self, tenant: str, endpoint_id: UUID, delivery_id: UUID | None = None) -> None:
         """Probe a failing endpoint even if its circuit breaker is open. A given delivery goes ahead of the backlog."""
-        async with self._database.connection() as connection:
-            await request_probes(connection, tenant, {endpoint_id: delivery_id})
+        await request_probes(self._database, tenant, {endpoint_id: delivery_id})
 
     async def set_state(
         self, tenant: str, endpoint_id: UUID, state: EndpointState, reason: str | None = None, *, reopen: bool = False
@@ -308,8 +304,8 @@ class EndpointStore:
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
-                await connection.execute(statements.text("unblock_endpoint"), tenant, endpoint_id)
-            row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
+                await on(connection).execute("unblock_endpoint", tenant, endpoint_id)
+            row = await on(connection).fetch_one("lock_endpoint", tenant, endpoint_id)
             if row is None:
                 return None
             old = EndpointState(row["status"])
@@ -318,8 +314,8 @@ class EndpointStore:
             if state is not EndpointState.ACTIVE and not replaces_pause and (old is state or stays_disabled):
                 # The endpoint is already stopped, so keep the original reason.
                 if old is EndpointState.DISABLED:
-                    await connection.execute(statements.text("bump_rules"), endpoint_id)
-                    await connection.execute(statements.text("confirm_disabled"), tenant, endpoint_id)
+                    await on(connection).execute("bump_rules", endpoint_id)
+                    await on(connection).execute("confirm_disabled", tenant, endpoint_id)
                 return await self._read_one(connection, row)
             return await self._read_one(connection, await change_state(connection, row, state, reason, self._author))
 
@@ -342,7 +338,7 @@ class EndpointStore:
         Set `is_customers_token` if a customer is replacing a chat's token, which selects the recipient.
         """
         async with self._database.transaction() as connection:
-            locked = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
+            locked = await on(connection).fetch_one("lock_endpoint", tenant, endpoint_id)
             if locked is None:
                 return None
             _require_revision(locked, revisions)
@@ -358,8 +354,8 @@ class EndpointStore:
     async def _rotate(self, connection: Connection, locked: asyncpg.Record, rotation: Rotation) -> asyncpg.Record:
         public = public_key(SignatureProfile(locked["signature"]), rotation.secret)
         await store_secret(connection, self._vault, rotation.secret_id, rotation.secret, is_private_key=bool(public))
-        row = await connection.fetchrow(
-            statements.text("rotate_secret"),
+        row = await on(connection).fetch_one(
+            "rotate_secret",
             locked["tenant"],
             locked["id"],
             rotation.secret_id,
@@ -376,7 +372,7 @@ class EndpointStore:
         For an Ed25519 key, return the public key instead.
         """
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_signing_secret"), tenant, endpoint_id)
+            row = await on(connection).fetch_one("get_signing_secret", tenant, endpoint_id)
             if row is None:
                 return None
             if row["public_key"] is not None:
@@ -409,7 +405,7 @@ class EndpointStore:
 
 async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
     try:
-        row = await connection.fetchrow(statements.text(statement), *arguments)
+        row = await on(connection).fetch_one(statement, *arguments)
     except asyncpg.UniqueViolationError as error:
         if error.constraint_name in ("endpoints_uid", "endpoints_svix_id"):
             raise EndpointUidTaken from error
@@ -423,10 +419,10 @@ async def change_state(
 ) -> asyncpg.Record:
     """Set the state of a locked endpoint, audit and report the change, and return the new row."""
     tenant, endpoint_id, old = locked["tenant"], locked["id"], EndpointState(locked["status"])
-    row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
+    row = await on(connection).fetch_one("set_endpoint_status", tenant, endpoint_id, state, reason)
     assert row is not None, "the row is locked"
     if EndpointState.DISABLED in (old, state) and row["when_disabled"] == WhenDisabled.SKIP:
-        await connection.execute(statements.text("bump_rules"), endpoint_id)
+        await on(connection).execute("bump_rules", endpoint_id)
     subject = ids.write(ids.ENDPOINT, endpoint_id)
     await audit.append(connection, author, tenant, _STATE_ACTIONS[state], subject, name=row["name"])
     if state is EndpointState.DISABLED:
@@ -448,9 +444,9 @@ async def _require_sendable(connection: Connection, config: EndpointConfig) -> N
     """Gate the values that older releases cannot send. They are encrypted, so `gated_features` cannot see them."""
     urls = (config.url, config.oauth2.token_url if config.oauth2 else "")
     if max(map(len, urls)) > _OLDER_MAX_URL_CHARACTERS or not all(map(str.isascii, config.headers.values())):
-        await connection.execute(statements.text("require_feature"), "long URLs and non-ASCII header values")
+        await on(connection).execute("require_feature", "long URLs and non-ASCII header values")
     if any(name.lower().startswith("ce-") for name in config.headers):
-        await connection.execute(statements.text("require_feature"), "custom ce-* headers")
+        await on(connection).execute("require_feature", "custom ce-* headers")
 
 
 def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:

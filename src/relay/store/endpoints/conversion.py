@@ -9,6 +9,7 @@ from enum import Enum
 
 from relay.domain.endpoints.credentials import split_credentials
 from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.rows import config_json, read_config, store_credentials
@@ -30,11 +31,11 @@ class ConversionStep(Enum):
 async def convert_batch(database: Database, vault: Vault, *, limit: int = BATCH_SIZE) -> ConversionStep:
     """Convert up to `limit` endpoints without changing their revisions. Can raise `StoreUnavailable`."""
     async with database.transaction() as connection:
-        if not await connection.fetchval(statements.text("has_unmasked_endpoints")):
+        if not await on(connection).fetch_value("has_unmasked_endpoints"):
             return ConversionStep.FINISHED
-        if await connection.fetchval(statements.text("has_sessions_without_masking")):
+        if await on(connection).fetch_value("has_sessions_without_masking"):
             return ConversionStep.POSTPONED
-        rows = await connection.fetch(statements.text("lock_unmasked_endpoints"), limit)
+        rows = await on(connection).fetch("lock_unmasked_endpoints", limit)
         updates = []
         for row in rows:
             masked, credentials = split_credentials(read_config(row))

@@ -23,7 +23,6 @@ from relay.domain.endpoints.credentials import (
 )
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import decrypt_credentials, read_config
@@ -52,30 +51,25 @@ class Destinations:
 
     async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | Exception]:
         """Load endpoints, including removed ones. An unreadable one maps to its error, such as `DecryptionFailed`."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
+        rows = await self._database.fetch("destinations", list(endpoint_ids))
         return {row["id"]: self._destination_or_error(row) for row in rows}
 
     async def script(self, endpoint_id: UUID, revision: int) -> Script | None:
         """Load a revision of an endpoint's script, or None if it was pruned. Can raise `DecryptionFailed`."""
-        async with self._database.connection() as connection:
-            return await read_script(connection, self._vault, endpoint_id, revision)
+        return await read_script(self._database, self._vault, endpoint_id, revision)
 
     async def has_restricted_author(self, endpoint_id: UUID, revision: int) -> bool:
         """Return whether the portal's restrictions now apply to the author of a revision that a customer wrote."""
-        async with self._database.connection() as connection:
-            return not await connection.fetchval(statements.text("is_by_unrestricted_key"), endpoint_id, revision)
+        return not await self._database.fetch_value("is_by_unrestricted_key", endpoint_id, revision)
 
     async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
         """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
+        rows = await self._database.fetch("destinations", list(endpoint_ids))
         return {row["id"]: (row["name"], self.retry_policy(json.loads(row["retry"] or "{}"))) for row in rows}
 
     async def exceeding_max_timeout(self) -> list[str]:
         """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("longest_timeouts"), self._max_timeout_seconds)
+        rows = await self._database.fetch("longest_timeouts", self._max_timeout_seconds)
         return [row[0] for row in rows]
 
     def shared_token(self, destination: Destination) -> SharedToken:

@@ -11,12 +11,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from uuid import UUID
 
-import asyncpg
-
 from relay.domain.delivery.circuit_breaker import BreakerState
-from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints.health import RecentAttempt
-from relay.store.db import statements
+from relay.store.db.calls import on, read_rows
 from relay.store.db.database import Database
 from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 
@@ -122,33 +119,24 @@ class EndpointHealthReader:
 
     async def summaries(self, tenant: str, names: Sequence[str], endpoints: Sequence[UUID]) -> list[EndpointSummary]:
         """Summarize the tenant's endpoints that have these names, and its own or its customers' that have these IDs."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoint_summaries"), tenant, names, endpoints, MAX_COUNTED)
-        return [EndpointSummary(**row) for row in rows]
+        return await self._database.fetch(
+            "endpoint_summaries", tenant, names, endpoints, MAX_COUNTED, into=EndpointSummary
+        )
 
     async def blocked_keys(self, tenant: str, endpoint: UUID) -> list[BlockedKey]:
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("blocked_keys"), tenant, endpoint, MAX_BLOCKED_KEYS, MAX_COUNTED
-            )
-        return [BlockedKey(*row) for row in rows]
+        return await self._database.fetch(
+            "blocked_keys", tenant, endpoint, MAX_BLOCKED_KEYS, MAX_COUNTED, into=BlockedKey
+        )
 
     async def limited_backlogs(self, tenant: str | None) -> list[LimitedBacklog]:
-        async with self._database.connection() as connection:
-            return await read_limited_backlogs(connection, tenant)
+        return await read_limited_backlogs(self._database, tenant)
 
     async def with_vendor_dead_letters(self, tenant: str, limit: int) -> list[str]:
-        async with self._database.connection() as connection:
-            return [
-                row[0] for row in await connection.fetch(statements.text("with_vendor_dead_letters"), tenant, limit)
-            ]
+        return [row[0] for row in await self._database.fetch("with_vendor_dead_letters", tenant, limit)]
 
     async def count_attempts(self, tenant: str, endpoint: UUID, first: UUID, before: UUID) -> dict[str, int]:
         """Count the attempts of a range of deliveries. Only the newest ones of each status are read."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(
-                statements.text("count_attempts"), tenant, endpoint, first, before, MAX_STATS_DELIVERIES
-            )
+        row = await self._database.fetch_one("count_attempts", tenant, endpoint, first, before, MAX_STATS_DELIVERIES)
         assert row is not None, "an aggregate returns one row"
         return dict(row)
 
@@ -156,40 +144,16 @@ class EndpointHealthReader:
         self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool
     ) -> list[EndpointHealth]:
         async with self._database.snapshot() as connection:
-            queues = await connection.fetch(statements.text("endpoint_queues"), tenant, endpoints, MAX_COUNTED)
+            queues = await on(connection).fetch(
+                "endpoint_queues", tenant, endpoints, MAX_COUNTED, into=EndpointQueueHealth
+            )
             # The sample size applies separately to three groups of deliveries: delivered, in flight, and failed or
             # re-driven. The sample therefore includes at least that many of the latest attempts.
-            rows = await connection.fetch(
-                statements.text("recent_attempts"),
-                tenant,
-                endpoints,
-                deliveries,
-                max_attempts,
-                LOOKBACK_SECONDS,
-                with_deferrals,
+            rows = await on(connection).fetch(
+                "recent_attempts", tenant, endpoints, deliveries, max_attempts, LOOKBACK_SECONDS, with_deferrals
             )
         attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
-        for row in rows:
-            attempts[row["endpoint_id"]].append(_attempt(row))
-        found = {
-            each.endpoint_id: EndpointHealth(each, tuple(attempts[each.endpoint_id]))
-            for each in map(_queue_health, queues)
-        }
+        for row, attempt in zip(rows, read_rows(rows, RecentAttempt), strict=True):
+            attempts[row["endpoint_id"]].append(attempt)
+        found = {each.endpoint_id: EndpointHealth(each, tuple(attempts[each.endpoint_id])) for each in queues}
         return [found[endpoint] for endpoint in endpoints if endpoint in found]
-
-
-def _queue_health(row: asyncpg.Record) -> EndpointQueueHealth:
-    return EndpointQueueHealth(**{**dict(row), "breaker": BreakerState(row["breaker"])})
-
-
-def _attempt(row: asyncpg.Record) -> RecentAttempt:
-    return RecentAttempt(
-        at=row["at"],
-        outcome_class=OutcomeClass(row["outcome_class"]),
-        reason=row["reason"],
-        status_code=row["status_code"],
-        error_class=row["error_class"],
-        total_ms=row["total_ms"],
-        delivery_id=row["delivery_id"],
-        receipt_id=row["receipt_id"],
-    )

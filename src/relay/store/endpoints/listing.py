@@ -9,7 +9,7 @@ import asyncpg
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.endpoints.config import EndpointState
 from relay.store.auth.small_organizations import customers_if_few
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 
 
@@ -23,14 +23,14 @@ async def fetch_page(
 ) -> list[asyncpg.Record]:
     page = (before, limit, state)
     if isinstance(tenant, str):
-        return await connection.fetch(statements.text("list_endpoints"), tenant, *page, search)
+        return await on(connection).fetch("list_endpoints", tenant, *page, search)
     organization = tenant.organization
     if search is None:
         if (customers := await customers_if_few(connection, organization)) is not None:
-            return await connection.fetch(statements.text("list_endpoints_among"), [organization, *customers], *page)
+            return await on(connection).fetch("list_endpoints_among", [organization, *customers], *page)
         if state not in (None, EndpointState.ACTIVE):
-            return await connection.fetch(statements.text("list_stopped_endpoints_of_all"), organization, *page)
-    return await connection.fetch(statements.text("list_endpoints_of_all"), organization, *page, search)
+            return await on(connection).fetch("list_stopped_endpoints_of_all", organization, *page)
+    return await on(connection).fetch("list_endpoints_of_all", organization, *page, search)
 
 
 async def fetch_failing_page(
@@ -44,5 +44,4 @@ async def fetch_failing_page(
     owner = tenant if isinstance(tenant, str) else tenant.organization
     customers = [] if isinstance(tenant, str) else await customers_if_few(connection, owner)
     tenants = None if customers is None else [owner, *customers]
-    statement = statements.text("list_failing_endpoints")
-    return await connection.fetch(statement, owner, before, limit, state, search, tenants)
+    return await on(connection).fetch("list_failing_endpoints", owner, before, limit, state, search, tenants)

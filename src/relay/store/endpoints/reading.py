@@ -22,7 +22,7 @@ from relay.domain.endpoints.credentials import (
     ReceiverCredentials,
     restore_credentials,
 )
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import (
@@ -50,7 +50,7 @@ async def read_credentials(
     """
     secret_ids = [row["config_secret_id"] for row in rows if row["config_secret_id"]]
     found = {}
-    for secret in await connection.fetch(statements.text("get_secrets"), secret_ids) if secret_ids else ():
+    for secret in await on(connection).fetch("get_secrets", secret_ids) if secret_ids else ():
         with suppress(DecryptionFailed):
             found[secret["id"]] = decrypt_credentials(vault, secret["ciphertext"])
     return found

@@ -14,7 +14,6 @@ import msgspec
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.oauth2 import TokenState
 from relay.domain.endpoints.config import OAuth2Options, TlsOptions
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
 
@@ -42,18 +41,14 @@ class SharedToken:
         self._fingerprint = sha256(_ENCODER.encode((options, tls))).hexdigest()
 
     async def read(self) -> TokenSnapshot:
-        async with self._database.connection() as connection:
-            (row,) = await connection.fetch(statements.text("read_shared_token"), self._endpoint_id)
+        (row,) = await self._database.fetch("read_shared_token", self._endpoint_id)
         ciphertext, version, now = row
         return TokenSnapshot(self._decrypt(ciphertext) if ciphertext else TokenState(), version, now)
 
     async def write(self, state: TokenState, version: int) -> bool:
         """Store the next version of the state. Return False if another process has already written that version."""
         ciphertext = self._vault.encrypt(Secret(_ENCODER.encode((self._fingerprint, state)).decode()))
-        async with self._database.connection() as connection:
-            return bool(
-                await connection.fetchval(statements.text("write_shared_token"), self._endpoint_id, version, ciphertext)
-            )
+        return bool(await self._database.fetch_value("write_shared_token", self._endpoint_id, version, ciphertext))
 
     def _decrypt(self, ciphertext: bytes) -> TokenState:
         try:

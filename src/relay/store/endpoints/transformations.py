@@ -15,8 +15,8 @@ from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig, Transformation
 from relay.domain.transformations.script import Script
 from relay.domain.transformations.secrets import code_has_secret
-from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Queryable
 from relay.store.db.errors import LimitReached
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
@@ -29,9 +29,9 @@ MAX_EXAMINED_REVISIONS = 10
 """How many replaced revisions are searched for a secret. Older ones are assumed to have one."""
 
 
-async def read_script(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int) -> Script | None:
+async def read_script(connection: Queryable, vault: Vault, endpoint_id: UUID, revision: int) -> Script | None:
     """Return a revision, or None if it was pruned. Can raise `DecryptionFailed`."""
-    row = await connection.fetchrow(statements.text("get_transformations"), [endpoint_id], [revision])
+    row = await on(connection).fetch_one("get_transformations", [endpoint_id], [revision])
     return None if row is None else _decrypt(vault, row)
 
 
@@ -44,7 +44,7 @@ async def read_transformations(
         return {}
     revisions = [each["transformation_revision"] for each in wanted.values()]
     found = {}
-    for row in await connection.fetch(statements.text("get_transformations"), list(wanted), revisions):
+    for row in await on(connection).fetch("get_transformations", list(wanted), revisions):
         try:
             script = _decrypt(vault, row)
         except DecryptionFailed:
@@ -64,7 +64,7 @@ async def save_transformation(
     if new is not None and (old is None or new.script != old.script):
         revision += 1
         await _insert(connection, vault, locked["id"], revision, new.script)
-    await connection.execute(statements.text("set_transformation"), locked["id"], revision, new and new.enabled)
+    await on(connection).execute("set_transformation", locked["id"], revision, new and new.enabled)
     return new and replace(new, revision=revision)
 
 
@@ -78,24 +78,25 @@ async def delete_exposed_revisions(
     if by_customer and portal.has_moved(old, new):
         await delete_replaced_secrets(connection, endpoint_id)
     if portal.adds_private_url(old, new):
-        await connection.execute(statements.text("delete_replaced_transformations_of_customer"), endpoint_id)
+        await on(connection).execute("delete_replaced_transformations_of_customer", endpoint_id)
 
 
 async def delete_replaced_secrets(connection: Connection, endpoint_id: UUID) -> None:
     """Delete the replaced revisions that may have secrets, so that no retry sends them to a new recipient."""
-    rows = await connection.fetch(statements.text("list_replaced_code"), endpoint_id, MAX_EXAMINED_REVISIONS)
+    rows = await on(connection).fetch("list_replaced_code", endpoint_id, MAX_EXAMINED_REVISIONS)
     harmless = [row["revision"] for row in rows if not code_has_secret(row["code"])]
-    await connection.execute(statements.text("delete_replaced_transformations_with_secrets"), endpoint_id, harmless)
+    await on(connection).execute("delete_replaced_transformations_with_secrets", endpoint_id, harmless)
 
 
 async def _insert(connection: Connection, vault: Vault, endpoint_id: UUID, revision: int, script: Script) -> None:
     limit = MAX_CUSTOMER_REVISIONS if script.by_customer else MAX_REVISIONS
-    if await connection.fetchval(statements.text("count_transformations"), endpoint_id, script.by_customer) >= limit:
+    if await on(connection).fetch_value("count_transformations", endpoint_id, script.by_customer) >= limit:
         raise LimitReached(limit)
     variables = dict(script.variables)
     secret_id = await store_secret(connection, vault, None, Secret(json.dumps(variables))) if variables else None
-    insert = statements.text("insert_transformation")
-    await connection.execute(insert, endpoint_id, revision, script.code, list(variables), secret_id, script.by_customer)
+    await on(connection).execute(
+        "insert_transformation", endpoint_id, revision, script.code, list(variables), secret_id, script.by_customer
+    )
 
 
 def _decrypt(vault: Vault, row: asyncpg.Record) -> Script:

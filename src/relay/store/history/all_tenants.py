@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.filters import ReceiptFilter, type_match
 
@@ -39,26 +40,24 @@ class AllTenantsScan:
         if before <= self.first:
             return None, ()
         statement, arguments = self._choose_index(before, window)
-        (candidates,) = await self.connection.fetch(
-            *statements.bind(statement, before_id=before, from_id=self.first, window=window, **arguments)
+        (candidates,) = await on(self.connection).fetch(
+            statement, before_id=before, from_id=self.first, window=window, **arguments
         )
-        rows = await self.connection.fetch(
-            *statements.bind(
-                "matching_candidates",
-                receipts=candidates["found"],
-                organization=self.organization,
-                limit=limit,
-                open=self.filters.open,
-                consumer=self.filters.consumer,
-                **type_match(self.filters.type).arguments(),
-            )
+        rows = await on(self.connection).fetch(
+            "matching_candidates",
+            receipts=candidates["found"],
+            organization=self.organization,
+            limit=limit,
+            open=self.filters.open,
+            consumer=self.filters.consumer,
+            **type_match(self.filters.type).arguments(),
         )
         for row in rows:
             self.tenants.add(row["tenant"])
             self.endpoints.update(row["endpoints"] or ())
         return candidates["floor"], [row["id"] for row in rows]
 
-    def _choose_index(self, before: UUID, window: int) -> tuple[str, dict[str, object]]:
+    def _choose_index(self, before: UUID, window: int) -> tuple[str, dict[str, Any]]:
         if self.filters.event_id is not None:
             return "candidate_receipts_of_event", {"organization": self.organization, **self.filters.event_arguments()}
         if self.customers is None:

@@ -14,7 +14,7 @@ import msgspec
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.measuring_turns import MeasuringTurns
 from relay.store.auth.small_organizations import MAX_CUSTOMERS, customers_if_few
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, transaction
 from relay.store.history.workload import BusyTenants, Workload, read_busy_workload, read_workload
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS, DeliveryDeadlines, QueueReporter
@@ -38,7 +38,7 @@ async def read_customer_totals(
     """Return the totals, or None for a large organization that no dispatcher has measured yet."""
     customers = await customers_if_few(connection, organization)
     if customers is None:
-        stored = await connection.fetchval(statements.text("read_customer_totals"), organization)
+        stored = await on(connection).fetch_value("read_customer_totals", organization)
         return msgspec.json.decode(stored, type=CustomerTotals) if stored else None
     activity = await read_customer_activity(connection, organization)
     return CustomerTotals(activity, await read_workload(connection, customers, deadlines))
@@ -55,20 +55,20 @@ class CustomerTotalsRecorder:
     async def save(self, reporter: QueueReporter) -> int:
         """Run one round, and return the number of large organizations. Call `reporter.measure` first."""
         connection, activity = reporter.connection, reporter.activity
-        large = await connection.fetchval(statements.text("large_organizations"), list(activity), MAX_CUSTOMERS)
+        large = await on(connection).fetch_value("large_organizations", list(activity), MAX_CUSTOMERS)
         due = self._turns.due(large, self._monotonic())
         workloads = await self._read_workloads(connection, due) if due else {}
         for organization, workload in workloads.items():
             totals = msgspec.json.encode(CustomerTotals(activity[organization], workload))
-            await connection.execute(statements.text("save_customer_totals"), organization, totals.decode())
-        await connection.execute(statements.text("prune_customer_totals"), large)
+            await on(connection).execute("save_customer_totals", organization, totals.decode())
+        await on(connection).execute("prune_customer_totals", large)
         return len(large)
 
     async def _read_workloads(self, connection: Connection, organizations: list[str]) -> dict[str, Workload]:
         """Measure in one snapshot, because the customers with a delivery in flight change within milliseconds."""
         workloads: dict[str, Workload] = {}
         async with transaction(connection, snapshot=True):
-            rows = await connection.fetch(statements.text("busy_customers"), timeout=MEASUREMENT_TIMEOUT_SECONDS)
+            rows = await on(connection).fetch("busy_customers", timeout=MEASUREMENT_TIMEOUT_SECONDS)
             busy = {row["organization"]: BusyTenants(row["backlogged"], row["senders"], row["acks"]) for row in rows}
             deadline = self._monotonic() + ROUND_SECONDS
             for each in organizations:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from uuid import UUID
 
 import asyncpg
 
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, matching_patterns
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
@@ -89,16 +89,10 @@ async def read_delivery_evidence(
     """Return the facts about deliveries. `awaited` maps each one to the delivery that it waits for, if any."""
     if not awaited:
         return {}
-    rows = await connection.fetch(
-        statements.text("delivery_evidence"), tenant, list(awaited), list(awaited.values()), not_before, PRESENT_SECONDS
+    rows = await on(connection).fetch(
+        "delivery_evidence", tenant, list(awaited), list(awaited.values()), not_before, PRESENT_SECONDS
     )
-    return {row["id"]: _delivery_evidence(row) for row in rows}
-
-
-def _delivery_evidence(row: asyncpg.Record) -> DeliveryEvidence:
-    values: dict[str, Any] = {**dict(row), "last_attempt": row["last_attempt"] and LastAttempt(*row["last_attempt"])}
-    del values["id"]
-    return DeliveryEvidence(**values)
+    return {row["id"]: read_row(row, DeliveryEvidence) for row in rows}
 
 
 async def read_skipped(
@@ -115,9 +109,7 @@ async def read_skipped(
     An erased event has none, because it can no longer be matched or replayed. Neither has a test event.
     """
     patterns = list(matching_patterns(event_type))
-    rows = await connection.fetch(
-        statements.text("skipped_subscriptions"), tenant, rules_version, patterns, routed_to, MAX_SKIPPED
-    )
+    rows = await on(connection).fetch("skipped_subscriptions", tenant, rules_version, patterns, routed_to, MAX_SKIPPED)
     if not rows:
         return ()
     events, _ = await read_events(connection, tenant, [receipt])
@@ -130,8 +122,4 @@ async def read_skipped(
         rule = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), pattern, channels)
         return not set(patterns).isdisjoint(types) and rule.accepts(event)
 
-    return tuple(
-        SkippedEndpoint(row["name"], row["reason"], row["state"], matches(row, "current_"), row["is_recoverable"])
-        for row in rows
-        if matches(row)
-    )
+    return tuple(read_row(row, SkippedEndpoint, is_subscribed=matches(row, "current_")) for row in rows if matches(row))

@@ -16,7 +16,7 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
-from relay.store.db import statements
+from relay.store.db.calls import read_rows
 from relay.store.db.database import Database
 from relay.store.db.filters import endpoints_named
 
@@ -57,12 +57,11 @@ class ExportReader:
 
     async def has_endpoint(self, scope: str | AllTenants, endpoint: UUID) -> bool:
         tenant = scope.organization if isinstance(scope, AllTenants) else scope
-        return bool(await self._fetch("export_endpoint", endpoint, tenant, isinstance(scope, AllTenants)))
+        return bool(await self._in_turn("export_endpoint", endpoint, tenant, isinstance(scope, AllTenants)))
 
     async def endpoints_named(self, tenant: str, name: str) -> list[UUID] | None:
         """Return the current and removed endpoints with that name. Raise `UnknownConsumer` if there are none."""
-        async with self._database.connection() as connection:
-            return await endpoints_named(connection, tenant, name)
+        return await endpoints_named(self._database, tenant, name)
 
     async def attempts(
         self, scope: str | AllTenants, only: list[UUID] | None, since: datetime, until: datetime
@@ -72,7 +71,7 @@ class ExportReader:
         async for endpoints in self._endpoints(scope, only):
             async for deliveries in self._children("export_deliveries", endpoints, {"id": _FIRST_ID}, before):
                 async for rows in self._children("export_attempts", _ids(deliveries), {"at": ids.EPOCH}, since, until):
-                    yield [ExportedAttempt._make(row[name] for name in ExportedAttempt._fields) for row in rows]
+                    yield read_rows(rows, ExportedAttempt)
 
     async def _endpoints(self, scope: str | AllTenants, only: list[UUID] | None) -> AsyncIterator[list[UUID]]:
         if only is not None:
@@ -90,7 +89,7 @@ class ExportReader:
             yield [scope.organization]
         listing = ("export_tenants",) if scope.organization is None else ("export_customers", scope.organization)
         after = ""
-        while rows := await self._fetch(*listing, after, self._page_size):
+        while rows := await self._in_turn(*listing, after, self._page_size):
             yield [row["id"] for row in rows]
             after = rows[-1]["id"]
 
@@ -99,15 +98,15 @@ class ExportReader:
     ) -> AsyncIterator[list[asyncpg.Record]]:
         """Yield the pages of one level. `after` maps the columns that order a parent's rows to their lowest values."""
         while True:
-            rows = await self._fetch(statement, parents, *after.values(), *filters, self._page_size)
+            rows = await self._in_turn(statement, parents, *after.values(), *filters, self._page_size)
             yield rows
             if len(rows) < self._page_size:
                 return
             parents, after = parents[rows[-1]["n"] - 1 :], {column: rows[-1][column] for column in after}
 
-    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
-        async with self._turn, self._database.connection() as connection:
-            return await connection.fetch(statements.text(statement), *arguments)
+    async def _in_turn(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
+        async with self._turn:
+            return await self._database.fetch(statement, *arguments)
 
 
 def _ids(rows: list[asyncpg.Record]) -> list[UUID]:

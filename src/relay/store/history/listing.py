@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
+from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.store.auth.small_organizations import customers_if_few
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
@@ -45,7 +46,7 @@ class _ScanPlan:
     """A SQL statement and its filter arguments. `over_deliveries` means that it scans the deliveries table."""
 
     statement: str
-    arguments: dict[str, object]
+    arguments: dict[str, Any]
     over_deliveries: bool = False
 
 
@@ -99,10 +100,7 @@ class History:
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
     ) -> Page[DeliveryView, UUID]:
         statuses = [status] if status else list(_VISIBLE_STATUSES)
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("list_endpoint_deliveries"), tenant, endpoint, before, limit + 1, statuses
-            )
+        rows = await self._database.fetch("list_endpoint_deliveries", tenant, endpoint, before, limit + 1, statuses)
         views = tuple(delivery_view(row) for row in rows[:limit])
         return Page(views, views[-1].id if len(rows) > limit else None)
 
@@ -134,10 +132,8 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
         arguments = plan.arguments
         if plan.over_deliveries:
             arguments = {**arguments, "last_delivery": ids.last_delivery_before(before)}
-        row = await connection.fetchrow(
-            *statements.bind(
-                plan.statement, tenant=tenant, before_id=before, from_id=first, window=window, limit=limit, **arguments
-            )
+        row = await on(connection).fetch_one(
+            plan.statement, tenant=tenant, before_id=before, from_id=first, window=window, limit=limit, **arguments
         )
         assert row is not None, "expected one row, got none"
         return row["floor"], row["found"]
@@ -150,13 +146,11 @@ async def _load(
 ) -> tuple[ReceiptView, ...]:
     if not receipts:
         return ()
-    rows = await connection.fetch(statements.text("show_receipts"), tenants, receipts)
+    rows = await on(connection).fetch("show_receipts", tenants, receipts)
     if not max_deliveries:
         return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for row in await connection.fetch(
-        statements.text("show_deliveries_of_receipts"), tenants, receipts, max_deliveries
-    ):
+    for row in await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries):
         deliveries[row["receipt_id"]].append(delivery_view(row))
     receipt_by_delivery = {delivery.id: receipt for receipt, views in deliveries.items() for delivery in views}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)

@@ -6,7 +6,7 @@ from collections.abc import Collection
 from typing import Literal, NamedTuple
 from uuid import UUID
 
-from relay.store.db import statements
+from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
 
@@ -43,33 +43,24 @@ class Lookup:
 
     async def by_id(self, within: str | None, wanted: UUID) -> Located | None:
         """Find a receipt or an endpoint. A delivery's id finds its receipt."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(*statements.bind("locate_id", within=within, id=wanted))
-        return None if row is None else Located(*row)
+        return await self._database.fetch_one("locate_id", within=within, id=wanted, into=Located)
 
     async def owning_customer(self, organization: str, wanted: UUID) -> str | None:
         """Return the organization's customer that has a resource of any kind with this id."""
-        async with self._database.connection() as connection:
-            customer: str | None = await connection.fetchval(
-                *statements.bind("owning_customer", organization=organization, id=wanted)
-            )
+        customer: str | None = await self._database.fetch_value("owning_customer", organization=organization, id=wanted)
         return customer
 
     async def endpoints(self, within: str | None, reference: str, *, limit: int) -> list[Located]:
         """Find endpoints by their whole name, uid or imported Svix id."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                *statements.bind("locate_endpoints", within=within, reference=reference, limit=limit)
-            )
-        return list(map(Located._make, rows))
+        return await self._database.fetch(
+            "locate_endpoints", within=within, reference=reference, limit=limit, into=Located
+        )
 
     async def labels(self, within: str | None, tenants: Collection[str]) -> dict[str, TenantLabel]:
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(*statements.bind("tenant_labels", within=within, tenants=list(tenants)))
-        return {row["id"]: TenantLabel(*row) for row in rows}
+        labels = await self._database.fetch("tenant_labels", within=within, tenants=list(tenants), into=TenantLabel)
+        return {label.id: label for label in labels}
 
     async def endpoint_names(self, within: str | None, endpoints: Collection[UUID]) -> dict[UUID, EndpointNames]:
         """Return the names of these endpoints, including removed ones."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(*statements.bind("endpoint_names", within=within, endpoints=list(endpoints)))
-        return {row["id"]: EndpointNames(row["name"], row["description"], row["url"]) for row in rows}
+        rows = await self._database.fetch("endpoint_names", within=within, endpoints=list(endpoints))
+        return {row["id"]: read_row(row, EndpointNames) for row in rows}

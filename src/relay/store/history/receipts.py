@@ -9,7 +9,6 @@ import json
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
-from typing import Any
 from uuid import UUID
 
 import asyncpg
@@ -20,7 +19,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
-from relay.store.db import statements
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection, Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
 from relay.store.queue.script_runs import parse_runs
@@ -192,52 +191,41 @@ class ReceiptReader:
     async def get(self, tenant: str, receipt: UUID) -> ReceiptView | None:
         first, last = ids.delivery_range(receipt)
         async with self._database.snapshot() as connection:
-            row = await connection.fetchrow(statements.text("get_receipt"), tenant, receipt, ids.day_of(receipt))
+            row = await on(connection).fetch_one("get_receipt", tenant, receipt, ids.day_of(receipt))
             if row is None:
                 return None
-            deliveries = await connection.fetch(statements.text("receipt_deliveries"), tenant, receipt, first, last)
+            deliveries = await on(connection).fetch("receipt_deliveries", tenant, receipt, first, last)
             view = receipt_view(row, tuple(map(delivery_view, deliveries)), await past_generations(connection, [row]))
             return replace(view, evidence=await _read_evidence(connection, view))
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
         """Return the receipts that are closed. The caller must already have checked their tenant."""
-        async with self._database.connection() as connection:
-            return {row[0] for row in await connection.fetch(statements.text("closed_receipts"), list(receipts))}
+        return {row[0] for row in await self._database.fetch("closed_receipts", list(receipts))}
 
     async def payload(self, tenant: str, receipt: UUID) -> Payload | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_payload"), tenant, receipt, ids.day_of(receipt))
-        return Payload(*row) if row else None
+        return await self._database.fetch_one("read_payload", tenant, receipt, ids.day_of(receipt), into=Payload)
 
     async def payload_starts(self, tenant: str, receipts: Collection[UUID], size: int) -> dict[UUID, bytes]:
         days = [ids.day_of(each) for each in receipts]
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("read_payload_starts"), tenant, list(receipts), days, size)
+        rows = await self._database.fetch("read_payload_starts", tenant, list(receipts), days, size)
         return {row["receipt_id"]: row["start"] for row in rows}
 
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_delivery"), tenant, delivery)
+        row = await self._database.fetch_one("get_delivery", tenant, delivery)
         return delivery_view(row) if row else None
 
     async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
         """Return up to 1,000 attempts of a delivery, oldest first."""
         not_before = _earliest_attempt(delivery.id)
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
-        return [AttemptView(**row) for row in rows]
+        return await self._database.fetch("delivery_attempts", delivery.id, not_before, into=AttemptView)
 
     async def event_of(self, tenant: str, receipt: UUID, endpoint_id: UUID) -> DeliveryEvent | None:
         """Return a delivery's event without its payload, or None if the event is no longer stored."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(
-                statements.text("delivery_event"), tenant, receipt, ids.day_of(receipt), endpoint_id
-            )
+        row = await self._database.fetch_one("delivery_event", tenant, receipt, ids.day_of(receipt), endpoint_id)
         if row is None:
             return None
-        values: dict[str, Any] = {**dict(row), "forwarded": tuple(map(tuple, json.loads(row["forwarded"] or "[]")))}
-        position = JournalPosition(values.pop("partition"), values.pop("number"))
-        return DeliveryEvent(**values, position=position)
+        forwarded = json.loads(row["forwarded"] or "[]")
+        return read_row(row, DeliveryEvent, position=read_row(row, JournalPosition), forwarded=forwarded)
 
 
 async def _read_evidence(connection: Connection, view: ReceiptView) -> Evidence:
@@ -260,28 +248,13 @@ def _earliest_attempt(receipt_or_delivery: UUID) -> datetime:
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
-    held, awaited = row["held_reason"] is not None, row["awaited"]
-    return DeliveryView(
-        id=row["id"],
-        receipt_id=row["receipt_id"],
-        endpoint_id=row["endpoint_id"],
-        consumer=row["consumer"],
-        status=DeliveryStatus(row["status"]),
-        attempts=row["attempts"],
-        generation=row["generation"],
-        due_at=row["due_at"],
-        acked_at=row["acked_at"],
-        dead_at=row["dead_at"],
-        dead_reason=DeadReason(row["dead_reason"]) if row["dead_reason"] else None,
-        last_error=row["last_error"],
-        redriven_at=row["redriven_at"],
-        discarded_at=row["discarded_at"],
+    awaited = row["awaited"]
+    return read_row(
+        row,
+        DeliveryView,
         awaits_ack=row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
         was_received=row["received_at"] is not None,
-        endpoint_state=EndpointState(row["endpoint_status"]),
-        endpoint_removed=row["endpoint_removed"],
-        held_reason=row["held_reason"] if held else None,
-        held_until=row["held_until"] if held else None,
+        endpoint_state=row["endpoint_status"],
         event_id=row.get("event_id"),
         event_type=row.get("event_type"),
         awaited=awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
@@ -298,16 +271,13 @@ async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Re
     redriven = [row["id"] for row in receipts if row["redriven"]]
     if not redriven:
         return ()
-    return tuple(PastGeneration(*row) for row in await connection.fetch(statements.text("past_generations"), redriven))
+    return tuple(await on(connection).fetch("past_generations", redriven, into=PastGeneration))
 
 
 def receipt_view(
     row: asyncpg.Record, deliveries: tuple[DeliveryView, ...], past: tuple[PastGeneration, ...] = ()
 ) -> ReceiptView:
-    values: dict[str, Any] = {
-        **dict(row),
-        "reason": DeadReason(row["reason"]) if row["reason"] else None,
-        "outcome": ReceiptOutcome(row["outcome"]) if row["outcome"] else None,
-    }
-    position = JournalPosition(values.pop("partition"), values.pop("number"))
-    return ReceiptView(**values, position=position, deliveries=deliveries, past=past)
+    position = JournalPosition(row["partition"], row["number"])
+    return read_row(
+        row, ReceiptView, position=position, deliveries=deliveries, past=past, evidence=None, query=row.get("query")
+    )

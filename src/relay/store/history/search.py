@@ -10,7 +10,7 @@ import json
 from collections.abc import Collection, Sequence
 from uuid import UUID
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.paging import WindowScan
 
@@ -27,7 +27,7 @@ def only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: Colle
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         # A scan of open receipts merges two indexes, and each can supply a whole window.
         end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await connection.fetch(statements.text("failed_among"), candidates, endpoints)]
+        return end, [row[0] for row in await on(connection).fetch("failed_among", candidates, endpoints)]
 
     return read
 
@@ -37,7 +37,7 @@ def only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> Wi
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
         end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await connection.fetch(statements.text("from_source_among"), candidates, source)]
+        return end, [row[0] for row in await on(connection).fetch("from_source_among", candidates, source)]
 
     return read
 
@@ -53,7 +53,7 @@ def only_containing(scan: WindowScan[UUID], connection: Connection, text: str, m
         if remaining <= 0:
             return before, ()
         end, candidates = await scan(before, window, 2 * window)
-        row = await connection.fetchrow(statements.text("search_among"), candidates, remaining, spellings)
+        row = await on(connection).fetch_one("search_among", candidates, remaining, spellings)
         assert row is not None, "an aggregate returns one row"
         remaining -= row["bytes"] or 0
         if remaining <= 0 and row["examined"] < len(candidates):

@@ -11,7 +11,7 @@ from contextlib import asynccontextmanager
 from datetime import UTC, date, datetime, time, timedelta
 
 from relay.domain.telemetry import signals
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.history.signals import delete_tenant_signals
 from relay.store.stats.attempts import compact_attempt_stats
@@ -29,9 +29,8 @@ class SignalRollup:
         """Compute daily totals for each past day that has per-minute data not yet included in its totals."""
         async with self._try_lock() as connection:
             if connection is not None:
-                await connection.execute(statements.text("roll_up_dead_letters"), *signals.DAILY_QUANTILES)
-        async with self._database.connection() as connection:
-            days = [row["day"] for row in await connection.fetch(statements.text("days_to_roll_up"))]
+                await on(connection).execute("roll_up_dead_letters", *signals.DAILY_QUANTILES)
+        days = [row["day"] for row in await self._database.fetch("days_to_roll_up")]
         for day in days:
             await self._roll_up_commits(day)
 
@@ -43,8 +42,8 @@ class SignalRollup:
         async with self._try_lock() as connection:
             if connection is None:
                 return 0
-            deleted: int = await connection.fetchval(statements.text("prune_signals"), signals.BASELINE_DAYS, batch)
-            for (tenant,) in await connection.fetch(statements.text("recently_removed_tenants")):
+            deleted: int = await on(connection).fetch_value("prune_signals", signals.BASELINE_DAYS, batch)
+            for (tenant,) in await on(connection).fetch("recently_removed_tenants"):
                 await delete_tenant_signals(connection, tenant)
             return deleted
 
@@ -57,7 +56,7 @@ class SignalRollup:
     async def _try_lock(self) -> AsyncIterator[Connection | None]:
         """Open a transaction that holds the rollup lock. Yield None if another process holds it."""
         async with self._database.transaction() as connection:
-            yield connection if await connection.fetchval(statements.text("try_rollup_lock")) else None
+            yield connection if await on(connection).fetch_value("try_rollup_lock") else None
 
     async def _roll_up_commits(self, day: date) -> None:
         """Compute a day's range of p99 commit latencies. Read one hour at a time to avoid blocking the event loop."""
@@ -65,8 +64,7 @@ class SignalRollup:
         p99s, commits = list[float](), 0
         for hour in range(24):
             start = midnight + timedelta(hours=hour)
-            async with self._database.connection() as connection:
-                rows = await connection.fetch(statements.text("commits_between"), start, start + timedelta(hours=1))
+            rows = await self._database.fetch("commits_between", start, start + timedelta(hours=1))
             intervals: dict[int, list[Sequence[int]]] = {}
             for row in rows:
                 intervals.setdefault((row["minute"] - start) // INTERVAL, []).append(row["counts"])
@@ -76,5 +74,4 @@ class SignalRollup:
         if not p99s:
             return
         low, high = (signals.quantile(p99s, quantile) for quantile in signals.DAILY_QUANTILES)
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("save_commit_day"), day, commits, low, high)
+        await self._database.execute("save_commit_day", day, commits, low, high)

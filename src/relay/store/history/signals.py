@@ -14,7 +14,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Thresholds
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.history.customer_totals import CustomerTotals, read_customer_totals
 from relay.store.history.workload import MAX_CONSUMERS, EndpointQueueSummary, OpenReceipt, QueueDepth, read_workload
@@ -111,15 +111,13 @@ class SignalStore:
 
     async def read(self, tenant: str) -> SignalsSnapshot:
         async with self._database.connection() as connection:
-            processes = await connection.fetchrow(
-                statements.text("count_running_processes"), GATEWAY_SESSION, PRESENT_SECONDS
-            )
+            processes = await on(connection).fetch_one("count_running_processes", GATEWAY_SESSION, PRESENT_SECONDS)
             assert processes is not None, "expected one row, got none"
             commit, commits = await _commit(connection)
             workload = await read_workload(connection, [tenant], self._deadlines)
             oldest = await _oldest_open(connection, tenant, workload.oldest_open_seconds)
             inflow, more = await _inflow(connection, tenant)
-            kind, customers = await connection.fetchval(statements.text("read_tenant_kind"), tenant), None
+            kind, customers = await on(connection).fetch_value("read_tenant_kind", tenant), None
             if kind == TenantKind.ORGANIZATION:
                 customers = await read_customer_totals(connection, tenant, self._deadlines)
             elif kind == TenantKind.CUSTOMER:
@@ -146,35 +144,30 @@ class SignalStore:
 
     async def add_commits(self, counts: Sequence[int]) -> None:
         """Add a histogram of commit latencies to the current minute."""
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("add_commits"), sum(counts), counts)
+        await self._database.execute("add_commits", sum(counts), counts)
 
     async def add_acks(self, acks: Mapping[str, int]) -> None:
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("add_acks"), list(acks), list(acks.values()))
+        await self._database.execute("add_acks", list(acks), list(acks.values()))
 
     async def aggregate_dead_letters(self) -> int:
         """Aggregate a batch of newly recorded dead letters by minute, and return the number of rows processed."""
-        async with self._database.connection() as connection:
-            added: int = await connection.fetchval(statements.text("aggregate_dead_letters"), AGGREGATION_BATCH_SIZE)
+        added: int = await self._database.fetch_value("aggregate_dead_letters", AGGREGATION_BATCH_SIZE)
         return added
 
 
 async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
-    await connection.execute(statements.text("delete_tenant_signals"), tenant)
+    await on(connection).execute("delete_tenant_signals", tenant)
 
 
 async def _oldest_open(connection: Connection, tenant: str, age: float) -> Signal:
-    days = await connection.fetch(
-        statements.text("oldest_open_baseline"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
-    )
+    days = await on(connection).fetch("oldest_open_baseline", tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES)
     marks = signals.OPEN_SECONDS
     return Signal(age, signals.normal_range([tuple(day) for day in days]), marks, marks.verdict(age))
 
 
 async def _commit(connection: Connection) -> tuple[Signal, int]:
-    rows = await connection.fetch(statements.text("recent_commits"), COMMIT_MINUTES)
-    days = await connection.fetch(statements.text("commit_baseline"), signals.BASELINE_DAYS)
+    rows = await on(connection).fetch("recent_commits", COMMIT_MINUTES)
+    days = await on(connection).fetch("commit_baseline", signals.BASELINE_DAYS)
     p99 = signals.percentile(signals.merge_histograms(row["counts"] for row in rows), 0.99)
     marks = signals.COMMIT_SECONDS
     normal = signals.normal_range([tuple(day) for day in days])
@@ -187,14 +180,14 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
     Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
     """
     found: dict[str, dict[DeadReason, int]] = {}
-    for row in await connection.fetch(statements.text("recent_dead_letters"), tenant):
+    for row in await on(connection).fetch("recent_dead_letters", tenant):
         found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
     named = sorted(found, key=lambda each: (each != "", -sum(found[each].values()), each))[:MAX_CONSUMERS]
-    others = await connection.fetch(statements.text("top_dead_letter_endpoints"), tenant, MAX_CONSUMERS_FROM_YESTERDAY)
+    others = await on(connection).fetch("top_dead_letter_endpoints", tenant, MAX_CONSUMERS_FROM_YESTERDAY)
     named += [row["consumer"] for row in others if row["consumer"] not in found]
-    rows = await connection.fetch(statements.text("dead_letter_baseline"), tenant, signals.BASELINE_DAYS, named)
+    rows = await on(connection).fetch("dead_letter_baseline", tenant, signals.BASELINE_DAYS, named)
     past = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in rows}
-    known = await connection.fetch(statements.text("days_counted"), tenant, named)
+    known = await on(connection).fetch("days_counted", tenant, named)
     days = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in known}
     inflow = [_consumer_inflow(each, found.get(each, {}), past.get(each, []), days.get(each, 0)) for each in named]
     return inflow, max(len(found) - MAX_CONSUMERS, 0)

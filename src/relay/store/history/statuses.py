@@ -6,9 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from uuid import UUID
 
-import asyncpg
-
-from relay.store.db import statements
+from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
 
@@ -40,8 +38,8 @@ class EventStatuses:
 
     async def summarize(self, tenants: Collection[str], receipts: Collection[UUID]) -> dict[UUID, EventStatus]:
         """Return each event's status. Omit events that were voided, were pruned or belong to other tenants."""
-        rows = await self._fetch("summarize_receipts", tenants, receipts)
-        return {row["id"]: EventStatus(**{name: row[name] for name in EventStatus.__slots__}) for row in rows}
+        rows = await self._database.fetch("summarize_receipts", tenants, receipts) if receipts else []
+        return {row["id"]: read_row(row, EventStatus) for row in rows}
 
     async def blocking_limits(self, tenants: Collection[str], receipts: Collection[UUID]) -> dict[UUID, set[str]]:
         """Return why each event's pending deliveries are blocked, such as a rate limit or a paused endpoint.
@@ -49,14 +47,6 @@ class EventStatuses:
         Only the first 100 pending deliveries of each event are checked.
         """
         found: dict[UUID, set[str]] = {each: set() for each in receipts}
-        for row in await self._fetch("blocking_limits", tenants, receipts):
+        for row in await self._database.fetch("blocking_limits", tenants, receipts) if receipts else ():
             found[row["receipt_id"]].add(row["blocked_by"])
         return found
-
-    async def _fetch(
-        self, statement: str, tenants: Collection[str], receipts: Collection[UUID]
-    ) -> list[asyncpg.Record]:
-        if not receipts:
-            return []
-        async with self._database.connection() as connection:
-            return await connection.fetch(statements.text(statement), list(tenants), list(receipts))

@@ -13,7 +13,7 @@ import msgspec
 from relay.domain import ids
 from relay.domain.delivery.backoff import PATIENT
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.maintenance.health import DeliveryDeadlines
 
@@ -130,7 +130,7 @@ class BusyTenants:
 
 async def read_workload(connection: Connection, tenants: Sequence[str], deadlines: DeliveryDeadlines) -> Workload:
     """Measure a few tenants together."""
-    acks = await connection.fetchval(statements.text("count_recent_acks"), tenants)
+    acks = await on(connection).fetch_value("count_recent_acks", tenants)
     return await read_busy_workload(connection, BusyTenants(tenants, tenants, acks), deadlines)
 
 
@@ -140,19 +140,15 @@ async def read_busy_workload(
     """Measure the busy tenants together. `timeout` applies to each query."""
 
     async def fetch(statement: str, *arguments: object) -> list[asyncpg.Record]:
-        return await connection.fetch(statement, busy.backlogged, *arguments, timeout=timeout)
+        return await on(connection).fetch(statement, busy.backlogged, *arguments, timeout=timeout)
 
-    now: datetime = await connection.fetchval(statements.text("read_transaction_time"))
+    now: datetime = await on(connection).fetch_value("read_transaction_time")
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    [events] = await connection.fetch(
-        statements.text("count_recent_events"), busy.senders, since, MAX_ACCEPTED, timeout=timeout
-    )
-    [depth] = await fetch(statements.text("tenant_queue_depth"), MAX_COUNTED)
-    [queues] = await fetch(statements.text("endpoint_queue_summary"), MAX_CONSUMERS)
-    letters = await fetch(statements.text("count_new_dead_letters"))
-    oldest = await fetch(
-        statements.text("oldest_open"), deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds
-    )
+    [events] = await on(connection).fetch("count_recent_events", busy.senders, since, MAX_ACCEPTED, timeout=timeout)
+    [depth] = await fetch("tenant_queue_depth", MAX_COUNTED)
+    [queues] = await fetch("endpoint_queue_summary", MAX_CONSUMERS)
+    letters = await fetch("count_new_dead_letters")
+    oldest = await fetch("oldest_open", deadlines.retry_window_seconds, PATIENT.window_seconds, deadlines.ack_seconds)
     return Workload(
         at=now,
         oldest_open=OpenReceipt(*oldest[0]) if oldest else None,

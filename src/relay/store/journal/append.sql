@@ -112,7 +112,7 @@ where (j.tenant = $1 or (select t.parent from tenants t where t.id = j.tenant) =
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date
 -- index: journal_pkey, receipts_pkey
-select j.content_type, j.payload, j.erased_at is not null as is_erased from journal j
+select j.content_type, j.payload as body, j.erased_at is not null as is_erased from journal j
 where j.day = $3 and j.receipt_id = $2 and j.tenant = $1
   and not exists (select from receipts r where r.id = j.receipt_id and r.void_at is not null);
 

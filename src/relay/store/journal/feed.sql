@@ -3,13 +3,13 @@
 -- name: feed_head
 -- parameters: tenant
 -- index: tenants_pkey
-select h.partition, h.next_number - 1 as head
+select h.partition, h.next_number - 1 as number
 from tenants t join journal_heads h on h.partition = t.partition where t.id = $1;
 
 -- name: feed_heads
 -- parameters:
 -- index:
-select h.partition, h.next_number - 1 as head from journal_heads h;
+select h.partition, h.next_number - 1 as number from journal_heads h;
 
 -- name: feed_next
 -- parameters: partition, after number
@@ -22,9 +22,10 @@ order by j.partition, j.number limit 1;
 -- parameters: tenant, partition, after number, last number
 -- index: journal_partition_number_day_key
 -- The row comparison starts the scan, and the limit ends it. Pruning and restores leave gaps in the positions.
-select j.number, j.receipt_id, j.type, j.source, j.bytes
+select j.number, j.receipt_id, j.type, j.source, j.payload_bytes
 from (
-    select j0.partition, j0.number, j0.tenant, j0.receipt_id, j0.type, j0.source, octet_length(j0.payload) as bytes
+    select j0.partition, j0.number, j0.tenant, j0.receipt_id, j0.type, j0.source,
+           octet_length(j0.payload) as payload_bytes
     from journal j0 where (j0.partition, j0.number) > ($2::smallint, $3::bigint)
     order by j0.partition, j0.number limit $4::bigint - $3::bigint
 ) j

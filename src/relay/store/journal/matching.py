@@ -9,22 +9,22 @@ import msgspec
 
 from relay.domain import ids
 from relay.domain.filters.event import FilterInput
-from relay.store.db import statements
-from relay.store.db.database import Connection, Database
+from relay.store.db.calls import on
+from relay.store.db.database import Database, Queryable
 
 MAX_BYTES = 2 * 1024 * 1024
 """Payload bytes after which one read stops. It always returns at least one event."""
 
 
 async def read_events(
-    connection: Connection, tenant: str, receipts: Sequence[UUID]
+    connection: Queryable, tenant: str, receipts: Sequence[UUID]
 ) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
     """Return the first events by receipt ID, and the receipts that are left for another call.
 
     Erased and pruned events are omitted.
     """
     days = [ids.day_of(receipt) for receipt in receipts]
-    rows = await connection.fetch(statements.text("read_filter_inputs"), tenant, list(receipts), days, MAX_BYTES)
+    rows = await on(connection).fetch("read_filter_inputs", tenant, list(receipts), days, MAX_BYTES)
     events = {
         row["receipt_id"]: FilterInput(
             row["event_id"],
@@ -49,11 +49,9 @@ class StoredEvents:
 
     async def recent_types(self, tenant: str, limit: int) -> dict[UUID, str]:
         """Return the types of the tenant's latest events by receipt ID, newest first."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("recent_receipts"), tenant, limit)
+        rows = await self._database.fetch("recent_receipts", tenant, limit)
         return {row["id"]: row["type"] for row in rows}
 
     async def read(self, tenant: str, receipts: Sequence[UUID]) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
         """See `read_events`."""
-        async with self._database.connection() as connection:
-            return await read_events(connection, tenant, receipts)
+        return await read_events(self._database, tenant, receipts)

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from uuid import UUID
 
 from relay.domain.events.operational import OperationalType
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.shared_transaction import run_last
 
@@ -19,12 +19,11 @@ async def append_endpoint_event(
     connection: Connection, event_type: OperationalType, endpoint_id: UUID, **fields: object
 ) -> None:
     """Append an event about an endpoint, if it has a subscriber. `fields` are added to the payload."""
-    statement = statements.text("append_endpoint_event")
-    await run_last(lambda: connection.execute(statement, event_type, endpoint_id, json.dumps(fields)))
+    await run_last(lambda: on(connection).execute("append_endpoint_event", event_type, endpoint_id, json.dumps(fields)))
 
 
 async def append_exhausted_events(
     connection: Connection, endpoints: Sequence[UUID], deliveries: Sequence[UUID]
 ) -> None:
     """Append `relay.delivery.exhausted` for each delivery, if it has a subscriber. Both lists have the same order."""
-    await connection.execute(statements.text("append_exhausted_events"), endpoints, deliveries)
+    await on(connection).execute("append_exhausted_events", endpoints, deliveries)

@@ -15,7 +15,6 @@ import msgspec
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.journal.append import Versions
 
@@ -68,8 +67,7 @@ def read_rule(
 
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     """Load all rules in pages. The version numbers are read first, so the pages may include later changes."""
-    async with database.connection() as connection:
-        row = await connection.fetchrow(statements.text("changed_rules"), None, None, None, None)
+    row = await database.fetch_one("changed_rules", None, None, None, None)
     assert row is not None, "the first migration creates the versions row"
     rules: list[Rule] = []
     # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
@@ -77,8 +75,7 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     interned_patterns: dict[tuple[str, ...], tuple[str, ...]] = {}
     after, rows = _FIRST, page_size
     while rows == page_size:
-        async with database.connection() as connection:
-            page = await connection.fetch(statements.text("list_rules"), after, page_size)
+        page = await database.fetch("list_rules", after, page_size)
         for endpoint, tenant, name, event_types, filter_text, channels in page:
             if event_types is None:
                 continue
@@ -94,14 +91,9 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
 
 async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingSnapshot | None:
     """Return `known` with later changes applied, or None if the change log is incomplete."""
-    async with database.connection() as connection:
-        row = await connection.fetchrow(
-            statements.text("changed_rules"),
-            known.versions.rules,
-            known.mark,
-            known.versions.credentials,
-            known.credentials_mark,
-        )
+    row = await database.fetch_one(
+        "changed_rules", known.versions.rules, known.mark, known.versions.credentials, known.credentials_mark
+    )
     assert row is not None, "the first migration creates the versions row"
     if not row["is_complete"]:
         return None

@@ -22,7 +22,7 @@ from relay.domain.events.verification import (
     ViolationKind,
     format_position_range,
 )
-from relay.store.db import statements
+from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
 MAX_STRAYS = 1_000
@@ -116,11 +116,11 @@ class JournalVerifier:
 
     async def restores(self) -> tuple[Restore, ...]:
         """Return the recorded restores, oldest first."""
-        return tuple(Restore(*row) for row in await self._rows("list_restores"))
+        return tuple(await self._database.fetch("list_restores", into=Restore))
 
     async def strays(self) -> StrayScan:
         """Find events at journal positions that their partition has not assigned."""
-        rows = await self._rows("stray_positions", MAX_STRAYS)
+        rows = await self._database.fetch("stray_positions", MAX_STRAYS)
         positions = (JournalPosition(row["partition"], row["number"]) for row in rows)
         return StrayScan(tuple(Violation(ViolationKind.STRAY_POSITION, str(position)) for position in positions))
 
@@ -139,14 +139,7 @@ class JournalVerifier:
             )
             for first, last in ranges
         ]
-        return PositionScan(
-            below=row["below"],
-            events=row["rows"],
-            first=row["first"],
-            last=row["last"],
-            pruned=row["pruned"],
-            faults=tuple(faults),
-        )
+        return read_row(row, PositionScan, events=row["rows"], faults=faults)
 
     async def next_day(self, day: date) -> date | None:
         """Return the first day on or after `day` that has any rows, or None."""
@@ -160,7 +153,7 @@ class JournalVerifier:
         """Find events that are stored in the partition for `day` although the timestamp in their id is from another
         day.
         """
-        rows = await self._rows("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MAX_STRAYS)
+        rows = await self._database.fetch("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MAX_STRAYS)
         return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
@@ -185,19 +178,7 @@ class JournalVerifier:
             _fault(ViolationKind(kind), identity, deliveries)
             for kind, identity, deliveries in zip(row["kinds"], row["ids"], row["deliveries"], strict=True)
         )
-        return RecordScan(
-            VerificationCounts(
-                events=row["events"],
-                void=row["void"],
-                matched=row["matched"],
-                delivered=row["delivered"],
-                waiting=row["waiting"],
-                dead=row["dead"],
-                discarded=row["discarded"],
-                no_route=row["no_route"],
-            ),
-            tuple(faults),
-        )
+        return RecordScan(read_row(row, VerificationCounts), tuple(faults))
 
     async def keys(self, after: KeyCursor, window: int) -> KeyScan:
         """Check the next `window` idempotency keys after the cursor."""
@@ -210,21 +191,16 @@ class JournalVerifier:
 
     async def save_result(self, verification: VerificationReport) -> None:
         """Store the result of a completed verification so that it can be reported in metrics."""
-        async with self._database.connection() as connection:
-            await connection.execute(
-                statements.text("save_verification"),
-                verification.ok,
-                verification.tally.events,
-                verification.unaccounted,
-                sum(found.count for found in verification.faults),
-            )
-
-    async def _rows(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
-        async with self._database.connection() as connection:
-            return list(await connection.fetch(statements.text(statement), *arguments))
+        await self._database.execute(
+            "save_verification",
+            verification.ok,
+            verification.tally.events,
+            verification.unaccounted,
+            sum(found.count for found in verification.faults),
+        )
 
     async def _row(self, statement: str, *arguments: object) -> asyncpg.Record:
-        (row,) = await self._rows(statement, *arguments)
+        (row,) = await self._database.fetch(statement, *arguments)
         return row
 
 

@@ -15,7 +15,7 @@ from uuid import UUID
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeadLettered
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.journal.operational import append_exhausted_events
 
@@ -69,14 +69,13 @@ class AckStore:
         If several requests acknowledge the same delivery, only the first can have `is_new` set. At most one request per
         receipt has `closed` set.
         """
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("ack_deliveries"),
-                [each.tenant for each in requests],
-                [each.receipt_id for each in requests],
-                [each.delivery_id for each in requests],
-                [each.consumer for each in requests],
-            )
+        rows = await self._database.fetch(
+            "ack_deliveries",
+            [each.tenant for each in requests],
+            [each.receipt_id for each in requests],
+            [each.delivery_id for each in requests],
+            [each.consumer for each in requests],
+        )
         results: list[Ack | None] = [None] * len(requests)
         seen: set[UUID] = set()
         closed: set[UUID] = set()
@@ -105,8 +104,8 @@ class AckStore:
         resets that count.
         """
         async with self._database.transaction() as connection:
-            rows = await connection.fetch(
-                statements.text("reconcile"),
+            rows = await on(connection).fetch(
+                "reconcile",
                 batch,
                 deadline_seconds,
                 max_generations,

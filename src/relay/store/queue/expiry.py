@@ -10,7 +10,6 @@ from dataclasses import dataclass
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry.events import DeadLettered, EndpointDisabled
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.pull import PullQueue
 from relay.store.queue.sweep import Sweep
@@ -37,8 +36,7 @@ class ExpiryStore:
 
     async def check_failing(self, *, batch: int) -> FailingChecked:
         """Report or disable up to `batch` endpoints that have been failing for long enough."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("check_failing_endpoints"), batch, REPORT_AFTER_SECONDS)
+        rows = await self._database.fetch("check_failing_endpoints", batch, REPORT_AFTER_SECONDS)
         return FailingChecked(len(rows), [EndpointDisabled(consumer, reason) for consumer, reason in rows if reason])
 
     async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:

@@ -13,8 +13,8 @@ import msgspec
 from relay.domain import ids
 from relay.domain.delivery.bottleneck import FAILURE_WINDOW_SECONDS, MIN_BACKLOG, Backlog, Workers, find_bottleneck
 from relay.domain.telemetry.maintenance import BacklogLimited
-from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Queryable
 from relay.store.maintenance.health import MEASUREMENT_TIMEOUT_SECONDS
 
 MAX_MEASURED = 100
@@ -32,8 +32,8 @@ async def refresh_limited_backlogs(
     connection: Connection, worker_slots: int, previous: Sequence[BacklogLimited]
 ) -> list[BacklogLimited]:
     """Measure the backlogs, and replace the stored notices. They are shown only while `connection` stays open."""
-    rows = await connection.fetch(
-        statements.text("measure_backlogs"),
+    rows = await on(connection).fetch(
+        "measure_backlogs",
         MIN_BACKLOG,
         MAX_MEASURED,
         FAILURE_WINDOW_SECONDS,
@@ -47,11 +47,11 @@ async def refresh_limited_backlogs(
             revisions[row["endpoint"]] = revision
             notices.append(notice)
     encoded = [msgspec.json.encode(each).decode() for each in notices]
-    await connection.execute(statements.text("save_limited_backlogs"), [*revisions], [*revisions.values()], encoded)
+    await on(connection).execute("save_limited_backlogs", [*revisions], [*revisions.values()], encoded)
     return notices
 
 
-async def read_limited_backlogs(connection: Connection, tenant: str | None) -> list[LimitedBacklog]:
+async def read_limited_backlogs(connection: Queryable, tenant: str | None) -> list[LimitedBacklog]:
     """Return the notices of a tenant and its customers, or of all tenants, with the largest backlog first."""
-    rows = await connection.fetch(statements.text("read_limited_backlogs"), tenant)
+    rows = await on(connection).fetch("read_limited_backlogs", tenant)
     return [LimitedBacklog(msgspec.json.decode(notice, type=BacklogLimited), name) for notice, name in rows]

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from uuid import UUID
 
-from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.calls import on
+from relay.store.db.database import Queryable
 
 
-async def request_probes(connection: Connection, tenant: str, deliveries: Mapping[UUID, UUID | None]) -> None:
+async def request_probes(connection: Queryable, tenant: str, deliveries: Mapping[UUID, UUID | None]) -> None:
     """Request a probe of each endpoint in `deliveries`, with the given delivery if it is due.
 
     This locks the endpoints' states, so call it after locking deliveries and receipts, and before locking endpoints.
     """
-    await connection.execute(statements.text("request_probes"), tenant, list(deliveries), list(deliveries.values()))
+    await on(connection).execute("request_probes", tenant, list(deliveries), list(deliveries.values()))

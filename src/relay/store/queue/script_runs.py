@@ -10,7 +10,6 @@ from uuid import UUID
 import msgspec
 
 from relay.domain.transformations.runs import ScriptRun
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 _DECODER = msgspec.json.Decoder(tuple[ScriptRun, ...])
@@ -36,8 +35,8 @@ class ScriptRuns:
         self._unwritten: set[_Write] = set()
 
     async def read(self, deliveries: Sequence[UUID]) -> dict[UUID, tuple[ScriptRun, ...]]:
-        async with self._lock, self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("read_script_runs"), deliveries)
+        async with self._lock:
+            rows = await self._database.fetch("read_script_runs", deliveries)
         return {delivery: parse_runs(runs) for delivery, runs in rows}
 
     async def add(self, lease: tuple[UUID, UUID], run: ScriptRun) -> bool:
@@ -55,8 +54,7 @@ class ScriptRuns:
     async def _write(self, batch: list[_Write]) -> None:
         deliveries, tokens = zip(*[each.lease for each in batch], strict=True)
         runs = [msgspec.json.encode(each.run).decode() for each in batch]
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("add_script_runs"), deliveries, tokens, runs)
+        rows = await self._database.fetch("add_script_runs", deliveries, tokens, runs)
         held = set(map(tuple, rows))
         for each in batch:
             each.is_stored = each.lease in held

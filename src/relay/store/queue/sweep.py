@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncpg
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.queue.scans import FIRST_ENDPOINT
 
@@ -22,11 +22,11 @@ class Sweep:
 
     async def next_batch(self, batch: int) -> list[asyncpg.Record]:
         """Continue after the last endpoint of the previous batch, and start over if that leaves the batch short."""
-        statement, after = statements.text(self._statement), self._after
+        statement, after = self._statement, self._after
         async with self._database.connection() as connection:
-            rows = last = await connection.fetch(statement, batch, after)
+            rows = last = await on(connection).fetch(statement, batch, after)
             if after != FIRST_ENDPOINT and _count(rows) < batch:
-                last = await connection.fetch(statement, batch - _count(rows), FIRST_ENDPOINT)
+                last = await on(connection).fetch(statement, batch - _count(rows), FIRST_ENDPOINT)
                 rows = rows + last
         self._after = max(row["endpoint_id"] for row in last) if last and _count(rows) >= batch else FIRST_ENDPOINT
         return rows

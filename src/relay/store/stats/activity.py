@@ -14,7 +14,7 @@ from relay.domain.telemetry.customers import (
     customer_activity,
     installation_activity,
 )
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection
 
 
@@ -23,13 +23,13 @@ async def read_customer_activity(connection: Connection, organization: str) -> C
 
     A large organization's counts are those that `CustomerTotalsRecorder` last stored.
     """
-    if stored := await connection.fetchval(statements.text("stored_customer_activity"), organization):
+    if stored := await on(connection).fetch_value("stored_customer_activity", organization):
         return msgspec.json.decode(stored, type=CustomerActivity)
     return customer_activity((await _groups(connection, [organization]))[organization])
 
 
 async def read_installation_activity(connection: Connection, timeout: float | None = None) -> InstallationActivity:
-    organizations = await connection.fetchval(statements.text("organization_ids"), timeout=timeout)
+    organizations = await on(connection).fetch_value("organization_ids", timeout=timeout)
     return installation_activity(await _groups(connection, organizations, timeout) if organizations else {})
 
 
@@ -37,7 +37,7 @@ async def _groups(
     connection: Connection, organizations: Sequence[str], timeout: float | None = None
 ) -> dict[str, list[CustomerGroup]]:
     groups: dict[str, list[CustomerGroup]] = {organization: [] for organization in organizations}
-    rows = await connection.fetch(statements.text("customer_groups"), organizations, WINDOW_SECONDS, timeout=timeout)
+    rows = await on(connection).fetch("customer_groups", organizations, WINDOW_SECONDS, timeout=timeout)
     for organization, *group in rows:
         groups[organization].append(CustomerGroup(*group))
     return groups

@@ -14,7 +14,7 @@ from itertools import zip_longest
 from uuid import UUID
 
 from relay.domain.telemetry.attempt_stats import AttemptCounts, AttemptKind, Period
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 
 TOTALS = UUID(int=0)
@@ -31,23 +31,20 @@ class AttemptStatsStore:
 
     async def add(self, counts: Mapping[AttemptKind, int]) -> None:
         """Store at least one count of attempts, at the database's current time."""
-        async with self._database.connection() as connection:
-            await connection.execute(
-                statements.text("add_attempt_stats"), *zip(*counts, strict=True), list(counts.values())
-            )
+        await self._database.execute("add_attempt_stats", *zip(*counts, strict=True), list(counts.values()))
 
     async def read(self, tenant: str, endpoint: UUID | None, period: Period) -> dict[datetime, AttemptCounts]:
         """Return the counts of an endpoint, or of a tenant and its customers, by the start of each interval."""
         async with self._database.connection() as connection:
             if endpoint is not None:
                 endpoints = (endpoint, endpoint)
-            elif await connection.fetchval(statements.text("is_customer"), tenant):
+            elif await on(connection).fetch_value("is_customer", tenant):
                 # Customers have few endpoints, so totals for each of them would nearly double the writes.
                 endpoints = _ALL_ENDPOINTS
             else:
                 endpoints = (TOTALS, TOTALS)
-            rows = await connection.fetch(
-                statements.text("read_attempt_stats"), tenant, *endpoints, period.interval_seconds, period.intervals
+            rows = await on(connection).fetch(
+                "read_attempt_stats", tenant, *endpoints, period.interval_seconds, period.intervals
             )
         return {
             at: AttemptCounts() if latencies is None else AttemptCounts(failed, [each or 0 for each in latencies])
@@ -57,9 +54,11 @@ class AttemptStatsStore:
 
 async def compact_attempt_stats(connection: Connection, batch: int) -> int:
     """Merge or delete up to `batch` old rows of each resolution, and return the largest number."""
-    largest: int = await connection.fetchval(statements.text("merge_recent_attempts"), batch)
-    largest = max(largest, await connection.fetchval(statements.text("delete_recent_attempts"), batch))
+    largest: int = await on(connection).fetch_value("merge_recent_attempts", batch)
+    largest = max(largest, await on(connection).fetch_value("delete_recent_attempts", batch))
     for period, longer in zip_longest(Period, [each.interval_seconds for each in Period][1:]):
-        merge = statements.text("merge_attempt_stats")
-        largest = max(largest, await connection.fetchval(merge, period.interval_seconds, period.seconds, longer, batch))
+        merged = await on(connection).fetch_value(
+            "merge_attempt_stats", period.interval_seconds, period.seconds, longer, batch
+        )
+        largest = max(largest, merged)
     return largest

@@ -8,7 +8,7 @@ from datetime import datetime
 from uuid import UUID
 
 from relay.store.auth.small_organizations import customers_if_few
-from relay.store.db import statements
+from relay.store.db.calls import on, read_rows
 from relay.store.db.database import Database
 
 
@@ -51,12 +51,10 @@ class CustomerHealthReader:
         position = before or (None, UUID(int=0))
         async with self._database.connection() as connection:
             if (customers := await customers_if_few(connection, organization)) is not None:
-                rows = await connection.fetch(statements.text("failing_among_customers"), customers, *position, limit)
+                rows = await on(connection).fetch("failing_among_customers", customers, *position, limit)
             else:
-                rows = await connection.fetch(statements.text("failing_customers"), organization, *position, limit)
-        return [FailingCustomer(**row) for row in rows]
+                rows = await on(connection).fetch("failing_customers", organization, *position, limit)
+        return read_rows(rows, FailingCustomer)
 
     async def get_many(self, tenants: Sequence[str]) -> list[CustomerHealth]:
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("customer_health"), tenants)
-        return [CustomerHealth(**row) for row in rows]
+        return await self._database.fetch("customer_health", tenants, into=CustomerHealth)

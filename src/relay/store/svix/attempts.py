@@ -10,7 +10,7 @@ from uuid import UUID
 
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.store.auth import audit
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.db.paging import Page
 from relay.store.svix.messages import LAST_ID, Selection
@@ -68,39 +68,33 @@ class AttemptStore:
         self._max_deliveries = max_deliveries
 
     async def list(self, tenant: str, selection: Selection, wanted: AttemptFilter) -> Page[Attempt, UUID]:
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                *statements.bind(
-                    "list_attempts",
-                    tenant=tenant,
-                    low_id=selection.low,
-                    high_id=selection.high,
-                    is_ascending=selection.is_ascending,
-                    limit=selection.limit + 1,
-                    types=selection.types,
-                    channel=selection.channel,
-                    receipt=wanted.receipt,
-                    endpoint=wanted.endpoint,
-                    is_success=wanted.is_success,
-                    status_class=wanted.status_class,
-                    max_deliveries=self._max_deliveries,
-                    # A delivery's ID has the gateway's time, which may be ahead of the database's.
-                    last_delivery=UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
-                )
-            )
+        attempts = await self._database.fetch(
+            "list_attempts",
+            tenant=tenant,
+            low_id=selection.low,
+            high_id=selection.high,
+            is_ascending=selection.is_ascending,
+            limit=selection.limit + 1,
+            types=selection.types,
+            channel=selection.channel,
+            receipt=wanted.receipt,
+            endpoint=wanted.endpoint,
+            is_success=wanted.is_success,
+            status_class=wanted.status_class,
+            max_deliveries=self._max_deliveries,
+            # A delivery's ID has the gateway's time, which may be ahead of the database's.
+            last_delivery=UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
+            into=Attempt,
+        )
         limit = selection.limit
-        return Page(tuple(Attempt(**row) for row in rows[:limit]), rows[limit - 1]["id"] if len(rows) > limit else None)
+        return Page(tuple(attempts[:limit]), attempts[limit - 1].id if len(attempts) > limit else None)
 
     async def endpoints(self, tenant: str, receipt: UUID, selection: Selection) -> Sequence[AttemptedEndpoint]:
         """List the endpoints that a message was sent to, except removed ones."""
         bounds = (selection.low, selection.high, selection.is_ascending, selection.limit)
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("attempted_endpoints"), tenant, receipt, *bounds)
-        return [AttemptedEndpoint(*row) for row in rows]
+        return await self._database.fetch("attempted_endpoints", tenant, receipt, *bounds, into=AttemptedEndpoint)
 
     async def erase_response(self, tenant: str, attempt: Attempt, author: AuditActor | None = None) -> None:
         async with self._database.transaction() as connection:
-            await connection.execute(
-                statements.text("erase_response"), tenant, attempt.delivery_id, attempt.at, ERASED_RESPONSE
-            )
+            await on(connection).execute("erase_response", tenant, attempt.delivery_id, attempt.at, ERASED_RESPONSE)
             await audit.append(connection, author, tenant, AuditAction.RESPONSE_ERASE, str(attempt.delivery_id))

@@ -12,7 +12,6 @@ from typing import Any, Literal
 
 import msgspec
 
-from relay.store.db import statements
 from relay.store.db.database import Database
 
 Kind = Literal["event_types", "applications", "endpoints"]
@@ -36,14 +35,12 @@ class ImportStore:
         self._database = database
 
     async def page(self, kind: Kind, tenant: str, after: str, limit: int) -> list[dict[str, Any]]:
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text(_LIST[kind]), tenant, after, limit)
+        rows = await self._database.fetch(_LIST[kind], tenant, after, limit)
         return [msgspec.json.decode(row[0]) for row in rows]
 
     async def save(
         self, kind: Kind, tenant: str, key: str, changes: Mapping[str, object], created_at: datetime | None
     ) -> bool:
         """Change an item's record, and return whether the item exists."""
-        statement, document = statements.text(_RECORD[kind]), msgspec.json.encode(changes).decode()
-        async with self._database.connection() as connection:
-            return bool(await connection.fetchval(statement, tenant, key, document, created_at))
+        document = msgspec.json.encode(changes).decode()
+        return bool(await self._database.fetch_value(_RECORD[kind], tenant, key, document, created_at))

@@ -13,7 +13,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.store.db import statements
+from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 from relay.store.db.paging import WINDOWS, Page, scan_page
 
@@ -76,9 +76,8 @@ class MessageStore:
         support for upgrades from 0.2.0 ends. `now` is a monotonic time.
         """
         if now >= self._stores_params_until:
-            async with self._database.connection() as connection:
-                if not await connection.fetchval(statements.text("try_feature"), "transformationsParams"):
-                    return False
+            if not await self._database.fetch_value("try_feature", "transformationsParams"):
+                return False
             self._stores_params_until = now + UPGRADE_CHECK_SECONDS
         return True
 
@@ -86,8 +85,7 @@ class MessageStore:
         """Return the message with this receipt ID, or the latest one with this event id."""
         receipt = reference
         if isinstance(reference, str):
-            async with self._database.connection() as connection:
-                receipt = await connection.fetchval(statements.text("receipt_of_event"), tenant, reference)
+            receipt = await self._database.fetch_value("receipt_of_event", tenant, reference)
         if not isinstance(receipt, UUID):
             return None
         page = await self._read(tenant, Page((receipt,), None), with_payload, None)
@@ -104,25 +102,22 @@ class MessageStore:
     ) -> Page[Message, UUID]:
         """List a tenant's messages, or those with an attempted delivery to `endpoint` that has one of `statuses`."""
         if endpoint is None:
-            bind = partial(statements.bind, "walk_messages")
+            walk = partial(self._database.fetch, "walk_messages")
         else:
-            bind = partial(statements.bind, "walk_endpoint_messages", endpoint=endpoint, statuses=statuses)
+            walk = partial(self._database.fetch, "walk_endpoint_messages", endpoint=endpoint, statuses=statuses)
         is_ascending = selection.is_ascending
 
         async def scan(cursor: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
-            async with self._database.connection() as connection:
-                (row,) = await connection.fetch(
-                    *bind(
-                        tenant=tenant,
-                        low_id=cursor if is_ascending else selection.low,
-                        high_id=selection.high if is_ascending else cursor,
-                        is_ascending=is_ascending,
-                        window=window,
-                        limit=limit,
-                        types=selection.types,
-                        channel=selection.channel,
-                    )
-                )
+            (row,) = await walk(
+                tenant=tenant,
+                low_id=cursor if is_ascending else selection.low,
+                high_id=selection.high if is_ascending else cursor,
+                is_ascending=is_ascending,
+                window=window,
+                limit=limit,
+                types=selection.types,
+                channel=selection.channel,
+            )
             return row["reached"], row["found"]
 
         start = selection.low if is_ascending else selection.high
@@ -133,12 +128,11 @@ class MessageStore:
         self, tenant: str, page: Page[UUID, UUID], with_payload: bool, endpoint: UUID | None
     ) -> Page[Message, UUID]:
         max_bytes = self._page_bytes if with_payload else None
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("read_messages"), tenant, page.items, max_bytes, endpoint)
+        rows = await self._database.fetch("read_messages", tenant, page.items, max_bytes, endpoint)
         is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
         return Page(tuple(map(_message, rows)), rows[-1]["id"] if is_cut_short else page.next)
 
 
 def _message(row: asyncpg.Record) -> Message:
-    message = Message(**{name: row[name] for name in Message._fields})
+    message = read_row(row, Message)
     return message._replace(event_id=None) if message.event_id == ids.write(ids.EVENT, message.id) else message

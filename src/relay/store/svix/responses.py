@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Database
 from relay.store.dead_letters.idempotency import RequestInProgress, StoredResponse
 
@@ -30,24 +30,18 @@ class ResponseStore:
     async def claim(self, lease: KeyLease, seconds: float) -> StoredResponse | None:
         """Lease the key and return None, or return its response. Raise `RequestInProgress` if it is leased."""
         async with self._database.connection() as connection:
-            if await connection.fetch(
-                statements.text("claim_request_key"), lease.tenant, lease.key, lease.token, seconds
-            ):
+            if await on(connection).fetch("claim_request_key", lease.tenant, lease.key, lease.token, seconds):
                 return None
-            row = await connection.fetchrow(statements.text("read_request_key"), lease.tenant, lease.key)
+            row = await on(connection).fetch_one("read_request_key", lease.tenant, lease.key)
         if row is None or row["status"] is None:
             raise RequestInProgress("a request with this idempotency key is in progress")
         return StoredResponse(row["status"], row["body"])
 
     async def keep(self, lease: KeyLease, response: StoredResponse, seconds: float) -> None:
         """Store the response, unless another request has taken over the key."""
-        async with self._database.connection() as connection:
-            await connection.execute(
-                statements.text("save_svix_response"),
-                *(lease.tenant, lease.key, lease.token),
-                *(response.status, response.body, seconds),
-            )
+        await self._database.execute(
+            "save_svix_response", lease.tenant, lease.key, lease.token, response.status, response.body, seconds
+        )
 
     async def release(self, lease: KeyLease) -> None:
-        async with self._database.connection() as connection:
-            await connection.execute(statements.text("release_response_key"), lease.tenant, lease.key, lease.token)
+        await self._database.execute("release_response_key", lease.tenant, lease.key, lease.token)
