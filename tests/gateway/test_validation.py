@@ -21,6 +21,7 @@ from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import FieldError
 from tests.gateway.harness import JSON, POOL_OPTIONS, TENANT, VALIDATOR_LIMITS, Harness, element, event
 from tests.support.asgi import Reply
+from tests.support.credentials import set_strict_schemas
 from tests.support.installation import eventually
 from tests.support.runtime import real_runtime
 
@@ -138,16 +139,16 @@ async def test_invalid_schema_name_is_malformed(harness: Harness) -> None:
 async def test_type_without_schema_passes_unless_strict(harness: Harness) -> None:
     await harness.put_schema("invoice.paid/v1", INVOICE)
     assert (await harness.post(event("other"))).status == 202
-    await harness.schemas.set_strict(TENANT, strict=True)
+    await set_strict_schemas(harness.database, TENANT, strict=True)
     assert has_single_error(await harness.post(event("other")), "", "other")
     assert (await harness.post(VALID_EVENT)).status == 202
-    await harness.schemas.set_strict(TENANT, strict=False)
+    await set_strict_schemas(harness.database, TENANT, strict=False)
     assert (await harness.post(event("other"))).status == 202
 
 
 async def test_strict_tenant_can_send_test_events(harness: Harness) -> None:
     endpoint = await harness.subscribe()
-    await harness.schemas.set_strict(TENANT, strict=True)
+    await set_strict_schemas(harness.database, TENANT, strict=True)
     assert (
         await harness.gateway.publisher.publish_to(ANONYMOUS, NewEvent("relay.test", b"{}"), endpoint)
     ).result.deliveries

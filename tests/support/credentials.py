@@ -9,7 +9,7 @@ import hashlib
 import hmac
 import os
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 from uuid import UUID, uuid4
 
@@ -174,3 +174,7 @@ class CredentialFactory:
         async with self.issuer._database.connection() as connection:
             version: int = await connection.fetchval("select credentials from versions")
         return version
+
+
+async def set_strict_schemas(database, tenant, *, strict):
+    await TenantStore(database).change(tenant, lambda config: replace(config, strict_schemas=strict))

@@ -18,7 +18,7 @@ from relay.store.db.calls import StatementRunner
 from relay.store.encryption.vault import Vault, new_key
 from tests.store.harness import TENANT
 from tests.store.reuse import own_database, reuse_database
-from tests.support.credentials import CredentialFactory
+from tests.support.credentials import CredentialFactory, set_strict_schemas
 
 pytestmark = reuse_database
 
@@ -233,13 +233,13 @@ async def test_changes_of_schemas_are_applied(harness, admin):
     schemas = SchemaStore(harness.database)
     for name in ("unchanged", "withdrawn", "extended"):
         await schemas.put(TENANT, SchemaName(name, 1), b"true")
-    await schemas.set_strict(TENANT, strict=True)
+    await set_strict_schemas(harness.database, TENANT, strict=True)
     await admin.tenant("acct_first", strict_schemas=True)
     known = await schemas.catalog()
 
     await schemas.withdraw(TENANT, SchemaName("withdrawn", 1))
     await schemas.put(TENANT, SchemaName("extended", 2), b"true")
-    await schemas.set_strict(TENANT, strict=False)
+    await set_strict_schemas(harness.database, TENANT, strict=False)
     await admin.tenant("acct_second", strict_schemas=True)
     found = await schemas.catalog(known)
 

@@ -12,6 +12,7 @@ from relay.store.catalog.schemas import SchemaStore
 from relay.store.journal.append import StaleSnapshot
 from tests.store.harness import SOURCE, TENANT, Harness, event
 from tests.store.reuse import reuse_database
+from tests.support.credentials import set_strict_schemas
 
 pytestmark = reuse_database
 
@@ -46,10 +47,9 @@ async def test_only_effective_changes_make_snapshots_stale(harness: Harness, sch
         await harness.journal.append(before, [event()])
     versions = [await harness.versions()]
     await schemas.put(TENANT, PAID, b"true")
-    await schemas.set_strict(TENANT, strict=False)
-    await schemas.set_strict("acct_missing", strict=True)
+    await set_strict_schemas(harness.database, TENANT, strict=False)
     versions.append(await harness.versions())
-    await schemas.set_strict(TENANT, strict=True)
+    await set_strict_schemas(harness.database, TENANT, strict=True)
     versions.append(await harness.versions())
     assert [each.schemas for each in versions] == [before.schemas + 1, before.schemas + 1, before.schemas + 2]
 
@@ -59,7 +59,7 @@ async def test_catalog_lists_types_and_versions_in_order(harness: Harness, schem
     for tenant, name in ((TENANT, "b/10"), (TENANT, "b/9"), ("acct_other", "b/1"), (TENANT, "a.x/1")):
         event_type, _, number = name.rpartition("/")
         await schemas.put(tenant, SchemaName(event_type, int(number)), b"true")
-    await schemas.set_strict("acct_other", strict=True)
+    await set_strict_schemas(harness.database, "acct_other", strict=True)
     catalog = await schemas.catalog()
     assert catalog.version == (await harness.versions()).schemas
     assert catalog.numbers == {(TENANT, "b"): (9, 10), ("acct_other", "b"): (1,), (TENANT, "a.x"): (1,)}

@@ -13,7 +13,7 @@ from uuid import UUID
 
 import msgspec
 
-from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
+from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.schemas.name import SchemaName
 from relay.domain.shared_map import SharedMap
 from relay.store.auth import audit
@@ -135,17 +135,6 @@ class SchemaStore:
             "list_schemas", tenant, after.type, after.number, match.exact, match.like, limit
         )
         return [read_row(row, ListedSchema, name=SchemaName(row["type"], row["version"])) for row in rows]
-
-    async def set_strict(self, tenant: str, *, strict: bool) -> None:
-        """Set whether the tenant's events require a schema. Do nothing if the tenant does not exist."""
-        async with self._database.transaction() as connection:
-            name = await on(connection).fetch_value("set_strict_schemas", tenant, strict)
-            if name is not None:
-                await on(connection).execute("bump_schemas")
-                changes = [FieldChange("strict_schemas", hidden=False, old=not strict, new=strict)]
-                await audit.append(
-                    connection, self._author, tenant, AuditAction.TENANT_CHANGE, tenant, name=name, changes=changes
-                )
 
     async def catalog(self, known: SchemaCatalog | None = None) -> SchemaCatalog:
         """Return the current catalog. If `known` is given, try to load only the changes since then."""

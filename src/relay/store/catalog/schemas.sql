@@ -56,12 +56,6 @@ cross join lateral (
 where t.id = $1
 order by s.type, s.version limit $6;
 
--- name: set_strict_schemas
--- parameters: tenant, strict
--- index: tenants_pkey
-update tenants t set strict_schemas = $2 where t.id = $1 and t.removed_at is null and t.strict_schemas <> $2
-returning t.name;
-
 -- name: load_catalog
 -- parameters: known version, its mark
 -- index: versions_pkey, schemas_pkey

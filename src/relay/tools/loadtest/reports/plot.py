@@ -7,7 +7,7 @@ page. The output is deterministic.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from html import escape
 
@@ -53,13 +53,10 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class LineSeries:
-    """A labeled line. Each point is a quantile below 1 or a rate, and a latency in milliseconds."""
+    """A labeled line. Each point is a quantile below 1 and a latency in milliseconds."""
 
     name: str
     points: tuple[tuple[float, float], ...]
-    color: int | None = None
-    """A number below `MAX_SERIES`. By default, each line has its own color."""
-    dashed: bool = False
 
 
 def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 280) -> str:
@@ -85,28 +82,14 @@ def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 
 def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, height: int = 320) -> str:
     """Draw latency by percentile on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
     nines = max((_nines(quantile) for line in lines for quantile, _ in line.points), default=3.0)
-    ticks = {each: f"{each * 100:g} %" for each in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(each) <= nines}
-    return _svg(title, height, _latency_lines(x_label, lines, ticks, lambda each: _nines(each) / nines, height))
-
-
-def load_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, height: int = 360) -> str:
-    """Draw latency by rate on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
-    ticks = {rate: f"{rate:,.10g}" for line in lines for rate, _ in line.points}
-    span = math.log(max(ticks) / min(ticks)) or 1.0
-    return _svg(title, height, _latency_lines(x_label, lines, ticks, lambda x: math.log(x / min(ticks)) / span, height))
-
-
-def _latency_lines(
-    x_label: str, lines: Sequence[LineSeries], ticks: Mapping[float, str], place: Callable[[float], float], height: int
-) -> list[str]:
-    """Draw the axes and lines of a latency chart. `place` maps an x value to a position from 0 to 1."""
+    ticks = [each for each in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999) if _nines(each) <= nines]
     axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
     values = [value for line in lines for _, value in line.points] or [1.0]
     low, high = 10.0 ** math.floor(math.log10(min(values))), 10.0 ** math.ceil(math.log10(max(values) * 1.001))
     plot_width = WIDTH - LEFT - RIGHT - 110
 
     def x(value: float) -> float:
-        return LEFT + plot_width * place(value)
+        return LEFT + plot_width * _nines(value) / nines
 
     def y(value: float) -> float:
         return axis_y - plot_height * math.log10(value / low) / math.log10(high / low)
@@ -115,19 +98,17 @@ def _latency_lines(
     steps = (1, 2, 5) if len(decades) <= 4 else (1,)
     grid = [step * 10.0**decade for decade in decades[:-1] for step in steps]
     parts = _grid_lines([*grid, high], y, right=LEFT + plot_width)
-    for tick, label in ticks.items():
+    for tick in ticks:
         parts.append(f'<line class="grid" x1="{x(tick):.1f}" x2="{x(tick):.1f}" y1="{TOP}" y2="{axis_y}"/>')
-        parts.append(_text(x(tick), axis_y + 18, label, anchor="middle"))
+        parts.append(_text(x(tick), axis_y + 18, f"{tick * 100:g} %", anchor="middle"))
     label_y = -math.inf
-    for index, line in sorted(enumerate(lines[:MAX_SERIES]), key=lambda each: -each[1].points[-1][1]):
-        color = index if line.color is None else line.color
+    for color, line in sorted(enumerate(lines[:MAX_SERIES]), key=lambda each: -each[1].points[-1][1]):
         coordinates = " ".join(f"{x(at):.1f},{y(value):.1f}" for at, value in line.points)
-        dashes = ' stroke-dasharray="6 4"' if line.dashed else ""
         label_y = max(label_y + 15, y(line.points[-1][1]))
-        parts.append(f'<polyline class="line s{color}" points="{coordinates}"{dashes}/>')
+        parts.append(f'<polyline class="line s{color}" points="{coordinates}"/>')
         parts.append(_text(x(line.points[-1][0]) + 8, label_y + 4, line.name, f"t{color}"))
     parts.append(_text(LEFT + plot_width / 2, height - 10, x_label, anchor="middle"))
-    return parts
+    return _svg(title, height, parts)
 
 
 def _nines(quantile: float) -> float:
