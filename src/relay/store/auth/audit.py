@@ -70,7 +70,7 @@ _STORED_AS = {
     AuditAction.SOURCE_RETRY_REJECTIONS: AuditAction.SOURCE_CHANGE,
     AuditAction.SOURCE_DISCARD_REJECTIONS: AuditAction.SOURCE_CHANGE,
 }
-"""Actions that are stored as one that older gateways can list, with the real one in `details.action`.
+"""Actions that are stored as one that 0.3.0 and earlier can list, with the real one in `details.action`.
 
 Store them under their own names when support for upgrades from 0.3.0 ends.
 """

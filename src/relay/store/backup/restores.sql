@@ -16,6 +16,7 @@ join pg_settings using (name);
 -- parameters:
 -- index:
 -- Describe the schema that holds Relay's tables. Relations that belong to extensions do not count.
+-- Three tables are enough for an error message.
 select current_schema()::text as name, to_regclass('journal_heads') is not null as is_relay,
        array(select c.relname::text from pg_class c join pg_namespace n on n.oid = c.relnamespace
              where n.nspname = current_schema() and c.relkind in ('r', 'p', 'v', 'm', 'f')

@@ -5,6 +5,7 @@
 -- index: endpoint_state_failing or endpoint_state_failing_since, disabled_periods_open, endpoints_pkey, tenants_pkey
 -- Return the tenants that may be due an email, by top-level tenant. An organization is included while any of its
 -- customers is failing. The cost depends only on the unhealthy endpoints and the sources.
+-- A vendor's dead letter counts for seven days, as in last_vendor_dead_letter.
 select coalesce(t.parent, t.id) as owner, array_agg(t.id order by t.id) as tenants
 from (
     select unnest(array[responsible_tenant(unhealthy.endpoint_id, e.tenant, unhealthy.last_error),

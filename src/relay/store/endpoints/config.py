@@ -441,7 +441,7 @@ async def _report_update(connection: Connection, row: asyncpg.Record, changed: S
 
 
 async def _require_sendable(connection: Connection, config: EndpointConfig) -> None:
-    """Gate the values that older releases cannot send. They are encrypted, so `gated_features` cannot see them."""
+    """Gate the values that 0.3.0 or 0.2.0 cannot send. They are encrypted, so `gated_features` cannot see them."""
     urls = (config.url, config.oauth2.token_url if config.oauth2 else "")
     if max(map(len, urls)) > _OLDER_MAX_URL_CHARACTERS or not all(map(str.isascii, config.headers.values())):
         await on(connection).execute("require_feature", "long URLs and non-ASCII header values")
@@ -465,5 +465,5 @@ def _must_store_credentials(stored: ReceiverCredentials | None, old: EndpointCon
         if credentials != split_credentials(old)[1]:
             raise CredentialsUnreadable(lost)
         return False
-    # `old` can differ from `stored`, because an older gateway writes plain text to the row.
+    # `old` can differ from `stored`, because a gateway of 0.1.0 writes plain text to the row.
     return credentials != stored

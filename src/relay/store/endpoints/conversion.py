@@ -1,6 +1,6 @@
-"""Encrypt the credentials of endpoints that an older version stored in plain text.
+"""Encrypt the credentials of endpoints that version 0.1.0 stored in plain text.
 
-An older process would send the masked values to the receiver, so nothing is converted while one is connected.
+A process of 0.1.0 would send the masked values to the receiver, so nothing is converted while one is connected.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ class ConversionStep(Enum):
     FINISHED = "finished"
     CONVERTED = "converted"
     POSTPONED = "postponed"
-    """An older process may be connected."""
+    """A process of 0.1.0 may be connected."""
     LOCKED = "locked"
     """Other transactions have locked all remaining endpoints."""
 

@@ -35,6 +35,7 @@ order by e.id desc limit $4;
 -- parameters: tenant, endpoint, lowest delivery, delivery to stop before, deliveries of each status
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, delivery_attempts_pkey
 -- Count the attempts of the endpoint's newest deliveries. Most succeed at once, and their attempts are not read.
+-- The hour before the journal day allows for a gateway whose clock is ahead.
 select coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
        count(*) filter (where s.status = 'pending' and d.attempts = 0) as pending,
        count(*) filter (where s.status = 'in_flight') as sending,

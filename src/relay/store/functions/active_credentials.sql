@@ -7,7 +7,7 @@
 -- `expiries` has the UTC time at which a key expires, and the seconds until then. Expired keys stay in the document,
 -- because an installation without keys allows anonymous access.
 --
--- `consumers` has the `consume` keys. They are not in `keys`, because older gateways cannot parse that scope.
+-- `consumers` has the `consume` keys. They are not in `keys`, because gateways of 0.1.0 cannot parse that scope.
 --
 -- Remove this when support for upgrades from 0.3.0 ends.
 create or replace function active_credentials() returns jsonb language sql stable as $$

@@ -1,6 +1,8 @@
--- Return the vendor sources as JSON. They are not in `active_credentials`, which older gateways read too.
+-- Return the vendor sources as JSON. They are not in `active_credentials`, which gateways of 0.2.0 read too.
 --
 -- `previous_for` is the number of seconds that the previous secret remains valid. Only gateways of 0.3.0 read this.
+--
+-- Remove this when support for upgrades from 0.3.0 ends.
 create or replace function active_vendor_sources() returns jsonb language sql stable as $$
     select coalesce(jsonb_agg(jsonb_build_object(
         'id', s.id, 'tenant', s.tenant, 'name', s.name, 'provider', s.provider, 'options', s.options,

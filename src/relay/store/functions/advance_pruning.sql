@@ -3,7 +3,7 @@
 -- `p_first` and `p_last` bound the day's ids, and `p_delivered` is the retention in days. old_days stores the phase and
 -- the cursor, so any process can run the next step. The phases are:
 --
---   sweep    Delete the receipts that an earlier release left behind when it pruned the day.
+--   sweep    Delete the receipts that 0.1.0 or 0.2.0 left behind when it pruned the day.
 --   delete   Delete the expired events. The later phases only return their disk space.
 --   copy     Copy the remaining events to a new table, if that saves enough space.
 --   replace  Drop the partition, and attach the copy unless it is empty.

@@ -1,4 +1,4 @@
--- When an older gateway changes an endpoint's credentials, stop treating them as those of a customer's key.
+-- When a gateway of 0.2.0 changes an endpoint's credentials, stop treating them as those of a customer's key.
 --
 -- Version 0.2.0 keeps every `key:` entry of `portal_fields`, even if the organization replaces that credential. The
 -- customer could then send the organization's value to any URL. See domain/endpoints/portal.py.

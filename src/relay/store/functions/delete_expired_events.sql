@@ -7,6 +7,7 @@ create or replace function delete_expired_events(
     inout pass old_days, p_table regclass, p_delivered double precision, p_rows integer, p_bytes bigint
 ) language plpgsql as $$
 declare
+    batches_per_stop constant integer := 50;  -- A step of copy_kept_events ends at a stop, so it skips few deleted rows.
     ids uuid[];
     sizes integer[];
     expired uuid[];
@@ -37,7 +38,7 @@ begin
     from unnest(ids, sizes) as e (id, bytes) where e.id not in (select unnest(expired));
     pass.gone := pass.gone + cardinality(expired);
     pass.reached := ids[cardinality(ids)];
-    if pass.gone / (50 * p_rows) > coalesce(cardinality(pass.stops), 0) then
+    if pass.gone / (batches_per_stop * p_rows) > coalesce(cardinality(pass.stops), 0) then
         pass.stops := pass.stops || pass.reached;
     end if;
 end $$;

@@ -6,6 +6,7 @@
 create or replace function ensure_day_partitions(parent text, days_ahead integer) returns integer
 language plpgsql set timezone = 'UTC' as $$
 declare
+    max_days_moved constant integer := 100;  -- The next call moves the rest out of the default partition.
     day date;
     child text;
     created integer := 0;
@@ -16,8 +17,8 @@ declare
     has_default_rows boolean;
 begin
     perform pg_advisory_xact_lock(hashtext('ensure_day_partitions'), hashtext(parent));
-    execute format('select array(select distinct %I::date as day from %I order by day limit 100)',
-                   key_column, parent || '_default') into default_days;
+    execute format('select array(select distinct %I::date as day from %I order by day limit %s)',
+                   key_column, parent || '_default', max_days_moved) into default_days;
     missing := array(
         select distinct d.day from unnest(default_days || array(
             select n::date from generate_series(today - 1, today + days_ahead, interval '1 day') n)) as d (day)

@@ -37,6 +37,7 @@ begin
     s.trips := s.trips + 1;
     s.opened_at := p_now;
     s.cooldown_until := p_now
+        -- A larger exponent would overflow.
         + least(p_cooldown * 2.0::double precision ^ least(s.trips - 1, 1000), p_max_cooldown) * interval '1 second';
     return s;
 end $$;

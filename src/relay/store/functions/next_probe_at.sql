@@ -6,7 +6,7 @@ create or replace function next_probe_at(s endpoint_state) returns timestamptz l
 declare
     probed_at timestamptz;
 begin
-    -- Older dispatchers cannot claim an early probe, and the columns below may not exist yet.
+    -- Dispatchers of 0.2.0 and earlier cannot claim an early probe, and the columns below may not exist yet.
     if s.cooldown_until <= now() or session_schema() < release_schema('0.3.0') then
         return s.cooldown_until;
     end if;

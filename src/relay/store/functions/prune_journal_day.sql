@@ -7,10 +7,11 @@
 create or replace function prune_journal_day(p_day date, p_first uuid, p_last uuid, p_delivered double precision)
 returns table (result text, gone bigint, kept bigint) language plpgsql as $$
 declare
+    step_rows constant integer := 1000;
     step_bytes constant bigint := 8 * 1024 * 1024;
 begin
     while clock_timestamp() < statement_timestamp() + interval '1 minute' loop
-        select * into result, gone, kept from advance_pruning(p_day, p_first, p_last, p_delivered, 1000, step_bytes);
+        select * into result, gone, kept from advance_pruning(p_day, p_first, p_last, p_delivered, step_rows, step_bytes);
         if result <> 'unfinished' then
             return next;
             return;

@@ -1,4 +1,5 @@
 -- Unpack an endpoint's counts from recent_attempts.
+-- The last byte of an endpoint's id is its shard.
 create or replace function recent_attempts_of(p_endpoint uuid, p_since timestamptz)
 returns table (at timestamptz, bucket smallint, failed boolean, acked boolean, attempts integer)
 language sql stable as $$

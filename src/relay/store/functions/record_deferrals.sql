@@ -12,6 +12,7 @@ begin
     -- A row is dated when its limit last ended, but within the last day, because older partitions may have been dropped.
     select d.id, greatest(w.until, now() - interval '23 hours' + w.ordinal * interval '1 microsecond'),
            '00000000-0000-0000-0000-000000000000', d.attempts, d.generation, 'deferred', w.reason,
+           -- This is the largest integer, which is almost 25 days.
            least(extract(epoch from w.waited) * 1000, 2147483647)::integer
     from deliveries d
     cross join lateral (

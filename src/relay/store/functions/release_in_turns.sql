@@ -63,6 +63,7 @@ begin
     select count(*), coalesce(array_agg(distinct u.endpoint_id), '{}') into released, endpoints from unparked u;
     if released > 0 then
         -- A named endpoint does not wait for a scan of other tenants' queues. See store/queue/wakeups.py.
+        -- 200 is MAX_ENDPOINTS there, because a notification holds only 8,000 bytes.
         perform pg_notify('relay_wakeups', case when cardinality(endpoints) > 200 then ''
                                                 else replace(array_to_string(endpoints, ' '), '-', '') end);
     end if;

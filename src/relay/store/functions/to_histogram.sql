@@ -1,4 +1,5 @@
 -- Build a latency histogram from distinct buckets, numbered from 0, and their counts. The other buckets are null.
+-- There are 48 buckets, as in relay.domain.telemetry.attempt_stats.
 create or replace function to_histogram(p_buckets smallint[], p_counts bigint[]) returns bigint[]
 language plpgsql immutable as $$
 declare

@@ -34,6 +34,7 @@ with ack_window (since, until) as not materialized (
     order by r.id
 ), acked (tenant, acks) as (
     select (select e.tenant from endpoints e where e.id = a.id and e.removed_at is null), sum(a.attempts)
+    -- recent_attempts has 256 shards.
     from generate_series(0, 255) as n (shard)
     cross join lateral (select r0.* from recent_attempts r0, ack_window w
                         where r0.shard = n.shard and r0.at >= w.since and r0.at < w.until offset 0) r

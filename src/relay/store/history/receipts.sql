@@ -29,6 +29,7 @@ select d.* from shown_deliveries d where d.tenant = $1 and d.id = $2;
 -- parameters: receipts uuid[]
 -- index: past_generations_pkey
 -- Return the generations that a re-drive ended. The caller has checked the receipts' tenant.
+-- The limit bounds the response for a receipt that was re-driven very often.
 select g.delivery_id, g.redriven_at, g.acked_at, g.dead_at
 from unnest($1::uuid[]) as r (id)
 cross join lateral (
@@ -49,6 +50,7 @@ select r.id from receipts r where r.id = any ($1::uuid[]) and r.outcome is not n
 -- parameters: delivery id, not before
 -- index: delivery_attempts_pkey
 -- The caller has checked the delivery's tenant. An attempt is never older than its delivery.
+-- The limit bounds the response for a delivery that was re-driven very often.
 select a.attempt, a.generation, a.at, a.outcome_class::text as outcome_class, a.reason, a.deferred_for_ms,
        a.status_code, a.error_class, a.snippet, a.wait_ms, a.connect_ms, a.send_ms, a.first_byte_ms, a.total_ms,
        a.display_url, a.response_headers

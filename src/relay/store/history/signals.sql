@@ -43,6 +43,7 @@ select count(*) from taken;
 -- index: open_receipt_days_pkey
 -- Keep each tenant's maximum age for the current five-minute slot. The row with an empty tenant records which slots
 -- were sampled.
+-- A day has 288 slots of 300 seconds.
 insert into open_receipt_days as o (tenant, day, oldest)
 select n.tenant, (now() at time zone 'UTC')::date,
        array_fill(null::real, array[s.ordinal]) || n.age::real || array_fill(null::real, array[287 - s.ordinal])
@@ -130,6 +131,7 @@ with minutes as (
 ), acks as (
     delete from acks_counted a where a.ctid = any (array(
         select a0.ctid from acks_counted a0
+        -- Only the last 80 seconds are read. A row in the future means that the clock was set back.
         where a0.at < now() - interval '10 minutes' or a0.at > now() + interval '10 minutes' limit $2))
     returning 1
 ), days as (

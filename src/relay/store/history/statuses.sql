@@ -4,6 +4,7 @@
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, deliveries_pkey
 -- Summarize each receipt's progress. For a closed receipt, read no deliveries if its tenant never had a script.
+-- The limit bounds the cost of an event with a very large fan-out.
 select r.id, r.expected, r.acked, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, coalesce(d.dead_error, d.retry_error) as last_error,
        case when r.acked > 0 and r.tenant = any (array(

@@ -19,6 +19,7 @@ select array(select h.partition::integer from journal_heads h order by h.partiti
 -- index: journal_partition_number_day_key
 -- Find positions that were never assigned: at or above the head, below 1, or in an invalid partition. Heads and rows
 -- come from one snapshot, so an append in progress cannot cause a false report.
+-- The journal has 16 logical partitions.
 select s.partition::integer as partition, s.number
 from (select p::smallint as partition, coalesce(h.next_number, 1) as next_number
       from generate_series(0, 15) as p left join journal_heads h on h.partition = p) head
@@ -165,6 +166,7 @@ with event as materialized (
            coalesce(f.delivered, 0) + case when s.expected = 0 then s.discarded else coalesce(f.discarded, 0) end as settled
     from event_receipt s full join fan_out f on f.receipt_id = s.id
 ), pruned as (
+    -- Retention has a day to delete the receipts of the events that it pruned.
     select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as is_recent, count(*) > 0 as has_pruned
     from pruned_ranges p where p.day = $3 and p.by_retention
 ), classified as materialized (

@@ -73,6 +73,7 @@ from largest l
 cross join lateral (
     select avg(date_part('epoch', coalesce(d.received_at, d.acked_at) - d.claimed_at)) as lease_seconds,
            avg(d.success_total_ms) / 1000 as request_seconds
+    -- The latest 100 deliveries are the sample.
     from (select n0.id from deliveries_to(l.endpoint, 'delivered') n0 order by n0.endpoint_id desc, n0.id desc limit 100) n
     cross join lateral (select * from deliveries d0 where d0.id = n.id offset 0) d
 ) t

@@ -4,6 +4,7 @@
 -- parameters: top-level tenants text[], endpoints uuid[], buckets smallint[], failed boolean[], acked boolean[], attempts integer[]
 -- index: tenants_pkey
 -- Store the counts per endpoint, and add them to the current minute's totals unless the tenant has been removed.
+-- The last byte of an endpoint's id is its shard.
 with counted as (
     select * from unnest($1::text[], $2::uuid[], $3::smallint[], $4::boolean[], $5::boolean[], $6::integer[])
         as n (tenant, endpoint_id, bucket, failed, acked, attempts)
