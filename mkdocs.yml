@@ -95,6 +95,7 @@ nav:
       - performance.md
       - tested.md
   - architecture.md
+  - sql.md
   - migrations.md
   - Decisions:
       - decisions/index.md
