@@ -2,7 +2,7 @@
 
 -- name: find_pending_work
 -- parameters:
--- index: deliveries_pending, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running
+-- index: deliveries_pending, deliveries_leased, deliveries_received, endpoints_removed, endpoints_expiring, endpoints_ordered, replays_unfinished, recoveries_running, dead_letter_jobs_running, erasures_running, customer_deletions_due
 -- Each column is named after a loop. It must be true whenever that loop has work, and may be true when it has none.
 -- Each `order by` selects an index, so that a check stops at its first entry.
 with backlog as (
