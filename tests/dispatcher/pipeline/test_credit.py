@@ -128,3 +128,13 @@ def test_own_results_prevail_over_an_error_in_the_database(errors, idle_seconds,
             queues.note_trouble(queue, 1.0)
     queues.mark_suspect([CRM], 1.0 + idle_seconds)
     assert queue.window == window
+
+
+def test_trust_ends_when_adaptive_concurrency_is_turned_off():
+    queues = Scheduler().queues
+    queue = queues.acquire(CRM, 0.0)
+    queues.on_timed_response(queue, 1.0, seconds=1.0, max_in_flight=256)
+    assert queues.tolerate_error(queue, 1.0)
+    queues.on_response(queue, 2.0, seconds=1.0)
+    queues.mark_suspect([CRM], 2.0)
+    assert queue.window == 1

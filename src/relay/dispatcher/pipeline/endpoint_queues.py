@@ -190,6 +190,7 @@ class EndpointQueues:
         If the response is complete and the endpoint had reached its concurrency limit, raise the limit by one.
         """
         self._mark_responsive(queue, now, seconds)
+        queue.trusted_until = -math.inf
         if is_complete and queue.limited and queue.window < self._max_window:
             queue.window += 1
 
