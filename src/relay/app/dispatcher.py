@@ -17,7 +17,7 @@ from starlette.types import ASGIApp
 
 from relay import __version__, broker
 from relay.app.connections import check_connections, dispatcher_connections
-from relay.app.installation import Installation, check_quorum, check_ready, database_errors, find_installation
+from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.dispatcher_http import dispatcher_http
@@ -118,8 +118,7 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
         await log_database_warnings(installation, pools.records)
         await _apply_settings(pools, installation, work.settings)
         await publish_settings(pools.housekeeping, Process.DISPATCHER, work.settings)
-        with database_errors():
-            await warm_up_dispatcher(pools.claims, pools.records)
+        await warm_up_dispatcher(pools.claims, pools.records)
         with open_metrics(Process.DISPATCHER, work) as metrics:
             spans = create_spans(Process.DISPATCHER, work.settings.otlp_endpoint)
             stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)

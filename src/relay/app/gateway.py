@@ -171,8 +171,7 @@ async def run_gateway(
             await check_quorum(barrier.check)
             await publish_settings(pools.checks, Process.GATEWAY, work.settings)
             await _warn_of_unused_standbys(pools)
-            with database_errors():
-                await warm_up_gateway(pools.appends)
+            await warm_up_gateway(pools.appends)
             clocks = monitor_clock_skew(
                 HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
             )

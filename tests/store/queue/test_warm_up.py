@@ -1,5 +1,6 @@
 """A warm-up does the first event's one-time work, and leaves nothing behind."""
 
+import asyncpg
 import pytest
 
 from relay.store.db import statements
@@ -31,3 +32,17 @@ async def test_first_event_looks_up_no_type(warm):
         for name in ("append_one_event", "append_and_lease", "claim_unblocked", "destinations", "record_successes"):
             await connection.prepare(statements.text(name))
         assert 0 < lookups == await connection.fetchval(TYPE_LOOKUPS)
+
+
+async def test_locked_table_does_not_stop_the_startup(database_dsn, caplog):
+    database = await Database.connect(database_dsn, name="warm", size=1, timeout=2.0)
+    maintenance = await asyncpg.connect(database_dsn)
+    try:
+        async with maintenance.transaction():
+            await maintenance.execute("lock table deliveries in share mode")
+            await warm_up_dispatcher(database, database)
+            await warm_up_gateway(database)
+        assert caplog.messages == ["warm_up_failed"] * 2
+    finally:
+        await maintenance.close()
+        await database.close()

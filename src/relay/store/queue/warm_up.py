@@ -1,26 +1,42 @@
 """Do a connection's one-time work at startup, so that the first event does not wait for it.
 
 asyncpg looks up each type on its first use, and PostgreSQL plans the claim with cold caches. Each takes about as long
-as ten appends.
+as ten appends. A warm-up only saves time, so a failure, such as a locked table, does not stop the service.
 """
 
 from __future__ import annotations
 
+import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
 from uuid import UUID
 
 from relay.store.db import statements
 from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.claims import ClaimStore
 from relay.store.queue.limits import DEFAULT_LIMITS
 
+logger = logging.getLogger(__name__)
+
 
 async def warm_up_gateway(appends: Database) -> None:
-    await _prepare(appends, "append_events", "append_one_event")
+    with _log_failure():
+        await _prepare(appends, "append_events", "append_one_event")
 
 
 async def warm_up_dispatcher(claims: Database, records: Database) -> None:
-    await ClaimStore(claims, DEFAULT_LIMITS).claim([], batch=1, token=UUID(int=0), lease_seconds=0.0)
-    await _prepare(records, "destinations", "record_successes")
+    with _log_failure():
+        await ClaimStore(claims, DEFAULT_LIMITS).claim([], batch=1, token=UUID(int=0), lease_seconds=0.0)
+        await _prepare(records, "destinations", "record_successes")
+
+
+@contextmanager
+def _log_failure() -> Iterator[None]:
+    try:
+        yield
+    except StoreUnavailable as error:
+        logger.warning("warm_up_failed", extra={"fields": {"detail": str(error)}})
 
 
 async def _prepare(database: Database, *names: str) -> None:
