@@ -1,17 +1,16 @@
 // Named methods for the most common routes. Bodies, filters and results use the API's own field names.
-import type { Relay } from "./client.js";
 import type { CallOptions } from "./options.js";
-import type { Body, Items, Query, Returns } from "./routes.js";
+import type { Body, Items, Query, Requester, Returns } from "./routes.js";
 
 class Resource {
   // A private field keeps the client free of visible cycles, so that loggers can serialize it.
-  readonly #relay: Relay;
+  readonly #relay: Requester;
 
-  constructor(relay: Relay) {
+  constructor(relay: Requester) {
     this.#relay = relay;
   }
 
-  protected get relay(): Relay {
+  protected get relay(): Requester {
     return this.#relay;
   }
 }

@@ -19,6 +19,19 @@ export type RequestOptions<O> = CallOptions & {
   body?: O extends { requestBody?: infer Body } ? Json<NonNullable<Body>> : never;
 };
 
+/** The two methods of the client on which the named methods are built. */
+export interface Requester {
+  request<M extends Method, P extends PathFor<M>>(
+    method: M,
+    route: P,
+    options?: RequestOptions<Operation<M, P>>,
+  ): Promise<Result<Operation<M, P>>>;
+  paginate<P extends ListPath>(
+    route: P,
+    options?: RequestOptions<Operation<"GET", P>>,
+  ): AsyncGenerator<Item<Operation<"GET", P>>>;
+}
+
 export type Body<Id extends keyof operations> = NonNullable<RequestOptions<operations[Id]>["body"]>;
 export type Query<Id extends keyof operations> = NonNullable<RequestOptions<operations[Id]>["query"]>;
 export type Returns<Id extends keyof operations> = Promise<Result<operations[Id]>>;

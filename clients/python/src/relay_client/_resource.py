@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
+from collections.abc import AsyncIterator, Iterator, Mapping
 from copy import copy
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, Self
+from typing import Any, Protocol, Self
 from urllib.parse import quote
 
-if TYPE_CHECKING:
-    from relay_client._client import AsyncRelay, Relay
+
+class _Client(Protocol):
+    def request(
+        self, method: str, path: str, *, json: object = ..., params: Mapping[str, Any] | None = ..., tenant: str | None
+    ) -> Any: ...
+
+    def paginate(self, path: str, *, tenant: str | None, **params: Any) -> Iterator[dict[str, Any]]: ...
+
+
+class _AsyncClient(Protocol):
+    async def request(
+        self, method: str, path: str, *, json: object = ..., params: Mapping[str, Any] | None = ..., tenant: str | None
+    ) -> Any: ...
+
+    def paginate(self, path: str, *, tenant: str | None, **params: Any) -> AsyncIterator[dict[str, Any]]: ...
 
 
 class _Group:
@@ -33,11 +47,11 @@ def _as_organization(client: Any) -> Any:
 
 
 class Resource(_Group):
-    _client: Relay
+    _client: _Client
 
 
 class AsyncResource(_Group):
-    _client: AsyncRelay
+    _client: _AsyncClient
 
 
 def segment(name: object) -> str:
