@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-import time
-from typing import Any
 from urllib.parse import quote
 
 import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.jobs import watch_job
 from relay.cli.input.options import yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
-from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.command_errors import WRONG_USAGE, CommandFailed
 
-POLL_SECONDS = 0.5
 STALLED_SECONDS = 60.0
 
 
@@ -53,25 +50,13 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         return
     erasure = relay.call("POST", relay.scoped("/v1/erasures"), body={"subject": subject})
     streams.mark_done(f"the erasure {erasure['id']} was started")
-    erasure = _wait(relay, erasure, streams)
+    path = f"/v1/erasures/{erasure['id']}"
+    erasure = watch_job(relay, streams, path, erasure, "Erasing", stalled_seconds=STALLED_SECONDS)
+    if erasure["status"] == "running":
+        raise CommandFailed(f"The erasure {erasure['id']} is queued but not advancing. Start a dispatcher.")
     streams.result(erasure, f"Events erased: {erasure['count']} ({erasure['id']})")
     if not erasure["count"] and not everywhere:
         streams.note(
             "This tenant has no unerased events with that subject. For a customer's events, pass --tenant. "
             "A vendor's event has a subject only if its source had --subject-from when it arrived."
         )
-
-
-def _wait(relay: ApiClient, erasure: dict[str, Any], streams: Streams) -> dict[str, Any]:
-    """Return the finished erasure. Raise `CommandFailed` if it stops making progress."""
-    progressed_at = time.monotonic()
-    with ProgressBar(streams, "Erasing", erasure["total"], threshold=erasure["count"]) as bar:
-        while erasure["status"] == "running":
-            if time.monotonic() - progressed_at > STALLED_SECONDS:
-                raise CommandFailed(f"The erasure {erasure['id']} is queued but not advancing. Start a dispatcher.")
-            bar.update(erasure["count"])
-            time.sleep(POLL_SECONDS)
-            before, erasure = erasure, relay.call("GET", f"/v1/erasures/{erasure['id']}")
-            if erasure != before:
-                progressed_at = time.monotonic()
-    return erasure

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 from urllib.parse import quote
 
@@ -10,18 +9,16 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.jobs import watch_job
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
-from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show
 from relay.command_errors import CommandFailed
 
 PATH = "/v1/recoveries"
-POLL_SECONDS = 0.25
 
 _FLAGS = {"since": "--since", "endpoint": "--endpoint"}
-_PERCENT = 100
 
 
 @api_command(
@@ -73,15 +70,8 @@ def _watch(relay: ApiClient, recovery: dict[str, Any], streams: Streams) -> None
     """Show a progress bar until the recovery ends. Raise `CommandFailed` if it left work undone."""
     if recovery["status"] == "running":
         streams.note(f"Running. To cancel, run: {suggest('recover', '--cancel', recovery['id'])}")
-    label, reported = "Counting (%)" if recovery["dry_run"] else "Recovering (%)", None
-    with ProgressBar(streams, label, _PERCENT, threshold=0) as bar:
-        while recovery["status"] == "running":
-            time.sleep(POLL_SECONDS)
-            recovery = relay.call("GET", _path(recovery["id"]))
-            bar.update(int(recovery["progress"] * _PERCENT))
-            if recovery["last_error"] not in (None, reported):
-                reported = recovery["last_error"]
-                streams.note(f"A step failed and will be retried. {reported}")
+    label = "Counting (%)" if recovery["dry_run"] else "Recovering (%)"
+    recovery = watch_job(relay, streams, _path(recovery["id"]), recovery, label, notes_errors=True)
     _show(recovery, streams)
     if recovery["status"] == "canceled":
         raise CommandFailed("The recovery was canceled before it finished.")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 from urllib.parse import quote
 
@@ -10,23 +9,20 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.jobs import watch_job
 from relay.cli.api.lookup import endpoint_path
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example
 from relay.cli.output.blocked import best_effort, endpoint_note, find_endpoint
-from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import key_values, show, show_list
+from relay.cli.output.tables import show_fields, show_list
 from relay.command_errors import CommandFailed
 from relay.domain.delivery.replay import ReplayMode
 
-POLL_SECONDS = 0.25
-
 _FLAGS = {"since": "--since", "until": "--until", "types": "--type", "mode": "--mode"}
 _COLUMNS = ("id", "status", "mode", "dry_run", "since", "until", "count")
-_PERCENT = 100
 
 
 @click.group("replays", Group, epilog=example("relay admin replays list ledger"))
@@ -123,11 +119,8 @@ def _note_blocked_endpoint(relay: ApiClient, replay: dict[str, Any], streams: St
 
 def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
     """Show a progress bar until the replay ends. Raise `CommandFailed` if it was canceled."""
-    with ProgressBar(streams, "Counting (%)" if replay["dry_run"] else "Replaying (%)", _PERCENT, threshold=0) as bar:
-        while replay["status"] == "running":
-            time.sleep(POLL_SECONDS)
-            replay = relay.call("GET", _path(replay["id"]))
-            bar.update(int(replay["progress"] * _PERCENT))
+    label = "Counting (%)" if replay["dry_run"] else "Replaying (%)"
+    replay = watch_job(relay, streams, _path(replay["id"]), replay, label)
     _show(replay, streams)
     if replay["status"] == "canceled":
         raise CommandFailed("The replay was canceled before it finished.")
@@ -136,8 +129,5 @@ def _watch(relay: ApiClient, replay: dict[str, Any], streams: Streams) -> None:
 def _show(replay: dict[str, Any], streams: Streams) -> None:
     if expired := replay.get("expired"):
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
-    if streams.json:
-        streams.document(replay)
-    else:
-        shown = {**replay, "types": ", ".join(replay["types"] or ["all"]), "progress": f"{replay['progress']:.0%}"}
-        show(streams, key_values(shown.items()))
+    shown = {"types": ", ".join(replay["types"] or ["all"]), "progress": f"{replay['progress']:.0%}"}
+    show_fields(streams, replay, replay | shown)
