@@ -110,6 +110,15 @@ class ApiClient:
         response = self.send(method, path, content=content, headers=headers)
         return self._decode(response.content) if response.content else None
 
+    def find(self, path: str) -> dict[str, Any] | None:
+        """Return the resource at `path`, or None if Relay has none. Raise `CommandFailed` on any other failure."""
+        try:
+            return dict(self.call("GET", path))
+        except ApiError as error:
+            if not error.is_not_found:
+                raise
+            return None
+
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
         lines = [(name.encode(), each if isinstance(each, bytes) else each.encode()) for name, each in headers.items()]

@@ -106,8 +106,7 @@ class Group(click.Group):
 def warn_of_unknown_variables(ctx: click.Context) -> None:
     if ctx.invoked_subcommand not in _WARN_THEMSELVES:
         # Import this lazily, so that `relay --help` loads no other package.
-        for warning in import_module("relay.settings.loader").unknown_variable_warnings(os.environ):
-            ctx.obj.note(f"Warning: {warning}")
+        ctx.obj.warn(*import_module("relay.settings.loader").unknown_variable_warnings(os.environ))
 
 
 def _load(location: str) -> click.Command:

@@ -1,4 +1,4 @@
-"""Define a command that calls the API."""
+"""Define a command that calls the API, and report a deletion."""
 
 from __future__ import annotations
 
@@ -9,8 +9,9 @@ from json import loads
 from typing import Any
 
 import click
+import httpx
 
-from relay.api_client import connect
+from relay.api_client import TIMEOUT, ApiClient, connect
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.input.options import Command, example, json_option
 from relay.cli.input.settings import read_settings
@@ -26,6 +27,7 @@ def api_command(
     common: Sequence[str] = (),
     help_text: str | None = None,
     all_tenants: bool = False,
+    timeout: httpx.Timeout = TIMEOUT,
     decode: Callable[[bytes], Any] = loads,
 ) -> Callable[[Callable[..., None]], click.Command]:
     """Make a command with `--json` from a function whose first arguments are an `ApiClient` and the `Streams`.
@@ -40,7 +42,7 @@ def api_command(
             settings = read_settings()
             everywhere = all_tenants and settings.tenant == ALL_TENANTS
             with (
-                connect(settings, tenant_header=not everywhere, decode=decode) as relay,
+                connect(settings, timeout, tenant_header=not everywhere, decode=decode) as relay,
                 errors_as_options(fields) if fields else nullcontext(),
             ):
                 relay.spans_tenants = everywhere
@@ -54,3 +56,14 @@ def api_command(
         return command
 
     return decorate
+
+
+def remove(relay: ApiClient, streams: Streams, path: str, done: str, **identity: str) -> None:
+    """Delete the resource at `path`. `done` is a clause such as "the key was revoked", whose last word is printed.
+
+    The JSON result has that word and the `identity`, as in `{"id": "key_1", "revoked": true}`.
+    """
+    relay.call("DELETE", path)
+    streams.mark_done(done)
+    outcome = done.rpartition(" ")[2]
+    streams.result({**identity, outcome: True}, outcome)

@@ -75,10 +75,5 @@ def note_omitted_customers(relay: ApiClient, streams: Streams) -> bool:
 
 
 def _name(relay: ApiClient, tenant: str) -> str:
-    try:
-        found = relay.call("GET", f"/v1/tenants/{tenant}")
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
-        return "(deleted)"
-    return str(found["uid"] or found["name"])
+    found = relay.find(f"/v1/tenants/{tenant}")
+    return "(deleted)" if found is None else str(found["uid"] or found["name"])

@@ -9,7 +9,7 @@ import re
 from itertools import islice
 from typing import Any
 
-from relay.api_client import ApiClient, ApiError
+from relay.api_client import ApiClient
 from relay.cli.api.customers import narrow_to
 from relay.command_errors import CommandFailed
 
@@ -54,11 +54,8 @@ def endpoint_name(relay: ApiClient, endpoint: str | None) -> str | None:
 def _endpoint_with_id(relay: ApiClient, text: str) -> dict[str, Any] | None:
     if not _ENDPOINT_ID.fullmatch(text):
         return None
-    try:
-        return dict(relay.call("GET", f"{ENDPOINTS}/{text}"))
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
+    if found := relay.find(f"{ENDPOINTS}/{text}"):
+        return found
     # The API does not look in the customers if the request names their organization.
     listed = relay.pages(ENDPOINTS, relay.scope) if relay.spans_tenants else ()
     return next((each for each in listed if each["id"] == text), None)

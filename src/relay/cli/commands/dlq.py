@@ -21,7 +21,7 @@ from relay.cli.api.lookup import endpoint_name
 from relay.cli.groups import Group
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
 from relay.cli.input.options import endpoint_option, example, options, yes_option
-from relay.cli.input.stdin import confirm_unless, is_interactive, require_terminal_unless
+from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show_list
@@ -174,7 +174,6 @@ def change(
         return
     if counted.known > 1:
         up_to = f" (at most {limit})" if counted.more and limit is not None else ""
-        require_terminal_unless(yes)
         question = f"{_PROMPT_VERBS[action]} {counted} dead letters{up_to}{where}?"
         confirm_unless(yes, question, f"Canceled. Nothing was {done}.")
     changed = 0

@@ -12,7 +12,7 @@ import click
 import msgspec
 
 from relay.api_client import ApiClient
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.api.rotation import check_overlap
@@ -31,7 +31,7 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.transformations import read_transformation, transformation_options
 from relay.cli.output.blocked import best_effort, endpoint_note
-from relay.cli.output.endpoints import show_blocked_keys, show_created, show_endpoint, show_warnings, state_text
+from relay.cli.output.endpoints import show_blocked_keys, show_created, show_endpoint, state_text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
@@ -270,7 +270,7 @@ def test_filter(
     body = {"filter": relay.call("GET", path)["filter"] if pattern is None else pattern}
     tested = relay.call("POST", f"{path}/filter/test", body=body)
     streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
-    show_warnings(tested, streams)
+    streams.warn(*tested.get("warnings", ()))
     if tested["samples"] and not streams.json:
         rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
         show(streams, table(("receipt", "type", "received"), rows, shorten=("type",)))
@@ -378,6 +378,4 @@ def delete(relay: ApiClient, streams: Streams, endpoint: str, yes: bool) -> None
     confirm_unless(
         yes, f"Remove {endpoint}? Its pending deliveries will go to the dead-letter queue.", "Nothing was removed."
     )
-    relay.call("DELETE", path)
-    streams.mark_done("the endpoint was removed")
-    streams.result({"id": path.rsplit("/", 1)[-1], "removed": True}, "removed")
+    remove(relay, streams, path, "the endpoint was removed", id=path.rsplit("/", 1)[-1])

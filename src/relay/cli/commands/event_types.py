@@ -7,14 +7,14 @@ from urllib.parse import quote
 
 import click
 
-from relay.api_client import ApiClient, ApiError
+from relay.api_client import ApiClient
 from relay.cli.api import exact_json
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.groups import Group
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
-from relay.cli.input.stdin import confirm_unless, require_terminal_unless
+from relay.cli.input.stdin import confirm_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import key_values, show, table
@@ -75,13 +75,8 @@ def create(relay: ApiClient, streams: Streams, /, name: str, file: str | None, *
 
 def _has_entry(relay: ApiClient, name: str) -> bool:
     """Return whether replacing the type's entry could lose something. A type with only schemas has a blank entry."""
-    try:
-        found = relay.call("GET", _path(name))
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
-        return False
-    return bool(found["description"] or found["archived"] or found["example"] is not None)
+    found = relay.find(_path(name))
+    return found is not None and bool(found["description"] or found["archived"] or found["example"] is not None)
 
 
 @api_command(
@@ -110,8 +105,7 @@ def _save(relay: ApiClient, streams: Streams, name: str, entry: dict[str, object
             raise CommandFailed(error.describe(display_name(file))) from error
     saved = relay.call("PUT", _path(name), body=body)
     streams.mark_done("the event type was saved")
-    for warning in saved.pop("warnings", ()):
-        streams.note(f"Warning: {warning}")
+    streams.warn(*saved.pop("warnings", ()))
     _show(streams, saved)
 
 
@@ -127,11 +121,8 @@ def show_one(relay: ApiClient, streams: Streams, name: str) -> None:
 @yes_option
 def delete(relay: ApiClient, streams: Streams, name: str, yes: bool) -> None:
     """Delete an event type from the catalog. Its schemas, events and subscriptions remain."""
-    require_terminal_unless(yes)
     confirm_unless(yes, f"Remove {name} from the catalog?", "Canceled. The event type was not removed.")
-    relay.call("DELETE", _path(name))
-    streams.mark_done("the event type was removed")
-    streams.result({"type": name, "removed": True}, "removed")
+    remove(relay, streams, _path(name), "the event type was removed", type=name)
 
 
 def _show(streams: Streams, event_type: dict[str, Any]) -> None:

@@ -10,7 +10,7 @@ from typing import Any
 
 import click
 
-from relay.api_client import ApiClient, ApiError
+from relay.api_client import ApiClient
 from relay.cli.api import exact_json
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import include_customers, tenant_columns, with_customers
@@ -180,12 +180,8 @@ def show_one(
 
 def _receipt_of_delivery(relay: ApiClient, delivery_id: str) -> str | None:
     """Return the delivery's receipt ID, or None if there is no such delivery. An event ID can be a UUID too."""
-    try:
-        return str(relay.call("GET", relay.scoped(f"/v1/deliveries/{delivery_id}"))["receipt_id"])
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
-        return None
+    delivery = relay.find(relay.scoped(f"/v1/deliveries/{delivery_id}"))
+    return None if delivery is None else str(delivery["receipt_id"])
 
 
 def _payload_fields(body: bytes) -> dict[str, Any]:

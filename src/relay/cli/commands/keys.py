@@ -12,7 +12,7 @@ import click
 
 from relay.admin.local_key import create_local_key
 from relay.api_client import ApiClient, connect
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.groups import Group
@@ -22,7 +22,7 @@ from relay.cli.input.settings import DATABASE, read_settings, startup_errors
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import key_values, show, show_fields, show_list
+from relay.cli.output.tables import show_fields, show_list
 from relay.command_errors import WRONG_USAGE, CommandFailed
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -64,8 +64,11 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
 @click.argument("key", metavar="ID|NAME")
 def show_one(relay: ApiClient, streams: Streams, key: str) -> None:
     """Show an API key, without its secret."""
-    found = find_resource(relay, "key", key)
-    show_fields(streams, found, {**found, "scopes": ", ".join(found["scopes"])})
+    _show(streams, find_resource(relay, "key", key))
+
+
+def _show(streams: Streams, key: Mapping[str, Any]) -> None:
+    show_fields(streams, key, {**key, "scopes": ", ".join(key["scopes"])})
 
 
 def _last_used(key: Mapping[str, Any]) -> str:
@@ -150,10 +153,8 @@ def create(
         with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
             created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
-    if streams.json:
-        streams.document(created)
-    else:
-        show(streams, key_values({**created, "scopes": ", ".join(created["scopes"])}.items()))
+    _show(streams, created)
+    if not streams.json:
         streams.line("\nThe secret is shown only once. To use it with the CLI, run:")
         streams.line(f"export RELAY_API_KEY={created['secret']}")
 
@@ -196,6 +197,4 @@ def delete(relay: ApiClient, streams: Streams, key: str, yes: bool) -> None:
     require_terminal_unless(yes)
     key_id = find_id(relay, "key", key)
     confirm_unless(yes, f"Revoke {key}? Its next request will be rejected.", "Canceled. The key was not revoked.")
-    relay.call("DELETE", f"{PATH}/{key_id}")
-    streams.mark_done("the key was revoked")
-    streams.result({"id": key_id, "revoked": True}, "revoked")
+    remove(relay, streams, f"{PATH}/{key_id}", "the key was revoked", id=key_id)

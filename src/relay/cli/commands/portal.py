@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from relay.api_client import ApiClient
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.commands.tenants import tenant_path
 from relay.cli.groups import Group
 from relay.cli.input.files import read_bytes
@@ -65,9 +65,7 @@ def session(
 def revoke(relay: ApiClient, streams: Streams, customer: str) -> None:
     """Revoke all of a customer's sessions."""
     path = f"{tenant_path(customer)}/portal-sessions"
-    relay.call("DELETE", path)
-    streams.mark_done("the sessions were revoked")
-    streams.result({"id": customer, "revoked": True}, "revoked")
+    remove(relay, streams, path, "the sessions were revoked", id=customer)
 
 
 @api_command(

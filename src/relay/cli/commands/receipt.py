@@ -100,12 +100,8 @@ def find_receipt(relay: ApiClient, reference: str, streams: Streams, *, must_be_
 
 
 def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique: bool) -> dict[str, Any]:
-    try:
-        if _RECEIPT_ID.fullmatch(reference):
-            return dict(relay.call("GET", relay.scoped(f"{PATH}/{reference}")))
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
+    if _RECEIPT_ID.fullmatch(reference) and (receipt := relay.find(relay.scoped(f"{PATH}/{reference}"))):
+        return receipt
     is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
     query = {"event_id": reference, "limit": 2, "deliveries": 0, **relay.scope}
     found = relay.call("GET", f"{PATH}?{urlencode(query)}")["data"] if is_event_id else []
@@ -158,13 +154,8 @@ def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
 
 def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
     """Return a delivery's attempts, or an empty list if the delivery was deleted after its receipt was read."""
-    try:
-        found: list[dict[str, Any]] = relay.call("GET", f"/v1/deliveries/{quote(delivery_id, safe='')}")["attempts"]
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
-        return []
-    return found
+    delivery = relay.find(f"/v1/deliveries/{quote(delivery_id, safe='')}")
+    return [] if delivery is None else list(delivery["attempts"])
 
 
 def watch_receipt(relay: ApiClient, receipt: dict[str, Any], streams: Streams, timeout: float) -> None:

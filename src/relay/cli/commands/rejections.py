@@ -7,7 +7,7 @@ from collections import Counter
 import click
 
 from relay.api_client import ApiClient
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.api.lookup import find_id
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.output.sources import print_rejections, print_retried
@@ -37,9 +37,7 @@ def command(relay: ApiClient, streams: Streams, source: str, *, retry: bool, dis
             f"Delete the rejections of {source}? You cannot retry them afterward.",
             "Canceled. No rejection was deleted.",
         )
-        relay.call("DELETE", path)
-        streams.mark_done("the rejections were discarded")
-        streams.result({"id": source_id, "discarded": True}, "discarded")
+        remove(relay, streams, path, "the rejections were discarded", id=source_id)
     else:
         listed = {"data": list(relay.pages(path)), "not_kept": relay.call("GET", f"{path}?limit=1")["not_kept"]}
         if streams.json:

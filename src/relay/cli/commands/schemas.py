@@ -10,12 +10,12 @@ from urllib.parse import quote
 import click
 
 from relay.api_client import ApiClient
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.groups import Group
 from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
-from relay.cli.input.stdin import confirm_unless, require_terminal_unless
+from relay.cli.input.stdin import confirm_unless
 from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
@@ -68,8 +68,7 @@ def create(relay: ApiClient, streams: Streams, name: str, file: str) -> None:
     schema = response.json()
     is_new = response.status_code == 201
     streams.mark_done(f"the schema was saved as {schema['name']}")
-    for warning in schema.get("warnings", ()):
-        streams.note(f"Warning: {warning}")
+    streams.warn(*schema.get("warnings", ()))
     if streams.json:
         streams.document(schema)
         return
@@ -112,11 +111,8 @@ def show_one(relay: ApiClient, streams: Streams, name: str) -> None:
 def delete(relay: ApiClient, streams: Streams, name: str, yes: bool) -> None:
     """Stop using a schema version. Its number cannot be reused."""
     path = _path(name)
-    require_terminal_unless(yes)
     confirm_unless(yes, f"Withdraw {name} permanently?", "Canceled. The schema was not withdrawn.")
-    relay.call("DELETE", path)
-    streams.mark_done("the schema was withdrawn")
-    streams.result({"name": name, "withdrawn": True}, "withdrawn")
+    remove(relay, streams, path, "the schema was withdrawn", name=name)
 
 
 def _path(name: str) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import click
 
 from relay.api_client import ApiClient, connect
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.api.rotation import check_overlap
@@ -26,7 +26,7 @@ from relay.cli.input.vendor_options import (
 from relay.cli.output.sources import print_source, print_sources
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
-from relay.cli.output.tables import key_values, show
+from relay.cli.output.tables import show_fields
 from relay.domain.auth.credentials import Proof
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import ENDPOINTS_CHECKED, Document, Setup, review_setup
@@ -262,12 +262,9 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
         check_overlap(found, "is valid")
     rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate", body=body or None)
     streams.mark_done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
-    if streams.json:
-        streams.document(rotated)
-    else:
-        show(streams, key_values((name, value) for name, value in rotated.items() if value))
-        if rotated.get("ingest_url") != found.get("ingest_url"):
-            streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
+    show_fields(streams, rotated, {name: value for name, value in rotated.items() if value})
+    if not streams.json and rotated.get("ingest_url") != found.get("ingest_url"):
+        streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
 
 
 @api_command(command, "delete", "relay sources delete billing --yes")
@@ -278,9 +275,7 @@ def delete(relay: ApiClient, streams: Streams, source: str, yes: bool) -> None:
     require_terminal_unless(yes)
     found = find_id(relay, "source", source)
     confirm_unless(yes, f"Remove {source}? Its next request will be rejected.", "Canceled. The source was not removed.")
-    relay.call("DELETE", f"{PATH}/{found}")
-    streams.mark_done("the source was removed")
-    streams.result({"id": found, "removed": True}, "removed")
+    remove(relay, streams, f"{PATH}/{found}", "the source was removed", id=found)
 
 
 command.add_command(rejections.command)

@@ -11,7 +11,7 @@ from urllib.parse import quote
 import click
 
 from relay.api_client import ApiClient, ApiError, Unreachable
-from relay.cli.api.command import api_command
+from relay.cli.api.command import api_command, remove
 from relay.cli.groups import Group
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, yes_option
@@ -142,12 +142,10 @@ def _show(relay: ApiClient, streams: Streams, tenant: str) -> None:
 
 
 def _inherited_retention(relay: ApiClient, organization: str) -> str | None:
-    try:
-        seconds = relay.call("GET", tenant_path(organization)).get(_RETENTION)
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
+    found = relay.find(tenant_path(organization))
+    if found is None:
         return f"inherited from {organization}"  # A customer cannot read its organization.
+    seconds = found.get(_RETENTION)
     return None if seconds is None else f"{seconds} (inherited from {organization})"
 
 
@@ -216,7 +214,6 @@ def delete(relay: ApiClient, streams: Streams, tenant: str, yes: bool) -> None:
     Any other tenant must have no customers, endpoints, sources or keys. Its events are kept for the normal retention
     period.
     """
-    require_terminal_unless(yes)
     _delete(relay, streams, tenant, yes=yes)
 
 
@@ -228,9 +225,7 @@ def _delete(relay: ApiClient, streams: Streams, tenant: str, *, yes: bool) -> No
         "Canceled. The tenant was not removed.",
     )
     with _explain_unknown(tenant):
-        relay.call("DELETE", path)
-    streams.mark_done("the tenant was removed")
-    streams.result({"id": tenant, "removed": True}, "removed")
+        remove(relay, streams, path, "the tenant was removed", id=tenant)
 
 
 def tenant_path(tenant: str) -> str:

@@ -41,7 +41,7 @@ def read_file(file: str, decode: Callable[[bytes], T], streams: Streams) -> T:
 def read_secret(file: str, streams: Streams) -> str:
     secret = read_file(file, decode_secret, streams)
     if not secret:
-        streams.note(f"Warning: {display_name(file)} is empty.")
+        streams.warn(f"{display_name(file)} is empty.")
     return secret
 
 

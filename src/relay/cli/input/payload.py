@@ -50,5 +50,5 @@ def read_payload(file: str | None, content_type: str | None, streams: Streams) -
         if is_json_file:
             raise click.UsageError(f"{problem} Nothing was sent. To send it as it is, add --content-type.") from error
         if looks_like_json(data):
-            streams.note(f"Warning: {problem} Sending it unchanged as {BINARY}. Add --content-type to skip this check.")
+            streams.warn(f"{problem} Sending it unchanged as {BINARY}. Add --content-type to skip this check.")
         return Payload(data, BINARY)

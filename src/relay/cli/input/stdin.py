@@ -43,6 +43,7 @@ def require_terminal_unless(yes: bool) -> None:
 
 def confirm_unless(yes: bool, question: str, refusal: str) -> None:
     """Ask for confirmation unless --yes was given. Raise `CommandFailed` with `refusal` if the user declines."""
+    require_terminal_unless(yes)
     if not (yes or confirm(question)):
         raise CommandFailed(refusal)
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from typing import Any
 from urllib.parse import quote
 
-from relay.api_client import ApiClient, ApiError
+from relay.api_client import ApiClient
 from relay.cli.api.customers import name_owner
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
@@ -78,11 +78,5 @@ def best_effort(streams: Streams) -> Iterator[None]:
 
 
 def find_endpoint(relay: ApiClient, endpoint_id: str) -> dict[str, Any] | None:
-    """Return the endpoint, or None if it was removed. Raise `CommandFailed` on any other error."""
-    try:
-        endpoint: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
-    except ApiError as error:
-        if not error.is_not_found:
-            raise
-        return None
-    return endpoint
+    """Return the endpoint, or None if it was removed."""
+    return relay.find(f"/v1/endpoints/{quote(endpoint_id, safe='')}")

@@ -27,17 +27,12 @@ def state_text(endpoint: Endpoint) -> Text:
     return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 
-def show_warnings(response: Mapping[str, Any], streams: Streams) -> None:
-    for warning in response.get("warnings", ()):
-        streams.note(f"Warning: {warning}")
-
-
 def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
     if streams.json:
         streams.document(endpoint)
     else:
         _show_fields(endpoint, streams)
-    show_warnings(endpoint, streams)
+    streams.warn(*endpoint.get("warnings", ()))
 
 
 def show_created(endpoint: Endpoint, streams: Streams) -> None:
@@ -56,7 +51,7 @@ def show_created(endpoint: Endpoint, streams: Streams) -> None:
     if endpoint.get("secret") not in (None, "***") and endpoint["url"]:
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
     streams.line(f"Next, {step}: {printable(command)}")
-    show_warnings(endpoint, streams)
+    streams.warn(*endpoint.get("warnings", ()))
 
 
 def _show_fields(endpoint: Endpoint, streams: Streams) -> None:

@@ -78,6 +78,10 @@ class Streams:
         for line in text.splitlines():
             self.note(line)
 
+    def warn(self, *warnings: str) -> None:
+        for each in warnings:
+            self.note(f"Warning: {each}")
+
     def note(self, text: str) -> None:
         """Write an escaped line to stderr, ignoring write errors because they cannot be reported."""
         with contextlib.suppress(OSError):
