@@ -45,3 +45,10 @@ def test_every_package_is_a_required_layer() -> None:
     (layers,) = (each["layers"] for each in contracts if each["type"] == "layers" and each["containers"] == ["relay"])
     entries = {item.strip() for layer in layers for item in layer.split("|")}
     assert {item for item in entries if not item.startswith("(")} == packages()
+
+
+def test_feature_map_names_existing_paths() -> None:
+    section = PAGE.read_text().split("### Features\n")[1].split("\n#")[0]
+    paths = set(re.findall(r"`([\w/.]+)`", section)) - {"src/relay"}
+    assert paths
+    assert [each for each in paths if not (ROOT / "src" / "relay" / each).exists()] == []
