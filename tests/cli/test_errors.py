@@ -28,7 +28,6 @@ HEAVY_MODULES = {
     "pycurl",
     "rich",
     "starlette",
-    "uvicorn",
     "relay.app",
     "relay.store",
 }

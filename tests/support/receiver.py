@@ -12,6 +12,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import Self
@@ -19,10 +20,12 @@ from typing import Self
 import uvloop
 
 from relay.domain.auth.secret import Secret
+from relay.process.sockets import BACKLOG
 from relay.tools.testkit.app import ReceiverApp
 from relay.tools.testkit.arrivals import Arrival
 from relay.tools.testkit.keyring import Keyring
-from relay.tools.testkit.server import BACKLOG, Tls, serve
+from relay.tools.testkit.server import serve
+from relay.web.server.tls import TlsConfig
 from tests.support.certificates import ServerCertificate, issue
 
 START_SECONDS = 60.0
@@ -185,12 +188,14 @@ class Receiver:
             on_arrival=self._record,
         )
         certificate = self._certificate
-        tls = None if certificate is None else Tls(certificate.certificate, certificate.key)
-        await serve(self._app, listen(self._host, 0), stop=self._stop, ready=self._on_listening, tls=tls)
+        tls = None if certificate is None else TlsConfig(certificate.certificate, certificate.key)
+        listener = listen(self._host, 0)
+        ready = partial(self._on_listening, listener.getsockname()[1])
+        await serve(self._app, listener, stop=self._stop, ready=ready, tls=tls)
 
-    def _on_listening(self, address: tuple[str, int]) -> None:
+    def _on_listening(self, port: int) -> None:
         with self._changed:
-            self._port = address[1]
+            self._port = port
             self._changed.notify_all()
 
     def _record(self, arrival: Arrival) -> None:

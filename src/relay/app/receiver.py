@@ -24,7 +24,7 @@ async def run_receiver(context: WorkerContext) -> None:
     """Serve until asked to stop, then close any connections that a simulated slow or hanging endpoint keeps open."""
     settings = context.settings
     app = ReceiverApp(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
-    await serve(app, context.listener, stop=context.stop, ready=lambda _: context.ready())
+    await serve(app, context.listener, stop=context.stop, ready=context.ready)
 
 
 def _keyring(settings: Settings) -> Keyring:

@@ -16,7 +16,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import uvicorn
 
 from relay.domain.auth.secret import Secret
 from relay.observability.logs import formatting
@@ -42,7 +41,7 @@ def _restore_logging() -> Iterator[None]:
     root.handlers[:] = handlers
     root.setLevel(level)
     sys.excepthook, threading.excepthook, sys.unraisablehook = hooks
-    for name in ("uvicorn.access", "urllib3", "opentelemetry"):
+    for name in ("urllib3", "opentelemetry"):
         logging.getLogger(name).setLevel(logging.NOTSET)
 
 
@@ -123,13 +122,12 @@ def test_configuring_twice_does_not_duplicate_lines(stream: io.StringIO) -> None
     assert len(lines(stream)) == 1
 
 
-def test_uvicorn_and_asyncio_use_same_format(stream: io.StringIO) -> None:
-    uvicorn.Config(app=lambda: None)  # This installs uvicorn's own handlers.
+def test_libraries_use_same_format(stream: io.StringIO) -> None:
     formatting.configure(None, LogLevel.INFO, stream)
-    logging.getLogger("uvicorn.error").info("Started server process [%d]", 7)
+    logging.getLogger("redis").info("Opened channel [%d]", 7)
     logging.getLogger("asyncio").error("Task exception was never retrieved")
     assert [(line["event"], line["logger"], line["message"]) for line in lines(stream)] == [
-        ("library_message", "uvicorn.error", "Started server process [7]"),
+        ("library_message", "redis", "Opened channel [7]"),
         ("library_message", "asyncio", "Task exception was never retrieved"),
     ]
 
@@ -142,13 +140,6 @@ def test_unhandled_loop_exception_is_logged(stream: io.StringIO) -> None:
     (line,) = lines(stream)
     assert (line["logger"], line["level"]) == ("asyncio", "error")
     assert "ValueError: no" in line["traceback"]
-
-
-def test_access_log_is_debug_only(stream: io.StringIO) -> None:
-    for level in (LogLevel.INFO, LogLevel.DEBUG):
-        formatting.configure(None, level, stream)
-        logging.getLogger("uvicorn.access").info("GET /%s", level)
-    assert [line["message"] for line in lines(stream)] == ["GET /debug"]
 
 
 def test_python_warning_is_logged(stream: io.StringIO) -> None:

@@ -2,14 +2,16 @@
 
 import gzip
 import http.client
+import select
 import socket
 import ssl
 import time
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 
 import httpx
 import pytest
 
+from relay.web.anonymous import AnonymousLimits
 from tests.support.receiver import Receiver
 from tests.tools.testkit.conftest import TIMEOUT_SECONDS
 
@@ -233,3 +235,25 @@ def test_close_does_not_wait_for_incomplete_request() -> None:
         read_until(connection, b"\r\n\r\nok\n")
         running.close()
         assert connection.recv(1) == b""
+
+
+def test_hanging_requests_are_not_shed_to_save_memory(receiver: Receiver, client: httpx.Client) -> None:
+    body = bytes(AnonymousLimits().memory // 2)
+    with ExitStack() as stack:
+        held = [socket.create_connection(("127.0.0.1", receiver.port), timeout=TIMEOUT_SECONDS) for _ in range(3)]
+        for connection in map(stack.enter_context, held):
+            connection.sendall(post("/hang", body))
+        receiver.wait_for(3, TIMEOUT_SECONDS)
+
+        assert client.post("/ok").status_code == 200
+        assert select.select(held, [], [], 0)[0] == []
+
+
+def test_close_aborts_idle_https_connection(caplog: pytest.LogCaptureFixture) -> None:
+    with Receiver(tls=True) as secure:
+        context = ssl.create_default_context(cafile=secure.ca_file)
+        with httpx.Client(verify=context, trust_env=False, timeout=TIMEOUT_SECONDS) as client:
+            assert client.post(secure.url("/ok")).status_code == 200
+            secure.close()
+
+    assert "connections_cut_off" not in caplog.messages

@@ -1,6 +1,6 @@
 """Configure the root logger and format logs as JSON or text.
 
-Records from Relay, uvicorn, asyncio, warnings and uncaught exceptions all use the same format, with UTC timestamps.
+Records from Relay, asyncio, warnings and uncaught exceptions all use the same format, with UTC timestamps.
 Output never contains a `Secret`, a credential that `redaction` recognizes, or a control character that could split a
 line or affect a terminal.
 
@@ -151,7 +151,7 @@ def configure(
     """Replace the process's logging configuration and send all records to `stream` (stderr by default).
 
     If `log_format` is None, the format is text on a terminal and JSON otherwise. `process` names this process in JSON
-    output. Pass `log_config=None` to uvicorn so that it does not override this configuration.
+    output.
     """
     stream = sys.stderr if stream is None else stream
     terminal = stream.isatty()
@@ -161,12 +161,6 @@ def configure(
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(level.upper())
-    for name in ("uvicorn", "uvicorn.error", "uvicorn.access", "asyncio"):
-        logger = logging.getLogger(name)
-        logger.handlers[:] = []
-        logger.propagate = True
-    # Access logs appear only at the `debug` level.
-    logging.getLogger("uvicorn.access").setLevel(logging.NOTSET if level is LogLevel.DEBUG else logging.WARNING)
     for name in _SILENCED_LOGGERS:
         logging.getLogger(name).setLevel(logging.CRITICAL)
     logging.captureWarnings(capture=True)

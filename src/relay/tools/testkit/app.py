@@ -12,6 +12,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from urllib.parse import parse_qsl
 
+from starlette.types import Receive, Scope, Send
+
 from relay.domain.auth.secret import Secret
 from relay.tools.testkit.acks import Acknowledger
 from relay.tools.testkit.arrivals import Arrival, ArrivalLog, IncomingRequest
@@ -19,7 +21,7 @@ from relay.tools.testkit.chat.router import ChatRouter, redact_path
 from relay.tools.testkit.control import ControlRequest, ControlRoutes, StreamedJson
 from relay.tools.testkit.keyring import Keyring
 from relay.tools.testkit.modes import InvalidOption, ModeRequest, Reply, plan_reply, problem
-from relay.tools.testkit.responses import Message, Receive, Responder, Send, send_response
+from relay.tools.testkit.responses import perform, send_response
 from relay.tools.testkit.verification import VerificationFailure, verify
 
 MAX_BODY_BYTES = 64 * 1024 * 1024
@@ -84,13 +86,10 @@ class ReceiverApp:
         self._keep_bodies = keep_bodies
         self._on_arrival = on_arrival
         self._request_counts: OrderedDict[str, int] = OrderedDict()
-        self._responder = Responder(self._acknowledger)
         self._chats = ChatRouter(clock)
         self._control = ControlRoutes(self._log, keyring, self._acknowledger, self._reset)
 
-    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
-        if scope["type"] != "http":
-            raise NotImplementedError(f"The receiver supports only HTTP, not {scope['type']}.")
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         try:
             request = await _read(scope, receive)
         except _Disconnected:
@@ -102,15 +101,11 @@ class ReceiverApp:
             return
         await self._respond(request, scope, receive, send)
 
-    def release(self) -> None:
-        """Abort the connections that modes such as `/hang` hold open, so that the server can stop."""
-        self._responder.release()
-
     async def close(self) -> None:
         """Cancel background work. Call this after the last request."""
         await self._acknowledger.close()
 
-    async def _respond(self, request: _Request, scope: Message, receive: Receive, send: Send) -> None:
+    async def _respond(self, request: _Request, scope: Scope, receive: Receive, send: Send) -> None:
         segments = request.segments
         try:
             options = request.options()
@@ -126,7 +121,7 @@ class ReceiverApp:
         reply = reply or self._handle_delivery(request, segments, options)
         if reply is None:
             reply = problem(404, "no_such_mode", "Unknown mode. GET / lists the modes.")
-        await self._responder.perform(reply, scope, receive, send)
+        await perform(reply, self._acknowledger, scope, receive, send)
 
     def _reset(self) -> None:
         self._request_counts.clear()
@@ -199,7 +194,7 @@ class ReceiverApp:
             self._on_arrival(arrival)
 
 
-async def _read(scope: Message, receive: Receive) -> _Request:
+async def _read(scope: Scope, receive: Receive) -> _Request:
     """Read a complete request. May raise `_Disconnected` or `_TooLarge`."""
     message = await receive()
     body: bytes = message.get("body", b"")

@@ -1,7 +1,7 @@
 """Write each kind of `Reply` to the connection.
 
 Some replies, such as `Hang`, keep the connection open. Such a connection is closed when the client disconnects, when
-`release` is called, or after `MAX_HOLD_SECONDS`.
+the server stops, or after `MAX_HOLD_SECONDS`.
 """
 
 from __future__ import annotations
@@ -10,10 +10,11 @@ import asyncio
 import socket
 import struct
 import zlib
-from collections.abc import Awaitable, Callable, Iterator, MutableMapping
-from contextlib import contextmanager
+from collections.abc import Iterator
 from functools import cache
-from typing import Any, assert_never
+from typing import assert_never
+
+from starlette.types import Receive, Scope, Send
 
 from relay.tools.testkit.acks import Acknowledger
 from relay.tools.testkit.modes import (
@@ -29,16 +30,12 @@ from relay.tools.testkit.modes import (
     Trickle,
     problem,
 )
-
-TRANSPORT = "relay.testkit.transport"
-"""The ASGI extension whose `transport` entry exposes the asyncio transport."""
+from relay.web.bodies import ABORT_RESPONSE
+from relay.web.server.connection import TRANSPORT
 
 MAX_HOLD_SECONDS = 3600.0
 
-Message = MutableMapping[str, Any]
-Receive = Callable[[], Awaitable[Message]]
-Send = Callable[[Message], Awaitable[None]]
-
+_ABORT = {"type": ABORT_RESPONSE}
 _MEBIBYTE = 1024 * 1024
 _CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690
 _YIELD_EVERY = 16
@@ -50,65 +47,36 @@ _BINARY: HeaderLines = ((b"content-type", b"application/octet-stream"),)
 _GZIP: HeaderLines = ((b"content-type", b"text/plain"), (b"content-encoding", b"gzip"))
 
 
-class Responder:
-    """Sends replies and tracks the connections that they hold open."""
-
-    def __init__(self, acknowledger: Acknowledger) -> None:
-        self._acknowledger = acknowledger
-        self._open_transports: set[asyncio.Transport] = set()
-        self._released = False
-
-    async def perform(self, reply: Reply, scope: Message, receive: Receive, send: Send) -> None:
-        """Send the reply. The request body must already have been read."""
-        if isinstance(reply, PlainResponse):
+async def perform(reply: Reply, acknowledger: Acknowledger, scope: Scope, receive: Receive, send: Send) -> None:
+    """Send the reply. The request body must already have been read."""
+    match reply:
+        case PlainResponse():
             await send_response(reply, send)
-            return
-        extension = scope.get("extensions", {}).get(TRANSPORT)
-        with self._tracking(None if extension is None else extension["transport"]) as transport:
-            match reply:
-                case DelayedResponse():
-                    if not await _wait_for_disconnect(reply.seconds, receive):
-                        await send_response(reply.response, send)
-                case LargeBody():
-                    await _stream(reply.status, _BINARY, reply.size, _flood(reply.size), send)
-                case GzipBomb():
-                    await _stream(reply.status, _GZIP, _bomb_size(reply.mebibytes), _bomb(reply.mebibytes), send)
-                case Trickle():
-                    await _trickle(reply, receive, send, transport)
-                case Hang():
-                    await _wait_for_disconnect(MAX_HOLD_SECONDS, receive)
-                    await _abort(transport, receive)
-                case Reset():
-                    await _reset(reply, receive, send, transport)
-                case AckLater():
-                    await self._ack_later(reply, send)
-                case _:
-                    assert_never(reply)
+        case DelayedResponse():
+            if not await _wait_for_disconnect(reply.seconds, receive):
+                await send_response(reply.response, send)
+        case LargeBody():
+            await _stream(reply.status, _BINARY, reply.size, _flood(reply.size), send)
+        case GzipBomb():
+            await _stream(reply.status, _GZIP, _bomb_size(reply.mebibytes), _bomb(reply.mebibytes), send)
+        case Trickle():
+            await _trickle(reply, receive, send)
+        case Hang():
+            await _wait_for_disconnect(MAX_HOLD_SECONDS, receive)
+            await send(_ABORT)
+        case Reset():
+            await _reset(reply, send, scope[TRANSPORT])
+        case AckLater():
+            await _ack_later(reply, acknowledger, send)
+        case _:
+            assert_never(reply)
 
-    def release(self) -> None:
-        """Abort the connections that replies such as `Hang` keep open, now and for all later requests."""
-        self._released = True
-        for transport in tuple(self._open_transports):
-            transport.abort()
 
-    @contextmanager
-    def _tracking(self, transport: asyncio.Transport | None) -> Iterator[asyncio.Transport | None]:
-        if transport is None:
-            yield None
-            return
-        if self._released:
-            transport.abort()
-        self._open_transports.add(transport)
-        try:
-            yield transport
-        finally:
-            self._open_transports.discard(transport)
-
-    async def _ack_later(self, reply: AckLater, send: Send) -> None:
-        if self._acknowledger.schedule(reply.receipt_id, reply.delivery_id, reply.seconds):
-            await send_response(PlainResponse(reply.status, body=b"the ack follows\n"), send)
-        else:
-            await send_response(problem(503, "too_many_acks", "Too many acks are pending."), send)
+async def _ack_later(reply: AckLater, acknowledger: Acknowledger, send: Send) -> None:
+    if acknowledger.schedule(reply.receipt_id, reply.delivery_id, reply.seconds):
+        await send_response(PlainResponse(reply.status, body=b"the ack follows\n"), send)
+    else:
+        await send_response(problem(503, "too_many_acks", "Too many acks are pending."), send)
 
 
 async def send_response(reply: PlainResponse, send: Send) -> None:
@@ -130,13 +98,6 @@ async def _wait_for_disconnect(seconds: float, receive: Receive) -> bool:
     return True
 
 
-async def _abort(transport: asyncio.Transport | None, receive: Receive) -> None:
-    """Abort the connection and wait for the server to notice, so that it does not send its own response."""
-    if transport is not None:
-        transport.abort()
-        await _wait_for_disconnect(MAX_HOLD_SECONDS, receive)
-
-
 async def _stream(status: int, headers: HeaderLines, size: int, chunks: Iterator[bytes], send: Send) -> None:
     """Send a body of known size in chunks, with backpressure."""
     length = (b"content-length", b"%d" % size)
@@ -153,27 +114,24 @@ def _flood(size: int) -> Iterator[bytes]:
         yield _CHUNK[: size - start]
 
 
-async def _trickle(reply: Trickle, receive: Receive, send: Send, transport: asyncio.Transport | None) -> None:
+async def _trickle(reply: Trickle, receive: Receive, send: Send) -> None:
     await send({"type": "http.response.start", "status": reply.status, "headers": [*_BINARY]})
     for _ in range(int(MAX_HOLD_SECONDS / reply.seconds) + 1):
         await send({"type": "http.response.body", "body": b".", "more_body": True})
         if await _wait_for_disconnect(reply.seconds, receive):
             return
-    await _abort(transport, receive)
+    await send(_ABORT)
 
 
-async def _reset(reply: Reset, receive: Receive, send: Send, transport: asyncio.Transport | None) -> None:
+async def _reset(reply: Reset, send: Send, transport: asyncio.Transport) -> None:
     """Close the connection with a TCP RST, optionally after sending part of a response."""
-    if transport is None:
-        await send_response(problem(501, "no_transport", "This server cannot reset connections."), send)
-        return
     if reply.status is not None:
         length = (b"content-length", b"%d" % len(_CHUNK))
         await send({"type": "http.response.start", "status": reply.status, "headers": [*_BINARY, length]})
         await send({"type": "http.response.body", "body": _CHUNK[:1024], "more_body": True})
         await _flushed(transport)
     transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
-    await _abort(transport, receive)
+    await send(_ABORT)
 
 
 async def _flushed(transport: asyncio.Transport) -> None:

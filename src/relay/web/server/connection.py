@@ -21,6 +21,9 @@ from relay.web.server.exchange import Exchange, encode_closing
 from relay.web.server.parser import RequestParser
 from relay.web.server.peers import PeerIdentifier
 
+TRANSPORT = "relay.transport"
+"""The key of the connection's transport in an ASGI scope."""
+
 LINGER_SECONDS = 0.4
 """How long to discard input before closing a connection. Closing with unread data would send a TCP reset."""
 
@@ -96,6 +99,7 @@ class HttpConnection(asyncio.Protocol):
             "scheme": "http" if transport.get_extra_info("sslcontext") is None else "https",
             "root_path": "",
             ACCOUNT: self._account,
+            TRANSPORT: transport,
             PEER: self._peers.identify(self.transport, None if client is None else client[0]),
         }
         self._start_head_timer()
@@ -296,7 +300,7 @@ class HttpConnection(asyncio.Protocol):
             if awaits_response:
                 self.transport.write(encode_closing(_SHED))
             self.transport.close()
-        self._loop.call_soon(self._abort)  # The event loop sends the response first.
+        self._loop.call_soon(self.abort)  # The event loop sends the response first.
 
     def _hold_tls_input(self) -> None:
         """Stop reading for a moment. `pause_reading` would not, because the TLS layer reads ahead."""
@@ -309,7 +313,7 @@ class HttpConnection(asyncio.Protocol):
         if not self._is_lost and not self.transport.is_closing():
             cast("_TlsTransport", self.transport).set_read_buffer_limits(0 if is_held else None)
 
-    def _abort(self) -> None:
+    def abort(self) -> None:
         if not self._is_lost:
             self.transport.abort()
 

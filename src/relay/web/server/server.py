@@ -37,7 +37,7 @@ async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
     *,
     stop: asyncio.Event,
     ready: Callable[[], None],
-    drain_seconds: float,
+    drain_seconds: float | None,
     tls: TlsConfig | None = None,
     peers: PeerIdentifier = NO_PROXIES,
     timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
@@ -45,7 +45,8 @@ async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
 ) -> None:
     """Serve until `stop` is set, then close the socket and give active requests `drain_seconds` to finish.
 
-    `ready` is called once connections are being accepted. Raises `CannotRun` if the TLS files are unusable.
+    If `drain_seconds` is None, abort every connection instead. `ready` is called once connections are being accepted.
+    Raises `CannotRun` if the TLS files are unusable.
     """
     active: dict[asyncio.Task[None], HttpConnection] = {}
     make_connection = partial(HttpConnection, app, peers, timeouts, active)
@@ -63,9 +64,12 @@ async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
         acceptor.close()
     await acceptor.wait_closed()
     for connection in set(active.values()):
-        connection.shutdown()
+        if drain_seconds is None:
+            connection.abort()
+        else:
+            connection.shutdown()
     with suppress(TimeoutError):
-        async with asyncio.timeout(max(MIN_DRAIN_SECONDS, drain_seconds)):
+        async with asyncio.timeout(max(MIN_DRAIN_SECONDS, drain_seconds or 0)):
             while active:  # A connection can start another task meanwhile.
                 await asyncio.wait(active)
     if active:
