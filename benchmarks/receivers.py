@@ -1,15 +1,12 @@
-"""Start receivers in another process, and ask them what has arrived."""
+"""Use the load tests' sink as a deployment's receivers."""
 
 from __future__ import annotations
 
 import asyncio
 import ipaddress
-import signal
-import socket
 import time
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from urllib.parse import urlencode
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
@@ -17,7 +14,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from benchmarks.deployment import Deployment
-from relay.tools.loadtest.processes import child_process
+from relay.tools.loadtest.scenarios.steady import refusing_url
+from relay.tools.loadtest.sink import Behavior, start_sink
 
 STALL_SECONDS = 90.0
 HANG_SECONDS = 3_600.0
@@ -27,44 +25,21 @@ class Receivers:
     """Receivers on `ports` loopback ports, which stop with the deployment. With `tls`, create them before it starts."""
 
     def __init__(self, relay: Deployment, *, ports: int = 1, tls: bool = False) -> None:
-        arguments = [str(ports)]
+        pem_file = None
         if tls:
             relay.env.settings["RELAY_CA_FILE"], pem_file = _self_signed(relay.env.directory)
-            arguments.append(pem_file)
-        self._process = relay.stack.enter_context(child_process("benchmarks.receiver_server", *arguments))
-        self._ports = self._process.read_json()["ports"]
-        self._host = f"{'https' if tls else 'http'}://127.0.0.1"
-        not_listening = relay.stack.enter_context(socket.socket())
-        not_listening.bind(("127.0.0.1", 0))
-        self.refusing_url = f"{self._host}:{not_listening.getsockname()[1]}/"
+        self._sink = relay.stack.enter_context(start_sink(ports=ports, pem_file=pem_file))
+        self.origins, self.counts, self.arrivals = self._sink.origins, self._sink.counts, self._sink.arrivals
+        self.refusing_url = relay.stack.enter_context(refusing_url("https" if tls else "http"))
 
-    def origin(self, index: int = 0) -> str:
-        """Return the scheme, host and port of a receiver. It also confirms SQS messages."""
-        return f"{self._host}:{self._ports[index]}"
-
-    def url(self, index: int = 0, *, delay: float = 0, jitter: float = 0, fail: float = 0, tracked: bool = True) -> str:
-        """Return a URL on the port with that index.
-
-        It responds after `delay` plus up to `jitter` seconds, with a 500 to the share `fail` of its requests. Only a
-        `tracked` receiver's deliveries count as arrivals.
-        """
-        behavior = {"delay": delay, "jitter": jitter, "fail": fail, "untracked": int(not tracked)}
-        query = urlencode({name: value for name, value in behavior.items() if value})
-        return f"{self.origin(index)}/hooks{query and '?'}{query}"
-
-    def counts(self) -> dict[str, int]:
-        """Return the number of `requests`, of `connections`, and of distinct deliveries that have `arrived`."""
-        return self._process.request_counts()
-
-    def arrivals(self) -> dict[str, float]:
-        """Return the monotonic time of each delivery's first arrival."""
-        self._process.process.send_signal(signal.SIGUSR2)
-        return self._process.read_json()
+    def url(self, index: int = 0, *, tracked: bool = True, **behavior: float) -> str:
+        """Return a URL with that `Behavior` on the port with that index. Only `tracked` deliveries are arrivals."""
+        return self._sink.url(Behavior(**behavior, arrival="request" if tracked else "never"), index)
 
     async def wait_for(self, deliveries: int, *, stall_seconds: float = STALL_SECONDS) -> None:
         """Wait until that many distinct deliveries have arrived. Raise `RuntimeError` if arrivals stop before."""
         previous, deadline = -1, 0.0
-        while (arrived := self.counts()["arrived"]) < deliveries:
+        while (arrived := self.counts().arrived) < deliveries:
             if arrived > previous:
                 previous, deadline = arrived, time.monotonic() + stall_seconds
             elif time.monotonic() > deadline:

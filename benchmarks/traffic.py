@@ -96,7 +96,7 @@ async def drain(
         meter = await Meter.start(relay)
     await receivers.wait_for(deliveries)
     await asyncio.sleep(SETTLE_SECONDS)
-    costs = await meter.per(receivers.counts()["arrived"], "delivery")
+    costs = await meter.per(receivers.counts().arrived, "delivery")
     times = receivers.arrivals().values()
     if len(times) < 2:
         raise RuntimeError("a rate needs at least two deliveries. Raise --scale.")

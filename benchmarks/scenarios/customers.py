@@ -75,14 +75,14 @@ async def measure(relay: Deployment, *, mixed: bool = False, rate: float = LIGHT
     await traffic.settle(await traffic.load().closed_loop(events=len(first)))
     await traffic.settle(await traffic.load().open_loop(at for at, _ in settling))
 
-    memory, connections, meter = memory_mib(relay), receivers.counts()["connections"], await Meter.start(relay)
+    memory, connections, meter = memory_mib(relay), receivers.counts().connections, await Meter.start(relay)
     events = await traffic.load().open_loop(at for at, _ in measured)
     healthy = [event for event in events if kind(measured[event.index][1]) == "healthy"]
     await traffic.settle(healthy)
     return {
         **await meter.per(len(events), "event"),
         **latencies(healthy, receivers.arrivals()),
-        "TLS handshakes per event": (receivers.counts()["connections"] - connections) / len(events),
+        "TLS handshakes per event": (receivers.counts().connections - connections) / len(events),
         "memory before, MiB": memory,
         "memory after, MiB": memory_mib(relay),
     }

@@ -51,7 +51,7 @@ async def measure(relay: Deployment, *, transport: str) -> Figures:
 
 async def _endpoint_fields(relay: Deployment, receivers: Receivers, transport: str) -> dict[str, object]:
     if transport == "sqs":
-        aws = {"access_key_id": "A" * 20, "secret_access_key": "s" * 40, "endpoint_url": receivers.origin()}
+        aws = {"access_key_id": "A" * 20, "secret_access_key": "s" * 40, "endpoint_url": receivers.origins[0]}
         return {"url": "sqs://eu-west-1/123456789012/events", "aws": aws}
     return {"url": await start_kafka(relay) if transport == "kafka" else receivers.url()}
 

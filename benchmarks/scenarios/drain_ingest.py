@@ -22,7 +22,7 @@ async def measure(relay: Deployment) -> Figures:
     endpoint = await relay.add_endpoint(receivers.url())
     traffic = Traffic(relay, receivers)
     await traffic.warm_up()
-    earlier = receivers.counts()["arrived"]
+    earlier = receivers.counts().arrived
 
     await relay.call("POST", f"/v1/endpoints/{endpoint}/pause")
     batch = [{"type": "order.created", "payload": json.loads(order_event(random.Random(0), PAYLOAD_BYTES))}] * BATCH

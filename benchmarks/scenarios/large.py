@@ -26,5 +26,5 @@ async def measure(relay: Deployment, *, endpoints: int) -> Figures:
     for _ in range(round(10 * relay.seconds(5))):
         await asyncio.sleep(0.1)
         memory = max(memory, sum(psutil.Process(each.pid).memory_info().rss for each in processes))
-    slots = receivers.counts()["requests"]
+    slots = receivers.counts().requests
     return {"peak RSS of all dispatcher processes, MiB": memory / 2**20, "concurrent requests": slots}

@@ -79,4 +79,4 @@ async def measure(
     await relay.sql.execute("update endpoints set status = 'active'; notify relay_wakeups")
     accepted = await quiet.load().open_loop(times)
     await quiet.settle(accepted)
-    return latencies(accepted, receivers.arrivals()) | {"noisy requests": receivers.counts()["requests"] - len(times)}
+    return latencies(accepted, receivers.arrivals()) | {"noisy requests": receivers.counts().requests - len(times)}

@@ -20,14 +20,14 @@ async def measure(relay: Deployment) -> Figures:
     traffic = Traffic(relay, receivers, payload_bytes=2_048, headers=lambda number: as_customer(order[number]))
     await traffic.settle(await traffic.load().closed_loop(events=warm_up))
 
-    connections, meter = receivers.counts()["connections"], await Meter.start(relay)
+    connections, meter = receivers.counts().connections, await Meter.start(relay)
     events = await traffic.load().closed_loop(events=measured)
     await traffic.settle(events)
     costs = await meter.per(measured, "event")
     elapsed = max(arrival_times(events, receivers.arrivals())) - meter.started_at
     return {
         **costs,
-        "TLS handshakes per event": (receivers.counts()["connections"] - connections) / measured,
+        "TLS handshakes per event": (receivers.counts().connections - connections) / measured,
         "events delivered per second": measured / elapsed,
         "memory, MiB": memory_mib(relay),
     }

@@ -5,14 +5,17 @@ from __future__ import annotations
 import pytest
 
 from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare, parse_share
+from relay.tools.loadtest.sink import Behavior
 
 
-def test_healthy_receivers_need_no_sink_options() -> None:
-    assert (ALL_HEALTHY.arguments(), ALL_HEALTHY.describe()) == ((), "")
+def test_healthy_receivers_need_no_description() -> None:
+    assert ALL_HEALTHY.describe() == ""
 
 
-def test_dead_endpoints_need_no_sink_options() -> None:
-    assert ReceiverBehavior(dead=0.5).arguments() == ()
+def test_shares_reach_the_sink() -> None:
+    assert ReceiverBehavior(0.1, TimedShare(0.2, 3), TimedShare(0.4, 5)).in_sink() == Behavior(
+        fail=0.1, throttle=0.2, retry_after=3, slow=0.4, delay=5, arrival="success"
+    )
 
 
 @pytest.mark.parametrize(("share", "number"), [(0.0, 0), (0.1, 10), (0.25, 25), (0.99, 99)])

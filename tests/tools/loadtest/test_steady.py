@@ -20,7 +20,6 @@ from relay.tools.loadtest.receivers import ReceiverBehavior, TimedShare
 from relay.tools.loadtest.reports.steady import as_json, result, text
 from relay.tools.loadtest.scenarios import steady
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, with_arrivals
-from relay.tools.loadtest.sink import ArrivalLog
 from tests.support.installation import RELAY
 from tests.support.run import once
 from tests.tools.loadtest.texts import has_line_with, numbers
@@ -109,14 +108,6 @@ def test_result_includes_machine_and_load() -> None:
 IDS = [str(uuid.UUID(int=number)) for number in range(4)]
 
 
-def recorded(directory: Path, *arrivals: tuple[str, float]) -> Path:
-    record = ArrivalLog(len(arrivals))
-    for delivery, at in arrivals:
-        record.add(delivery.encode(), at)
-    record.write(directory / "arrivals")
-    return directory / "arrivals"
-
-
 @pytest.mark.parametrize(
     ("pending", "undeliverable", "check_backlog", "lost", "still_pending"),
     [
@@ -129,24 +120,24 @@ def recorded(directory: Path, *arrivals: tuple[str, float]) -> Path:
     ],
 )
 def test_delivery_neither_arrived_nor_pending_is_lost(
-    pending: int, undeliverable: int, check_backlog: bool, lost: int, still_pending: int, tmp_path: Path
+    pending: int, undeliverable: int, check_backlog: bool, lost: int, still_pending: int
 ) -> None:
-    record = recorded(tmp_path, (IDS[0], 1.0), (IDS[1], 1.5))
+    arrivals = {IDS[0]: 1.0, IDS[1]: 1.5}
     measured = replace(HEALTHY, owed=pending, undeliverable=undeliverable, duplicates=2)
-    updated = with_arrivals(measured, record, dict.fromkeys(IDS[:3], 0.5), check_backlog=check_backlog)
+    updated = with_arrivals(measured, arrivals, dict.fromkeys(IDS[:3], 0.5), check_backlog=check_backlog)
     assert (updated.lost, updated.owed, updated.duplicates) == (lost, still_pending, 0)
 
 
-def test_duplicate_arrival_keeps_first_latency(tmp_path: Path) -> None:
-    record = recorded(tmp_path, (IDS[0], 1.0), (IDS[1], 1.0), (IDS[0], 9.0))
-    updated = with_arrivals(replace(HEALTHY, duplicates=3), record, dict.fromkeys(IDS[:2], 0.5), check_backlog=True)
+def test_successes_beyond_the_arrivals_are_duplicates() -> None:
+    arrivals = {IDS[0]: 1.0, IDS[1]: 1.0}
+    updated = with_arrivals(replace(HEALTHY, duplicates=3), arrivals, dict.fromkeys(IDS[:2], 0.5), check_backlog=True)
     assert (updated.lost, updated.duplicates) == (0, 1)
     assert Histogram.decode(updated.arrived).seconds_at(1.0) == pytest.approx(0.5, rel=0.001)
 
 
-def test_unknown_arrival_has_no_latency(tmp_path: Path) -> None:
-    record = recorded(tmp_path, (IDS[0], 1.0), (IDS[3], 1.0))
-    updated = with_arrivals(replace(HEALTHY, duplicates=2), record, {IDS[0]: 0.5}, check_backlog=True)
+def test_unknown_arrival_has_no_latency() -> None:
+    arrivals = {IDS[0]: 1.0, IDS[3]: 1.0}
+    updated = with_arrivals(replace(HEALTHY, duplicates=2), arrivals, {IDS[0]: 0.5}, check_backlog=True)
     assert (Histogram.decode(updated.arrived).total, updated.lost, updated.duplicates) == (1, 0, 0)
 
 

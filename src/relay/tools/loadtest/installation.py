@@ -193,12 +193,3 @@ def defer_interrupts() -> Iterator[None]:
         yield
     finally:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
-
-
-def sink_url(sink: ChildProcess) -> str:
-    """Read a newly started sink's URL from its first output line. Call this only once per sink.
-
-    The sink is the load test's HTTP receiver.
-    """
-    address = sink.read_json()
-    return f"http://{address['host']}:{address['port']}/sink"

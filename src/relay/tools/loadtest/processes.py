@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import signal
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
@@ -34,16 +33,6 @@ class ChildProcess:
             raise RuntimeError(f"a load test process exited early with status {self.process.wait()}")
         document: dict[str, Any] = json.loads(text)
         return document
-
-    def request_counts(self) -> dict[str, Any]:
-        """Ask the sink (the load test's HTTP receiver) for its current counters."""
-        self.process.send_signal(signal.SIGUSR1)
-        return self.read_json()
-
-
-def count_successes(counts: Mapping[str, int]) -> int:
-    """Return the number of 200 responses, given a sink's `request_counts`."""
-    return counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
 
 
 def print_json(document: Mapping[str, Any]) -> None:

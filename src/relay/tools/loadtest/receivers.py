@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from relay.tools.loadtest.sink import Behavior
+
 
 @dataclass(frozen=True, slots=True)
 class TimedShare:
@@ -37,19 +39,15 @@ class ReceiverBehavior:
         if not 0 <= self.dead < 1:
             raise ValueError("At least one endpoint must be reachable")
 
-    @property
-    def always_succeed(self) -> bool:
-        """Return whether every request gets an immediate 200."""
-        return not (self.failing or self.throttled.share or self.slow.share)
-
-    def arguments(self) -> tuple[str, ...]:
-        """Return the command-line arguments that make the sink (the load test's HTTP receiver) behave this way."""
-        if self.always_succeed:
-            return ()
-        return (
-            *("--fail", str(self.failing), "--seed", str(self.seed)),
-            *("--throttle", f"{self.throttled.share}:{self.throttled.seconds}"),
-            *("--slow", f"{self.slow.share}:{self.slow.seconds}"),
+    def in_sink(self) -> Behavior:
+        """Return the behavior of the endpoints that accept connections. A delivery arrives with its first 200."""
+        return Behavior(
+            fail=self.failing,
+            throttle=self.throttled.share,
+            retry_after=self.throttled.seconds,
+            slow=self.slow.share,
+            delay=self.slow.seconds,
+            arrival="success",
         )
 
     def is_dead(self, index: int) -> bool:

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from relay.store.maintenance.health import HealthStore
 from relay.tools.loadtest.installation import BenchEnvironment
 from relay.tools.loadtest.measurement.cpu import ResourceUsage, child_seconds
+from relay.tools.loadtest.sink import SINK_MODULE
 
 SAMPLE_INTERVAL_SECONDS = 0.5
 
@@ -21,7 +22,7 @@ LOAD = "load"
 COMPONENTS = {
     "gateway": ("relay", "gateway"),
     "dispatcher": ("relay", "dispatcher"),
-    "sink": ("relay.tools.loadtest.sink",),
+    "sink": (SINK_MODULE,),
     LOAD: ("relay.tools.loadtest.generator.open_loop",),
 }
 """The command-line arguments that identify each component's process."""

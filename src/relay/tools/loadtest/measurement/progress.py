@@ -14,7 +14,8 @@ from typing import Any
 
 from relay.tools.loadtest.installation import BenchEnvironment
 from relay.tools.loadtest.measurement.memory import MemoryUsage, summarize_memory, tree_mib
-from relay.tools.loadtest.processes import ChildProcess, count_successes
+from relay.tools.loadtest.processes import ChildProcess
+from relay.tools.loadtest.sink import Sink
 
 QUARTERS = 4
 MAX_SAMPLES = 240
@@ -56,7 +57,7 @@ class LoadObserver:
     """
 
     env: BenchEnvironment
-    sink: ChildProcess
+    sink: Sink
     trees: Mapping[str, int]
     seconds: float
     rate: float
@@ -93,7 +94,7 @@ class LoadObserver:
             self.samples.setdefault(name, []).append((round(elapsed, 1), mib))
 
     def _report_progress(self, line: Mapping[str, float]) -> None:
-        arrived = count_successes(self.sink.request_counts())
+        arrived = self.sink.counts().successes
         self.env.report(
             f"{line['elapsed']:.0f} of {self.seconds:.0f} s: {line['posted']:,.0f} requests sent, "
             f"{line['completed']:,.0f} completed, {arrived:,} deliveries received, backlog "

@@ -11,21 +11,14 @@ import contextlib
 import os
 import time
 from dataclasses import dataclass
-from pathlib import Path
 
 from relay.tools.loadtest.backlog import BacklogShape
-from relay.tools.loadtest.installation import (
-    UNUSED_URL,
-    BenchEnvironment,
-    ProgressCallback,
-    bench_environment,
-    sink_url,
-)
+from relay.tools.loadtest.installation import UNUSED_URL, BenchEnvironment, ProgressCallback, bench_environment
 from relay.tools.loadtest.measurement.costs import record_usage
 from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, DeliveryCost
 from relay.tools.loadtest.processes import ChildProcess, child_process
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
-from relay.tools.loadtest.sink import read_arrivals
+from relay.tools.loadtest.sink import Behavior, Sink, start_sink
 
 DRAIN_TIMEOUT_SECONDS = 600.0
 
@@ -120,10 +113,16 @@ async def _measure_client(plan: BenchPlan, env: BenchEnvironment) -> Baseline:
     shape = plan.shape
     await env.migrate()
     env.report("baseline: HTTP client only")
-    with child_process("relay.tools.loadtest.sink") as sink:
-        return await measure_client_baseline(
-            env, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, plan.workers
+    with start_sink() as sink, contextlib.ExitStack() as stack:
+        arguments = (
+            *("client", "--url", sink.url(Behavior(arrival="never"))),
+            *("--requests", str(shape.deliveries // plan.workers), "--payload-bytes", str(shape.payload_bytes)),
         )
+        clients = [
+            stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", *arguments))
+            for _ in range(plan.workers)
+        ]
+        return await _collect_baseline(env, clients, sink=sink)
 
 
 async def _measure_queue(plan: BenchPlan, env: BenchEnvironment) -> Baseline:
@@ -141,15 +140,13 @@ async def _measure_queue(plan: BenchPlan, env: BenchEnvironment) -> Baseline:
 
 async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
     """Run dispatchers until they have delivered the backlog to the sink."""
-    record = env.directory / "arrivals"
     expected = plan.shape.deliveries
-    with child_process("relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(expected * 2)) as sink:
-        await env.fill(sink_url(sink), plan.shape)
+    with start_sink() as sink:
+        await env.fill(sink.url(Behavior()), plan.shape)
         env.report(f"draining the backlog with {plan.workers} dispatcher process(es)")
         with env.dispatcher(plan.workers) as dispatcher:
             seconds, cost = await wait_for_drain(env, expected, sink=sink, dispatcher=dispatcher)
-        deliveries = sink.request_counts()["requests"]
-    arrived = {delivery for delivery, _ in read_arrivals(record)}
+        counts = sink.counts()
     return DrainResult(
         rate=expected / seconds,
         dispatcher_us=cost.us["dispatcher"],
@@ -158,31 +155,10 @@ async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
         machine_us=cost.us[MACHINE],
         wal_bytes=cost.wal_bytes,
         commits=cost.commits,
-        deliveries=deliveries,
-        lost=max(expected - len(arrived), await env.count_pending()),
-        duplicates=deliveries - len(arrived),
+        deliveries=counts.requests,
+        lost=max(expected - counts.arrived, await env.count_pending()),
+        duplicates=counts.requests - counts.arrived,
     )
-
-
-async def measure_client_baseline(
-    env: BenchEnvironment,
-    sink: ChildProcess,
-    url: str,
-    requests: int,
-    payload_bytes: int,
-    workers: int,
-    ca_file: Path | None = None,
-) -> Baseline:
-    """Send requests from `workers` processes without a queue. `ca_file` is the CA certificate of a TLS sink."""
-    arguments = ["client", "--url", url, "--requests", str(requests // workers), "--payload-bytes", str(payload_bytes)]
-    if ca_file is not None:
-        arguments += ["--authority", str(ca_file)]
-    with contextlib.ExitStack() as stack:
-        clients = [
-            stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", *arguments))
-            for _ in range(workers)
-        ]
-        return await _collect_baseline(env, clients, sink=sink)
 
 
 async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], **components: ChildProcess) -> Baseline:
@@ -204,7 +180,7 @@ async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], 
 
 
 async def wait_for_drain(
-    env: BenchEnvironment, expected: int, *, sink: ChildProcess, dispatcher: ChildProcess
+    env: BenchEnvironment, expected: int, *, sink: Sink, dispatcher: ChildProcess
 ) -> tuple[float, DeliveryCost]:
     """Wait until the backlog is drained, and return the elapsed seconds and the cost per delivery.
 
@@ -213,11 +189,11 @@ async def wait_for_drain(
     """
     deadline = time.monotonic() + DRAIN_TIMEOUT_SECONDS
     before = await env.usage(sink=sink, dispatcher=dispatcher)
-    while not sink.request_counts()["requests"]:
+    while not sink.counts().requests:
         await asyncio.sleep(0.005)
         before = await env.usage(sink=sink, dispatcher=dispatcher)
         _raise_if_stalled(dispatcher, deadline)
-    while sink.request_counts()["requests"] < expected or await env.count_pending():
+    while sink.counts().requests < expected or await env.count_pending():
         await asyncio.sleep(0.1)
         _raise_if_stalled(dispatcher, deadline)
     usage = (await env.usage(sink=sink, dispatcher=dispatcher)).since(before)

@@ -14,7 +14,6 @@ import asyncio
 import os
 import time
 from collections.abc import AsyncIterator, Sequence
-from pathlib import Path
 
 import uvloop
 
@@ -35,8 +34,8 @@ HEADERS = tuple((f"Relay-Filler-{index:02d}", "x" * 32) for index in range(14))
 """Headers of about the same number and size as a real delivery's."""
 
 
-async def client(url: str, requests: int, in_flight: int, payload_bytes: int, ca_file: Path | None) -> None:
-    """Send identical requests, `in_flight` at a time. `ca_file` is the CA certificate of a TLS server."""
+async def client(url: str, requests: int, in_flight: int, payload_bytes: int) -> None:
+    """Send identical requests, `in_flight` at a time."""
     finished = asyncio.Event()
     request = OutboundRequest(url, url, HEADERS, payload(payload_bytes), 10.0)
     remaining = requests
@@ -62,7 +61,7 @@ async def client(url: str, requests: int, in_flight: int, payload_bytes: int, ca
 
     sender: HttpSender[int] = HttpSender(
         policy=EgressPolicy(allow_private=True, require_https=False, allowed_ports=None),
-        limits=SendLimits(ca_file=ca_file),
+        limits=SendLimits(),
         clock=time.monotonic,
         on_results=on_results,
     )
@@ -157,9 +156,6 @@ def main() -> None:
     bare.add_argument("--requests", type=int, required=True)
     bare.add_argument("--in-flight", type=int, default=128)
     bare.add_argument("--payload-bytes", type=int, default=300)
-    bare.add_argument(
-        "--authority", dest="ca_file", type=Path, help="CA certificate in PEM format; defaults to the system's"
-    )
     claims = commands.add_parser(
         "queue", help="claim deliveries from the database at DATABASE_URL and record them without sending"
     )
@@ -167,7 +163,7 @@ def main() -> None:
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         if options.floor == "client":
-            runner.run(client(options.url, options.requests, options.in_flight, options.payload_bytes, options.ca_file))
+            runner.run(client(options.url, options.requests, options.in_flight, options.payload_bytes))
         else:
             runner.run(queue(os.environ["DATABASE_URL"], options.batch))
 

@@ -18,15 +18,15 @@ import msgspec
 from relay.domain.auth.credentials import Proof
 from relay.tools.loadtest import authentication
 from relay.tools.loadtest.generator.schedule import Arrivals
-from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment, sink_url
+from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
 from relay.tools.loadtest.measurement.cpu import tree_seconds
 from relay.tools.loadtest.measurement.histogram import Histogram
 from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
 from relay.tools.loadtest.measurement.memory import MemoryUsage
 from relay.tools.loadtest.measurement.progress import BacklogTrend, LoadObserver
-from relay.tools.loadtest.processes import ChildProcess, child_process, count_successes
+from relay.tools.loadtest.processes import ChildProcess, child_process
 from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
-from relay.tools.loadtest.sink import read_arrivals
+from relay.tools.loadtest.sink import Sink, start_sink
 
 START_TIMEOUT_SECONDS = 60.0
 
@@ -152,7 +152,7 @@ class _Deployment:
     url: str
     gateway: ChildProcess
     dispatcher: ChildProcess
-    sink: ChildProcess
+    sink: Sink
 
 
 def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, MachineInfo]:
@@ -168,10 +168,10 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
     `other_backlog` adds endpoints with pending deliveries before the load starts. The run does not wait for those
     deliveries.
     """
-    bind, record = f"127.0.0.1:{free_port()}", env.directory / "arrivals"
+    bind = f"127.0.0.1:{free_port()}"
     check_backlog = other_backlog is None
-    with child_process("relay.tools.loadtest.sink", *_sink_arguments(load, record)) as sink, refusing_url() as refused:
-        alive = sink_url(sink)
+    with start_sink(seed=load.receivers.seed) as sink, refusing_url() as refused:
+        alive = sink.url(load.receivers.in_sink())
         urls = [refused if load.receivers.is_dead(index) else alive for index in range(load.endpoints)]
         await env.subscribe(urls, endpoints_per_type=load.endpoints_per_event if load.types else None)
         if other_backlog is not None:
@@ -183,8 +183,7 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
             await wait_until_ready(bind, gateway)
             deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
             steady, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
-    # The sink writes its arrival log only when it exits.
-    return with_arrivals(steady, record, due, check_backlog=check_backlog)
+        return with_arrivals(steady, sink.arrivals(), due, check_backlog=check_backlog)
 
 
 async def _send_load(
@@ -211,14 +210,14 @@ async def _send_load(
         undeliverable = int(report["undeliverable"])
         backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=check_backlog)
         costs = [(after - start) / load.number * 1e6 for after, start in zip(cpu_times(), before, strict=True)]
-        counts = sink.request_counts()
+        counts = sink.counts()
         steady = SteadyResult(
             load=load,
             answers=report["statuses"],
             answered_ms=Histogram.decode(report["latencies"]).percentiles(),
             arrived_ms={},
             lost=0,
-            duplicates=count_successes(counts),
+            duplicates=counts.successes,
             gateway_us=costs[0],
             dispatcher_us=costs[1],
             postgres_us=costs[2],
@@ -226,7 +225,7 @@ async def _send_load(
             deliveries=len(due) + undeliverable,
             owed=backlog,
             undeliverable=undeliverable,
-            refusals={name: int(counts[name]) for name in ("failed", "throttled", "slow", "cut")},
+            refusals={"failed": counts.failed, "throttled": counts.throttled, "slow": counts.slow, "cut": counts.cut},
             late_ms=round(report["late"] * 1000, 3),
             generator_us=report["cpu_seconds"] / load.number * 1e6,
             queue=observer.queue(),
@@ -235,18 +234,17 @@ async def _send_load(
     return steady, due
 
 
-def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
+def with_arrivals(
+    steady: SteadyResult, arrivals: Mapping[str, float], due: Mapping[str, float], *, check_backlog: bool
+) -> SteadyResult:
     """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
 
-    `record` is the receiver's log of arrivals, and `due` maps each delivery ID to its scheduled time.
+    `arrivals` and `due` map delivery IDs to their arrival times and their scheduled times.
     """
     # In the partial result, `owed` is the total remaining backlog and `duplicates` is the total number of arrivals.
     arrived = Histogram()
-    seen: set[str] = set()
-    for delivery, at in read_arrivals(record):
-        if delivery in due and delivery not in seen:
-            arrived.record(at - due[delivery])
-        seen.add(delivery)
+    for delivery in due.keys() & arrivals.keys():
+        arrived.record(arrivals[delivery] - due[delivery])
     missing = len(due) - arrived.total
     gone, late = missing, 0
     if check_backlog:
@@ -259,13 +257,8 @@ def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], 
         arrived=arrived.encode(),
         lost=gone + late,
         owed=late,
-        duplicates=steady.duplicates - len(seen),
+        duplicates=steady.duplicates - len(arrivals),
     )
-
-
-def _sink_arguments(load: LoadSpec, record: Path) -> tuple[str, ...]:
-    capacity = load.number * load.endpoints_per_event * 2
-    return ("--record", str(record), "--capacity", str(capacity), *load.receivers.arguments())
 
 
 def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> list[str]:
@@ -294,15 +287,15 @@ async def _generator_environ(load: LoadSpec, url: str) -> dict[str, str]:
 
 
 @contextlib.contextmanager
-def refusing_url() -> Iterator[str]:
+def refusing_url(scheme: str = "http") -> Iterator[str]:
     """Yield a URL whose port is reserved but refuses connections."""
     with socket.socket() as bound_socket:
         bound_socket.bind(("127.0.0.1", 0))
-        yield f"http://127.0.0.1:{bound_socket.getsockname()[1]}/"
+        yield f"{scheme}://127.0.0.1:{bound_socket.getsockname()[1]}/"
 
 
 async def _wait_until_settled(
-    env: BenchEnvironment, sink: ChildProcess, expected: int, undeliverable: int, *, check_backlog: bool
+    env: BenchEnvironment, sink: Sink, expected: int, undeliverable: int, *, check_backlog: bool
 ) -> int:
     """Wait until all deliveries have arrived and are marked as delivered, or until they stop arriving.
 
@@ -312,7 +305,7 @@ async def _wait_until_settled(
     deadline = time.monotonic() + SETTLE_SECONDS
     # Poll, because the other processes send no notifications.
     while time.monotonic() < deadline:
-        counted = count_successes(sink.request_counts())
+        counted = sink.counts().successes
         backlog = await env.count_pending() if check_backlog else 0
         if counted >= expected and backlog <= undeliverable:
             break

@@ -16,18 +16,11 @@ import msgspec
 from relay import settings
 from relay.tools.embedded import EmbeddedError
 from relay.tools.loadtest.backlog import BacklogShape
-from relay.tools.loadtest.installation import (
-    MAX_IN_FLIGHT,
-    BenchEnvironment,
-    ProgressCallback,
-    bench_environment,
-    sink_url,
-)
+from relay.tools.loadtest.installation import MAX_IN_FLIGHT, BenchEnvironment, ProgressCallback, bench_environment
 from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
-from relay.tools.loadtest.processes import child_process
-from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare
 from relay.tools.loadtest.scenarios.bench import wait_for_drain
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
+from relay.tools.loadtest.sink import Behavior, start_sink
 
 FORMAT = "relay loadtest sweep, 1"
 
@@ -281,9 +274,9 @@ def _load(plan: SweepPlan, step: SweepStep) -> LoadSpec:
 
 
 async def _measure_drain(plan: SweepPlan, step: SweepStep, env: BenchEnvironment) -> DrainMeasurement:
-    receivers = ReceiverBehavior(slow=TimedShare(1.0, step.delay)) if step.delay else ALL_HEALTHY
-    with child_process("relay.tools.loadtest.sink", *receivers.arguments()) as sink:
-        await env.fill(sink_url(sink), BacklogShape(step.events, step.endpoints, plan.payload_bytes))
+    with start_sink() as sink:
+        url = sink.url(Behavior(delay=step.delay, arrival="never"))
+        await env.fill(url, BacklogShape(step.events, step.endpoints, plan.payload_bytes))
         with env.dispatcher(step.configuration.dispatchers) as dispatcher:
             seconds, cost = await wait_for_drain(env, step.events, sink=sink, dispatcher=dispatcher)
     return DrainMeasurement(
