@@ -21,10 +21,10 @@ import asyncpg
 import httpx
 import uvloop
 
-from benchmarks import report
+from benchmarks import page, report
 from benchmarks.progress import progress
-from benchmarks.runner import Scenario, find_scenarios, run_scenario
-from benchmarks.versions import WORKING_TREE, find_version
+from benchmarks.runner import Results, Scenario, find_scenarios, run_scenario
+from benchmarks.versions import WORKING_TREE, Version, find_version
 from relay.tools.embedded import EmbeddedError
 from relay.tools.embedded.programs import find_programs
 from relay.tools.loadtest.measurement.machine import this_machine
@@ -71,8 +71,8 @@ def output_file(text: str) -> Path:
 
 def page_file(text: str) -> Path:
     path = Path(text)
-    if not path.is_file() or not report.SECTION.search(path.read_text(encoding="utf-8")):
-        raise argparse.ArgumentTypeError(f"{text!r} is not a page with the lines {report.BEGIN} and {report.END}")
+    if not path.is_file() or not page.BLOCK.search(path.read_text(encoding="utf-8")):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a page with the lines {page.BEGIN} and {page.END}")
     return path
 
 
@@ -83,9 +83,8 @@ def parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     add(
         "--only",
         type=select_scenarios,
-        default=DEFAULT_SCENARIOS,
         metavar="NAME[:CASE],...",
-        help="the scenarios to run, or `all`; default: %(default)s",
+        help=f"the scenarios to run, or `all`; default: {DEFAULT_SCENARIOS}",
     )
     add("--against", metavar="COMMIT", help="a commit, or the path of a checkout with a .venv")
     add("--single-process", action="store_true", help="run the working tree as `relay up --single-process`")
@@ -93,26 +92,38 @@ def parse_options(arguments: Sequence[str]) -> argparse.Namespace:
     add("--scale", type=positive(float), default=1.0, metavar="X", help="multiply sizes and durations by this")
     add("--no-calls", action="store_true", help="skip the extra round that counts Python calls")
     add("--output", type=output_file, metavar="FILE", help="also write every round's figures as JSON")
-    add("--page", type=page_file, metavar="FILE", help="also replace the table of figures in this Markdown page")
-    return parser.parse_args(arguments)
+    add("--page", type=page_file, metavar="FILE", help="run the performance page's workloads, and write them into FILE")
+    options = parser.parse_args(arguments)
+    if options.page and (options.only or options.against or options.single_process):
+        parser.error("--page runs a fixed list of workloads. Omit --only, --against and --single-process.")
+    return options
 
 
 async def benchmark(options: argparse.Namespace) -> None:
     machine = this_machine(str(find_programs(None).major))
     if not machine.is_idle:
         progress(f"warning: the load average is {machine.busy}. Use an idle machine for reliable results.")
-    current = replace(WORKING_TREE, single_process=options.single_process)
-    versions = [find_version(options.against, progress), current] if options.against else [current]
-    results = {}
-    for scenario in options.only:
-        results[scenario.name] = await run_scenario(
-            scenario, versions, rounds=options.rounds, scale=options.scale, count_calls=not options.no_calls
+    results: dict[str, Results] = {}
+
+    async def measure(scenario: Scenario, versions: Sequence[Version], *, count_calls: bool) -> Results:
+        results[scenario.name] = measured = await run_scenario(
+            scenario, versions, rounds=options.rounds, scale=options.scale, count_calls=count_calls
         )
-        print(f"\n{scenario.summary}\n\n{report.tables(scenario.name, results[scenario.name])}\n", flush=True)
+        print(f"\n{scenario.summary}\n\n{report.tables(scenario.name, measured)}\n", flush=True)
         if options.output:
             options.output.write_text(json.dumps(results, indent=2) + "\n")
+        return measured
+
     if options.page:
-        report.write_page(options.page, results, machine, rounds=options.rounds, scale=options.scale)
+        sections = [
+            each.section(await measure(each.scenario, each.versions, count_calls=False)) for each in page.WORKLOADS
+        ]
+        page.write_page(options.page, sections, machine, rounds=options.rounds, scale=options.scale)
+        return
+    current = replace(WORKING_TREE, single_process=options.single_process)
+    versions = [find_version(options.against, progress), current] if options.against else [current]
+    for scenario in options.only or select_scenarios(DEFAULT_SCENARIOS):
+        await measure(scenario, versions, count_calls=not options.no_calls)
 
 
 async def _cancel_on_signals(work: Coroutine[Any, Any, None]) -> None:

@@ -18,8 +18,6 @@ from relay.tools.loadtest.measurement.cpu import tree, tree_seconds
 Figures = dict[str, float]
 
 STATEMENTS, CALLS = "statements", "Python calls"
-PART = ": "
-"""In a figure's name, this separates a total from the service that used a part of it."""
 
 # Commits are counted by transaction ID, because pg_stat_database lags by up to ten seconds. The disk size leaves out
 # free space and visibility maps. They start at 32 KB per table, which would distort a short run.
@@ -51,7 +49,7 @@ class Meter:
         counts = await _counts(self.relay)
         return {
             f"CPU per {unit}, µs": sum(cpu.values()),
-            **{f"CPU per {unit}{PART}{name}, µs": value for name, value in cpu.items()},
+            **{f"CPU per {unit}: {name}, µs": value for name, value in cpu.items()},
             **{f"{name} per {unit}": (now - self.counts[name]) / number for name, now in counts.items()},
         }
 

@@ -3,18 +3,12 @@
 from __future__ import annotations
 
 import math
-import re
 import statistics
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 
-from benchmarks.meter import PART
 from benchmarks.runner import Results, Samples
 from benchmarks.versions import WORKING_TREE
-from relay.tools.loadtest.measurement.machine import MachineInfo
 
-BEGIN, END = "<!-- figures: begin -->", "<!-- figures: end -->"
-SECTION = re.compile(f"{BEGIN}.*?{END}", re.DOTALL)
 MAX_COLUMNS = 5
 
 
@@ -32,45 +26,29 @@ def table(title: str, columns: Mapping[str, Samples]) -> str:
     rows = [[title, first, *(cell for name in others for cell in (name, "ratio"))]]
     for figure in dict.fromkeys(figure for samples in columns.values() for figure in samples):
         base, *later = (samples.get(figure, []) for samples in columns.values())
-        cells = (cell for each in later for cell in (_summary(each), _ratio(base, each)))
-        rows.append([figure, _summary(base), *cells])
-    return _markdown(rows)
-
-
-def write_page(page: Path, results: Mapping[str, Results], machine: MachineInfo, *, rounds: int, scale: float) -> None:
-    """Replace the page's section with the working tree's figures, without their breakdown by service."""
-    rows = [["Scenario", "Figure", "Median (range)"]]
-    for name, cases in results.items():
-        for case, versions in cases.items():
-            totals = [each for each in versions[WORKING_TREE.name].items() if PART not in each[0]]
-            for index, (figure, samples) in enumerate(totals):
-                rows.append(["" if index else f"`{_title(name, case)}`", figure, _summary(samples)])
-    section = (
-        f"{BEGIN}\n\nRelay {machine.relay}, Python {machine.python} and PostgreSQL {machine.postgresql} on "
-        f"{machine.cores} cores of {machine.processor} with {machine.memory_gib} GiB, {machine.system}.\n"
-        f"Rounds: {rounds}. Scale: {scale:g}. Load average before the run: {machine.busy}"
-        f"{'' if machine.is_idle else ', **too high for reliable times**'}.\n\n{_markdown(rows)}\n\n{END}"
-    )
-    page.write_text(SECTION.sub(lambda _: section, page.read_text(encoding="utf-8")), encoding="utf-8")
+        cells = (cell for each in later for cell in (summary(each), _ratio(base, each)))
+        rows.append([figure, summary(base), *cells])
+    return markdown(rows)
 
 
 def _row_per_case(title: str, cases: Mapping[str, Samples]) -> str:
     figures = list(dict.fromkeys(figure for samples in cases.values() for figure in samples))
-    rows = [[case, *(_summary(samples.get(figure, [])) for figure in figures)] for case, samples in cases.items()]
-    return _markdown([[title, *figures], *rows])
+    rows = [[case, *(summary(samples.get(figure, [])) for figure in figures)] for case, samples in cases.items()]
+    return markdown([[title, *figures], *rows])
 
 
 def _title(name: str, case: str) -> str:
     return f"{name}:{case}" if case else name
 
 
-def _markdown(rows: Sequence[Sequence[str]]) -> str:
+def markdown(rows: Sequence[Sequence[str]]) -> str:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     lines = [rows[0], ["-" * width for width in widths], *rows[1:]]
     return "\n".join(f"| {' | '.join(map(str.ljust, line, widths))} |" for line in lines)
 
 
-def _summary(samples: Sequence[float]) -> str:
+def summary(samples: Sequence[float]) -> str:
+    """Format the median, and the range of several samples."""
     if len(samples) < 2:
         return "".join(map(_number, samples))
     return f"{_number(statistics.median(samples))} ({_number(min(samples))} to {_number(max(samples))})"

@@ -10,7 +10,8 @@ import sys
 import pytest
 
 from benchmarks.__main__ import main, parse_options
-from benchmarks.report import BEGIN, END, table, tables
+from benchmarks.page import BEGIN
+from benchmarks.report import table, tables
 from benchmarks.runner import Scenario, find_scenarios, run_scenario
 from benchmarks.versions import ROOT, WORKING_TREE, Version, find_version
 
@@ -90,11 +91,6 @@ def test_bad_option_is_rejected(capsys, option, value, named):
     assert named in capsys.readouterr().err
 
 
-def test_performance_page_can_be_regenerated():
-    page = ROOT / "docs/performance.md"
-    assert parse_options(["--page", str(page)]).page == page
-
-
 def test_installed_checkout_is_used_as_it_is(tmp_path):
     python = tmp_path / ".venv/bin/python"
     python.parent.mkdir(parents=True)
@@ -132,15 +128,12 @@ def test_signal_lets_the_benchmark_clean_up(number):
 
 @pytest.mark.slow
 def test_run_writes_times_and_counts(tmp_path):
-    page, output = tmp_path / "page.md", tmp_path / "figures.json"
-    page.write_text(f"before\n{BEGIN}\nstale\n{END}\nafter")
-    options = ["--only", "light", "--rounds", "1", "--scale", "0.01", "--output", output, "--page", page]
+    output = tmp_path / "figures.json"
+    options = ["--only", "light", "--rounds", "1", "--scale", "0.01", "--output", output]
     subprocess.run([sys.executable, "-m", "benchmarks", *options], cwd=ROOT, check=True, timeout=600)
-    figures, text = json.loads(output.read_text())["light"][""]["current"], page.read_text()
+    figures = json.loads(output.read_text())["light"][""]["current"]
     for name in ("post to arrival p50, ms", "statements per event", "WAL bytes per event", "Python calls per event"):
         assert figures[name][0] > 0
-        assert name in text
-    assert [word in text for word in ("before\n", "stale", "\nafter")] == [True, False, True]
 
 
 @pytest.mark.slow
@@ -148,7 +141,7 @@ def test_run_writes_times_and_counts(tmp_path):
     "name",
     [
         *("aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"),
-        *("neighbors:reorder", "neighbors:keys", "new-database:"),
+        *("neighbors:reorder", "neighbors:keys"),
     ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
