@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from relay.store.db import statements
-from relay.store.db.calls import on, read_row
+from relay.store.db.calls import on, read_row, read_rows
 from relay.store.db.errors import StoreUnavailable
 
 SQL = """
@@ -131,7 +131,9 @@ async def test_mistyped_column_is_rejected(database, define, kind, sql):
 
 async def test_computed_fields_replace_and_add_to_columns(database):
     sample = make_dataclass("Sample", [("n", int), ("inner", Number)])
-    assert read_row(await select(database, "1 as n"), sample, n=2, inner=Number(3)) == sample(2, Number(3))
+    row, computed = await select(database, "1 as n"), {"n": 2, "inner": Number(3)}
+    assert read_row(row, sample, **computed) == sample(2, Number(3))
+    assert read_rows([row], sample, lambda _: computed) == [sample(2, Number(3))]
 
 
 async def test_missing_column_is_rejected_although_its_field_has_a_default(database):

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, fields
 from datetime import datetime
+from typing import Any
 
 import asyncpg
 import msgspec
@@ -28,7 +29,7 @@ from relay.domain.auth.tenants import (
 )
 from relay.store.auth import audit
 from relay.store.auth.versions import bump_credentials, exclude_applies
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.db.shared_transaction import bump_version
@@ -53,7 +54,7 @@ async def hold_tenant(connection: Connection, tenant: str) -> int | None:
 
     Call this before creating one of the tenant's resources. Credential changes and appends have their own checks.
     """
-    row = await connection.fetchrow(statements.text("hold_tenant"), tenant)
+    row = await on(connection).fetch_one("hold_tenant", tenant)
     if row is None:
         raise NoSuchTenant
     max_endpoints: int | None = row["max_endpoints"]
@@ -84,23 +85,21 @@ class TenantStore:
             if config.parent is None:
                 await bump_credentials(connection, credentials_version)
             with _index_errors():
-                created_at = await connection.fetchval(
-                    *statements.bind(
-                        "insert_tenant",
-                        tenant=tenant,
-                        **_columns(config),
-                        partition=tenant_partition(tenant),
-                        audit_id=author and author.entry_id,
-                        actor=author and author.actor,
-                        actor_tenant=author and author.tenant,
-                        action=AuditAction.TENANT_CREATE,
-                        details=msgspec.json.encode(audit.with_user_name(_audit_details(config), author)).decode(),
-                    )
+                created_at = await on(connection).fetch_value(
+                    "insert_tenant",
+                    tenant=tenant,
+                    **_columns(config),
+                    partition=tenant_partition(tenant),
+                    audit_id=author and author.entry_id,
+                    actor=author and author.actor,
+                    actor_tenant=author and author.tenant,
+                    action=AuditAction.TENANT_CREATE,
+                    details=msgspec.json.encode(audit.with_user_name(_audit_details(config), author)).decode(),
                 )
             if created_at is None:
                 raise NoSuchTenant
             if config.strict_schemas:
-                await connection.execute(statements.text("bump_schemas"))
+                await on(connection).execute("bump_schemas")
         return TenantRow(tenant, config, created_at, created_at)
 
     async def change(
@@ -113,7 +112,7 @@ class TenantStore:
         async with self._database.transaction() as connection:
             await exclude_applies(connection, tenant, credentials_version)
             # Lock the tenant before the versions row, in the same order as other writers.
-            found = await connection.fetchrow(statements.text("get_tenant_for_update"), tenant)
+            found = await on(connection).fetch_one("get_tenant_for_update", tenant)
             if found is None:
                 raise NoSuchTenant
             before = _tenant(found)
@@ -123,16 +122,12 @@ class TenantStore:
                 return before
             if config.parent is None:
                 await bump_credentials(connection, credentials_version)
-            if config.kind is not before.config.kind and await connection.fetchval(
-                statements.text("has_customers"), tenant
-            ):
+            if config.kind is not before.config.kind and await on(connection).fetch_value("has_customers", tenant):
                 raise HasCustomers
             with _index_errors():
-                updated_at = await connection.fetchval(
-                    *statements.bind("update_tenant", tenant=tenant, **_columns(config))
-                )
+                updated_at = await on(connection).fetch_value("update_tenant", tenant=tenant, **_columns(config))
             if config.strict_schemas != before.config.strict_schemas:
-                await bump_version(lambda: connection.execute(statements.text("bump_schemas")))
+                await bump_version(lambda: on(connection).execute("bump_schemas"))
             await audit.append(
                 connection,
                 self._author,
@@ -147,14 +142,12 @@ class TenantStore:
 
     async def get(self, reference: str, organization: str | None = None) -> TenantRow | None:
         """Return the tenant with this id, or the customer of `organization` with this uid or Svix id."""
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_tenant"), reference, organization)
+        row = await self._database.fetch_one("get_tenant", reference, organization)
         return None if row is None else _tenant(row)
 
     async def external_id(self, tenant: str) -> str:
         """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""
-        async with self._database.connection() as connection:
-            found: str | None = await connection.fetchval(statements.text("get_external_id"), tenant)
+        found: str | None = await self._database.fetch_value("get_external_id", tenant)
         if found is None:
             raise NoSuchTenant
         return found
@@ -163,32 +156,25 @@ class TenantStore:
         self, only: str | None, *, kind: TenantKind | None = None, search: str | None = None, after: str, limit: int
     ) -> list[TenantRow]:
         """List tenants in id order, starting after `after`. `only` restricts the list to a tenant and its customers."""
-        async with self._database.connection() as connection:
-            if search is not None:
-                rows = await connection.fetch(statements.text("search_tenants"), only, kind, after, limit, search)
-            elif only is None:
-                rows = await connection.fetch(statements.text("list_tenants"), kind, after, limit)
-            else:
-                rows = await connection.fetch(statements.text("list_tenant_and_customers"), only, kind, after, limit)
+        if search is not None:
+            rows = await self._database.fetch("search_tenants", only, kind, after, limit, search)
+        elif only is None:
+            rows = await self._database.fetch("list_tenants", kind, after, limit)
+        else:
+            rows = await self._database.fetch("list_tenant_and_customers", only, kind, after, limit)
         return [_tenant(row) for row in rows]
 
     async def customers(self, organization: str, *, start: str | None, ascending: bool, limit: int) -> list[TenantRow]:
         """List an organization's customers in id order, starting just past the tenant id `start`."""
-        async with self._database.connection() as connection:
-            if ascending:
-                rows = await connection.fetch(
-                    statements.text("list_customers_ascending"), organization, start or "", limit
-                )
-            else:
-                rows = await connection.fetch(statements.text("list_customers_descending"), organization, start, limit)
+        if ascending:
+            rows = await self._database.fetch("list_customers_ascending", organization, start or "", limit)
+        else:
+            rows = await self._database.fetch("list_customers_descending", organization, start, limit)
         return [_tenant(row) for row in rows]
 
     async def find_imported(self, organization: str, svix_id: str) -> str | None:
         """Return the id of the current or deleted customer that was imported with this Svix id."""
-        async with self._database.connection() as connection:
-            tenant: str | None = await connection.fetchval(
-                statements.text("find_imported_customer"), organization, svix_id
-            )
+        tenant: str | None = await self._database.fetch_value("find_imported_customer", organization, svix_id)
         return tenant
 
     async def find_customers(self, wanted: Collection[CustomerKey]) -> dict[CustomerKey, Customer]:
@@ -197,8 +183,7 @@ class TenantStore:
         An id finds a customer of any organization, so check the result's `organization`.
         """
         texts = {(organization, str(reference)) for organization, reference in wanted}
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("find_customers"), *zip(*texts, strict=True))
+        rows = await self._database.fetch("find_customers", *zip(*texts, strict=True))
         found: dict[CustomerKey, Customer] = {}
         for organization, reference, tenant, parent, uid in rows:
             if uid is not None and parent == organization:
@@ -229,7 +214,7 @@ def _index_errors() -> Iterator[None]:
 _JSON_COLUMNS = ("metadata", "endpoint_defaults", "portal")
 
 
-def _columns(config: TenantConfig) -> dict[str, object]:
+def _columns(config: TenantConfig) -> dict[str, Any]:
     values = {each.name: getattr(config, each.name) for each in fields(config)}
     encoded = {name: msgspec.json.encode(values[name]).decode() for name in _JSON_COLUMNS if values[name] is not None}
     return values | encoded

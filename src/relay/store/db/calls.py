@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import dataclasses
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import AbstractAsyncContextManager, nullcontext
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
@@ -105,13 +105,17 @@ def on(connection: Queryable) -> StatementRunner:
     return connection if isinstance(connection, StatementRunner) else _Borrowed(connection)
 
 
-def read_rows(rows: Sequence[asyncpg.Record], into: type[T]) -> list[T]:
-    """Map the rows of one statement by column name."""
+def read_rows(
+    rows: Sequence[asyncpg.Record], into: type[T], computed: Callable[[asyncpg.Record], dict[str, Any]] | None = None
+) -> list[T]:
+    """Map the rows of one statement by column name. `computed` returns a row's fields that are not plain columns."""
+    if computed is not None:
+        return _convert([dict(row.items(), **computed(row)) for row in rows], into)
     return _convert(rows if issubclass(into, tuple) else [dict(row.items()) for row in rows], into)
 
 
 def read_row(row: asyncpg.Record, into: type[T], /, **computed: object) -> T:
-    """Map a row by column name. `computed` gives the fields that are not plain columns."""
+    """Map a row by column name. `computed` gives the other fields. For many rows, `read_rows` costs less."""
     return _convert([dict(row.items(), **computed)], into)[0]
 
 

@@ -11,8 +11,6 @@ from datetime import datetime
 from importlib.resources import files
 from uuid import UUID
 
-import asyncpg
-
 from relay.store.db.database import Database
 
 MIN_POSTGRES_VERSION = 15
@@ -76,15 +74,8 @@ class DatabaseInspector:
         self._database = database
 
     async def server(self) -> ServerInfo:
-        row = await self._database.fetch_one("examine_server")
-        assert row is not None, "expected one row, got none"
-        return ServerInfo(
-            version=row["version"],
-            major=row["version_number"] // 10_000,
-            clock=row["clock"],
-            role=row["role"],
-            may_create=row["may_create"],
-        )
+        (server,) = await self._database.fetch("examine_server", into=ServerInfo)
+        return server
 
     async def unowned_tables(self) -> tuple[str, ...]:
         """Return the Relay tables that the connected role does not own."""
@@ -112,23 +103,19 @@ class DatabaseInspector:
 
     async def lock_holders(self, seconds: float) -> tuple[LockHolder, ...]:
         """Return the sessions that have blocked Relay for at least `seconds`, longest wait first."""
-        rows = await self._database.fetch("list_lock_holders", seconds)
-        return tuple(LockHolder(**row) for row in rows)
+        return tuple(await self._database.fetch("list_lock_holders", seconds, into=LockHolder))
 
     async def endpoints(self, limit: int) -> tuple[EndpointAddress, ...]:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
-        rows = await self._database.fetch("endpoints_to_probe", limit)
-        return tuple(map(_endpoint_address, rows))
+        return tuple(await self._database.fetch("endpoints_to_probe", limit, into=EndpointAddress))
 
     async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
-        rows = await self._database.fetch("find_endpoints_to_probe", name, endpoint)
-        return tuple(map(_endpoint_address, rows))
+        return tuple(await self._database.fetch("find_endpoints_to_probe", name, endpoint, into=EndpointAddress))
 
     async def failing(self, limit: int) -> tuple[FailingEndpoint, ...]:
         """Return up to `limit` failing endpoints, most recent first. Requires a migrated database."""
-        rows = await self._database.fetch("endpoints_with_failures", limit)
-        return tuple(FailingEndpoint(**row) for row in rows)
+        return tuple(await self._database.fetch("endpoints_with_failures", limit, into=FailingEndpoint))
 
     async def disabled(self, limit: int) -> tuple[tuple[str, str, str | None], ...]:
         """Return the name, tenant and reason of up to `limit` disabled endpoints. Requires a migrated database."""
@@ -149,7 +136,3 @@ class DatabaseInspector:
 def tables() -> tuple[str, ...]:
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
     return tuple(re.findall(r"^CREATE TABLE public\.(\w+)", schema, re.MULTILINE))
-
-
-def _endpoint_address(row: asyncpg.Record) -> EndpointAddress:
-    return EndpointAddress(row["id"], row["name"], row["url"], row["transport"], row["public_only"], row["tenant"])

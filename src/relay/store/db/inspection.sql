@@ -3,7 +3,8 @@
 -- name: examine_server
 -- parameters:
 -- index:
-select current_setting('server_version_num')::integer as version_number,
+-- The major version is the number without its last four digits.
+select current_setting('server_version_num')::integer / 10000 as major,
        current_setting('server_version') as version,
        clock_timestamp() as clock,
        current_user::text as role,

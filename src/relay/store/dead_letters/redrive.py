@@ -27,7 +27,7 @@ from relay.store.dead_letters.bulk import DEFAULT_BULK_LIMITS, BulkActions, Bulk
 from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.requeue import RedriveEffect, Requeuer
 from relay.store.dead_letters.unrouted import current_rules, route_again
-from relay.store.history.receipts import DeliveryView, delivery_view
+from relay.store.history.receipts import DeliveryView, delivery_views
 from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes
 
@@ -130,7 +130,7 @@ class RedriveTransaction:
         await request_probes(self._connection, self._tenant, {each.endpoint_id: each.id for each in redriven})
         row = await on(self._connection).fetch_one("get_delivery", self._tenant, delivery)
         assert row is not None, "the row is locked"
-        view = delivery_view(row)
+        (view,) = delivery_views([row])
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 

@@ -7,7 +7,7 @@ import asyncpg
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.tenants import TenantKind
 from relay.store.auth import audit
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NoSuchTenant
 from relay.store.jobs.kinds import DELETIONS
@@ -29,11 +29,11 @@ class CustomerDeletions:
     async def start(self, tenant: str, author: AuditActor | None = None) -> None:
         """Remove a customer with its endpoints and credentials, and queue its data. Can raise `NoSuchTenant`."""
         async with self._database.transaction() as connection:
-            removed = await connection.fetchrow(statements.text("remove_customer"), tenant)
+            removed = await on(connection).fetch_one("remove_customer", tenant)
             if removed is None:
                 raise NoSuchTenant
-            await connection.execute(statements.text("remove_customer_endpoints"), tenant)
-            await connection.execute(statements.text("revoke_customer_credentials"), tenant)
+            await on(connection).execute("remove_customer_endpoints", tenant)
+            await on(connection).execute("revoke_customer_credentials", tenant)
             parent, name, uid = removed
             details = {"kind": TenantKind.CUSTOMER, "uid": uid}
             await audit.append(
@@ -53,6 +53,6 @@ class DeletionSteps(JobSteps):
         self._settle_seconds = settle_seconds
 
     async def step(self, connection: Connection, job: asyncpg.Record) -> StepResult:
-        is_empty = await connection.fetchval(statements.text("purge_customer"), job["tenant"], self._batch)
-        await connection.execute(statements.text("schedule_deletion"), job["tenant"], is_empty, self._settle_seconds)
+        is_empty = await on(connection).fetch_value("purge_customer", job["tenant"], self._batch)
+        await on(connection).execute("schedule_deletion", job["tenant"], is_empty, self._settle_seconds)
         return StepResult()

@@ -11,7 +11,7 @@ from datetime import timedelta
 from typing import ClassVar
 
 from relay.domain.telemetry.events import Loop
-from relay.store.db import statements
+from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.jobs.steps import StepResult
 
@@ -23,7 +23,7 @@ TOLERATED_LAG = timedelta(minutes=10)
 
 async def overdue_payload_days(connection: Connection) -> float:
     """Return how many days the sweep is behind, or 0 if that is within `TOLERATED_LAG`."""
-    lag: timedelta = await connection.fetchval(statements.text("payload_expiry_lag"))
+    lag: timedelta = await on(connection).fetch_value("payload_expiry_lag")
     return round(lag / timedelta(days=1), 3) if lag > TOLERATED_LAG else 0
 
 
@@ -41,9 +41,7 @@ class PayloadExpiry:
     async def take_step(self) -> StepResult | None:
         """Take one step. Return None if there is nothing more to do. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
-            has_more = await connection.fetchval(
-                statements.text("find_expired_payloads"), SCANNED_BATCHES * self._batch
-            )
-            served = await connection.fetchval(statements.text("expire_payloads"), self._last_tenant, self._batch)
+            has_more = await on(connection).fetch_value("find_expired_payloads", SCANNED_BATCHES * self._batch)
+            served = await on(connection).fetch_value("expire_payloads", self._last_tenant, self._batch)
         self._last_tenant = served or self._last_tenant
         return StepResult() if has_more or served is not None else None

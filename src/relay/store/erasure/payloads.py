@@ -17,7 +17,6 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import ReceiptsClosed
 from relay.store.auth import audit
-from relay.store.db import statements
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.jobs.kinds import ERASURES
@@ -50,7 +49,7 @@ class ErasureStore:
     async def erase_payload(self, tenant: str, receipt: UUID, author: AuditActor | None = None) -> int | None:
         """Erase one event. Return the number of receipts that closed, or None if the event does not exist."""
         async with self._database.transaction() as connection:
-            row = await connection.fetchrow(statements.text("erase_payload"), tenant, receipt)
+            row = await on(connection).fetch_one("erase_payload", tenant, receipt)
             if row is None:
                 return None
             if row["erased"]:
@@ -72,18 +71,16 @@ class ErasureStore:
         """
         scope = (covers.organization, True) if isinstance(covers, AllTenants) else (covers or tenant, False)
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("erase_rejections"), subject_digest, *scope)
-            await connection.execute(statements.text("insert_erasure"), tenant, erasure_id, subject_digest, *scope)
-            closed: int = await connection.fetchval(statements.text("advance_erasure"), erasure_id, self._batch)
-            (row,) = await connection.fetch(statements.text("get_erasure"), tenant, erasure_id)
-            name, details = ids.write(ids.ERASURE, erasure_id), {"count": row["total"]}
+            await on(connection).execute("erase_rejections", subject_digest, *scope)
+            await on(connection).execute("insert_erasure", tenant, erasure_id, subject_digest, *scope)
+            closed: int = await on(connection).fetch_value("advance_erasure", erasure_id, self._batch)
+            (erasure,) = await on(connection).fetch("get_erasure", tenant, erasure_id, into=Erasure)
+            name, details = ids.write(ids.ERASURE, erasure_id), {"count": erasure.total}
             await audit.append(connection, author, tenant, AuditAction.ERASURE_CREATE, name, details=details)
-        return Erasure(*row), closed
+        return erasure, closed
 
     async def get(self, tenant: str, erasure_id: UUID) -> Erasure | None:
-        async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("get_erasure"), tenant, erasure_id)
-        return None if row is None else Erasure(*row)
+        return await self._database.fetch_one("get_erasure", tenant, erasure_id, into=Erasure)
 
 
 class ErasureSteps(JobSteps):

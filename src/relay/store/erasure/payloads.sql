@@ -45,8 +45,8 @@ where s.total > 0;
 -- name: get_erasure
 -- parameters: tenant, id
 -- index:
-select e.id, e.total, e.erased, e.created_at, e.finished_at, case when e.finished_at is null then e.last_error end,
-       coalesce(e.covers, e.tenant)
+select e.id, e.total, e.erased, e.created_at, e.finished_at,
+       case when e.finished_at is null then e.last_error end as last_error, coalesce(e.covers, e.tenant) as covers
 from erasures e where e.tenant = $1 and e.id = $2;
 
 -- name: advance_erasure

@@ -26,7 +26,7 @@ from relay.store.history.receipts import (
     DeliveryView,
     PastGeneration,
     ReceiptView,
-    delivery_view,
+    delivery_views,
     past_generations,
     receipt_view,
 )
@@ -101,7 +101,7 @@ class History:
     ) -> Page[DeliveryView, UUID]:
         statuses = [status] if status else list(_VISIBLE_STATUSES)
         rows = await self._database.fetch("list_endpoint_deliveries", tenant, endpoint, before, limit + 1, statuses)
-        views = tuple(delivery_view(row) for row in rows[:limit])
+        views = delivery_views(rows[:limit])
         return Page(views, views[-1].id if len(rows) > limit else None)
 
 
@@ -150,8 +150,10 @@ async def _load(
     if not max_deliveries:
         return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for row in await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries):
-        deliveries[row["receipt_id"]].append(delivery_view(row))
+    for view in delivery_views(
+        await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries)
+    ):
+        deliveries[view.receipt_id].append(view)
     receipt_by_delivery = {delivery.id: receipt for receipt, views in deliveries.items() for delivery in views}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)
     for generation in await past_generations(connection, rows):

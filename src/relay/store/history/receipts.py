@@ -19,7 +19,7 @@ from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
-from relay.store.db.calls import on, read_row
+from relay.store.db.calls import on, read_row, read_rows
 from relay.store.db.database import Connection, Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
 from relay.store.queue.script_runs import parse_runs
@@ -195,7 +195,7 @@ class ReceiptReader:
             if row is None:
                 return None
             deliveries = await on(connection).fetch("receipt_deliveries", tenant, receipt, first, last)
-            view = receipt_view(row, tuple(map(delivery_view, deliveries)), await past_generations(connection, [row]))
+            view = receipt_view(row, delivery_views(deliveries), await past_generations(connection, [row]))
             return replace(view, evidence=await _read_evidence(connection, view))
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
@@ -212,7 +212,7 @@ class ReceiptReader:
 
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
         row = await self._database.fetch_one("get_delivery", tenant, delivery)
-        return delivery_view(row) if row else None
+        return delivery_views([row])[0] if row else None
 
     async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
         """Return up to 1,000 attempts of a delivery, oldest first."""
@@ -247,19 +247,21 @@ def _earliest_attempt(receipt_or_delivery: UUID) -> datetime:
     return datetime.fromtimestamp(ids.unix_ms(receipt_or_delivery) / 1000, UTC) - timedelta(days=1)
 
 
-def delivery_view(row: asyncpg.Record) -> DeliveryView:
+def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
+    return tuple(read_rows(rows, DeliveryView, _computed_fields))
+
+
+def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
     awaited = row["awaited"]
-    return read_row(
-        row,
-        DeliveryView,
-        awaits_ack=row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
-        was_received=row["received_at"] is not None,
-        endpoint_state=row["endpoint_status"],
-        event_id=row.get("event_id"),
-        event_type=row.get("event_type"),
-        awaited=awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
-        script_runs=parse_runs(row["script_runs"]),
-    )
+    return {
+        "awaits_ack": row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
+        "was_received": row["received_at"] is not None,
+        "endpoint_state": row["endpoint_status"],
+        "event_id": row.get("event_id"),
+        "event_type": row.get("event_type"),
+        "awaited": awaited and _awaited_event(UUID(awaited[0]), UUID(awaited[1]), awaited[2]),
+        "script_runs": parse_runs(row["script_runs"]),
+    }
 
 
 def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -> AwaitedEvent:

@@ -20,9 +20,8 @@ import asyncpg
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.telemetry.customers import CustomerActivity
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
-from relay.store.db import statements
 from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
+from relay.store.db.database import Connection, Database, Queryable, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
 from relay.store.queue.scans import FIRST_ENDPOINT
 from relay.store.replication.commit_settings import CommitSettings
@@ -132,8 +131,8 @@ class QueueReporter:
     async def measure(self, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> QueueMeasured:
         """Return the queue metrics, including delivery counts, delivery lag and open circuit breakers."""
         connection, timeout = self.connection, self._measuring_seconds
-        row = await connection.fetchrow(
-            statements.text("measure_queue"),
+        row = await on(connection).fetch_one(
+            "measure_queue",
             deadlines.retry_window_seconds,
             PATIENT.window_seconds,
             deadlines.ack_seconds,
@@ -141,8 +140,8 @@ class QueueReporter:
         )
         assert row is not None, "expected one row, got none"
         late = await _max_lag(connection, self._lag_scan_size, timeout) if row["pending"] else None
-        dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout) if row["dead"] else []
-        breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
+        dead = await on(connection).fetch("dead_by_consumer", timeout=timeout) if row["dead"] else []
+        breakers = await on(connection).fetch("open_breakers", timeout=timeout)
         customers = await read_installation_activity(connection, timeout)
         self.activity = customers.organizations
         self.backlog = row["pending"] if row["in_flight"] or late is not None else 0
@@ -173,8 +172,8 @@ class QueueReporter:
     async def save_oldest_open(self) -> None:
         """Store the age of each tenant's oldest open receipt, as of the last measurement."""
         oldest = self._oldest_open
-        await self.connection.execute(
-            statements.text("save_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds
+        await on(self.connection).execute(
+            "save_oldest_open", list(oldest), list(oldest.values()), timeout=self._measuring_seconds
         )
 
 
@@ -277,8 +276,7 @@ class HealthStore:
 
     async def sample_lag(self, after: UUID = FIRST_ENDPOINT) -> LagSample:
         """Measure the delivery lag of the next `LAG_SCAN_SIZE` endpoints that have pending deliveries."""
-        async with self._database.connection() as connection:
-            return await _sample_lag(connection, after, self._lag_scan_size)
+        return await _sample_lag(self._database, after, self._lag_scan_size)
 
     async def backlog(self) -> int:
         """Count the pending and in-flight deliveries."""
@@ -338,8 +336,8 @@ async def _max_lag(connection: Connection, scan_size: int, timeout: float) -> fl
     return max(found, default=None)
 
 
-async def _sample_lag(connection: Connection, after: UUID, scan_size: int, timeout: float | None = None) -> LagSample:
-    row = await connection.fetchrow(statements.text("measure_lag"), after, scan_size, timeout=timeout)
+async def _sample_lag(connection: Queryable, after: UUID, scan_size: int, timeout: float | None = None) -> LagSample:
+    row = await on(connection).fetch_one("measure_lag", after, scan_size, timeout=timeout)
     assert row is not None, "expected one row, got none"
     return LagSample(row["late"], row["last"])
 

@@ -14,7 +14,6 @@ from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
 from relay.domain.telemetry.events import DeadLettered
-from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.outcomes import RecordResult
@@ -50,7 +49,7 @@ class PullQueue:
         self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int, isolate_after: int
     ) -> tuple[list[PulledDelivery], list[Lease]]:
         """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
-        rows = await self._fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after)
+        rows = await self._database.fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after)
         missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
         return [_pulled(row) for row in rows if row["event_id"] is not None], missing
 
@@ -60,13 +59,13 @@ class PullQueue:
 
     async def ready_among(self, endpoints: Collection[UUID]) -> set[UUID]:
         """Return the endpoints that have a due delivery or no longer exist."""
-        return {row[0] for row in await self._fetch("ready_endpoints", endpoints)}
+        return {row[0] for row in await self._database.fetch("ready_endpoints", endpoints)}
 
     async def find(
         self, endpoint: UUID, leases: Collection[Lease], *, with_origin: bool = False
     ) -> list[LeasedDelivery]:
         """Return the deliveries that still have these leases. `is_from_vendor` is set only `with_origin`."""
-        rows = await self._fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
+        rows = await self._database.fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
         return [LeasedDelivery(**row) for row in rows]
 
     async def find_expired(self, *, batch: int) -> list[LeasedDelivery]:
@@ -76,15 +75,11 @@ class PullQueue:
 
     async def find_lapsed(self, endpoint: UUID, leases: Collection[Lease]) -> dict[UUID, UUID]:
         """Return the receipt IDs, by delivery ID, of the unacknowledged deliveries whose given lease expired."""
-        return {row[0]: row[1] for row in await self._fetch("find_lapsed_leases", endpoint, *_columns(leases))}
+        return {row[0]: row[1] for row in await self._database.fetch("find_lapsed_leases", endpoint, *_columns(leases))}
 
     async def extend(self, endpoint: UUID, leases: Collection[Lease], seconds: float) -> int:
         """Make the unexpired leases last at least `seconds` from now, and return their number."""
-        return len(await self._fetch("extend_leases", endpoint, *_columns(leases), seconds))
-
-    async def _fetch(self, statement: str, *arguments: object) -> list[asyncpg.Record]:
-        async with self._database.connection() as connection:
-            return await connection.fetch(statements.text(statement), *arguments)
+        return len(await self._database.fetch("extend_leases", endpoint, *_columns(leases), seconds))
 
 
 def dead_lettered(

@@ -16,9 +16,8 @@ import msgspec
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.delivery.recovery import ManualDisabling, Recovery, RecoveryCounts, RecoveryScope, RecoverySpec
-from relay.domain.delivery.replay import ReplayStatus
 from relay.store.auth import audit
-from relay.store.db.calls import on
+from relay.store.db.calls import on, read_row
 from relay.store.db.database import Database
 from relay.store.jobs.history import admit_job, cancel_job, lock_tenant_jobs
 from relay.store.jobs.kinds import RECOVERIES
@@ -80,12 +79,5 @@ class RecoveryStore:
 
 
 def _read(row: asyncpg.Record) -> Recovery:
-    return Recovery(
-        id=row["id"],
-        spec=RecoverySpec(row["tenant"], RecoveryScope(row["scope"]), row["endpoint_id"], row["since"], row["dry_run"]),
-        status=ReplayStatus(row["status"]),
-        counts=msgspec.json.decode(row["counts"], type=RecoveryCounts),
-        created_at=row["created_at"],
-        finished_at=row["finished_at"],
-        last_error=row["last_error"] or row["task_error"],
-    )
+    counts, error = msgspec.json.decode(row["counts"], type=RecoveryCounts), row["last_error"] or row["task_error"]
+    return read_row(row, Recovery, spec=read_row(row, RecoverySpec), counts=counts, last_error=error)
