@@ -6,11 +6,12 @@ to date.
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from pathlib import Path
 
 from relay import __version__
 from relay.api.app import openapi_document
+from relay.domain.auth.tenants import TenantConfig
 from relay.ui import snippets
 from scripts.docs import (
     api_examples,
@@ -105,7 +106,20 @@ def receivers() -> dict[Path, str]:
     return {RECEIVERS / name: block(*location).text + "\n" for name, location in snippets.FILES.items()}
 
 
+TENANT_COLUMNS = ROOT / "src" / "relay" / "store" / "fragments" / "tenant_columns.sql"
+
+
+def tenant_columns() -> str:
+    """Return the list of columns that the statements `insert_tenant` and `update_tenant` write."""
+    return (
+        f"-- The fields of TenantConfig. Made by `{COMMAND}`.\n"
+        + ",\n".join(each.name for each in fields(TenantConfig))
+        + "\n"
+    )
+
+
 if __name__ == "__main__":
+    TENANT_COLUMNS.write_text(tenant_columns(), encoding="utf-8")
     for section in SECTIONS:
         section.write()
     for path, text in receivers().items():

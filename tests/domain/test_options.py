@@ -6,7 +6,8 @@ from typing import Annotated
 import pytest
 
 from relay.domain.endpoints.config import AckMode
-from relay.domain.endpoints.options import Option, declared_options, format_value
+from relay.domain.endpoints.options import Option, format_value
+from relay.domain.options import declared_options
 
 OPTION = Option(flag="--flag", label="Label", description="Description.")
 
@@ -21,7 +22,7 @@ class Config:
 
 
 def test_options_take_name_type_and_default_from_their_fields():
-    options = [(each.name, each.value_type, each.nullable, each.default) for each in declared_options(Config)]
+    options = [(each.name, each.value_type, each.nullable, each.default) for each in declared_options(Config, Option)]
 
     assert options == [
         ("timeout", float, True, None),
@@ -31,7 +32,11 @@ def test_options_take_name_type_and_default_from_their_fields():
 
 
 def test_enums_and_booleans_have_choices():
-    assert [each.choices for each in declared_options(Config)] == [(), ("response", "explicit"), ("true", "false")]
+    assert [each.choices for each in declared_options(Config, Option)] == [
+        (),
+        ("response", "explicit"),
+        ("true", "false"),
+    ]
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,8 @@ import asyncio
 
 import pytest
 
+from relay.domain.auth.tenants import LIMITS, SETTINGS
+from scripts import generate_docs
 from tests.api.harness import ENDPOINTS, URL, new_id
 from tests.support.claiming import claim_due
 from tests.support.credentials import bearer
@@ -18,6 +20,22 @@ STARTING = {
     "disable_after_seconds": 432_000,
     "when_disabled": "skip",
 }
+
+
+def test_store_writes_every_field_of_a_tenant():
+    assert generate_docs.TENANT_COLUMNS.read_text() == generate_docs.tenant_columns(), f"run {generate_docs.COMMAND}"
+
+
+async def test_declared_numbers_keep_their_range(harness):
+    path = f"{TENANTS}/acct_default"
+    for name, setting in SETTINGS.items():
+        if setting.value_type in (int, float) and not setting.organization_only:
+            too_low = setting.minimum if setting.excludes_minimum else setting.minimum - 1
+            for value, status in ((setting.maximum, 200), (setting.maximum + 1, 422), (too_low, 422), ("1", 422)):
+                body = {"limits": {name: value}} if name in LIMITS else {name: value}
+                assert (await harness.send("PATCH", path, body)).status == status, body
+            stored = (await harness.get(path)).json()
+            assert (stored | stored["limits"])[name] == setting.maximum
 
 
 async def test_created_and_converted_organizations_get_the_starting_defaults(harness):

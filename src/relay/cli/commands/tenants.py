@@ -30,10 +30,6 @@ _RETENTION = "payload_retention_seconds"
 _STRICT_LABEL = "types without a schema"
 
 _UPDATE_OPTIONS = {**FIELD_OPTIONS, "name": "--name"}
-_CUSTOMER_SETTINGS = (
-    *("--uid", "--metadata", "--unrouted", "--events-per-second", "--max-endpoints", "--notification-email"),
-    *("--notify-after", "--payload-retention"),
-)
 
 tenant_argument = click.argument("tenant", metavar="ID")
 customer_argument = click.argument("tenant", metavar="UID|ID")
@@ -92,7 +88,7 @@ def list_customers(relay: ApiClient, streams: Streams, search: str | None, limit
 
 @api_command(customers, "create", "relay customers create Bolt --uid cus_42", fields={**FIELD_OPTIONS, "name": "NAME"})
 @click.argument("name")
-@settings_options(_CUSTOMER_SETTINGS)
+@settings_options(for_customer=True)
 def create_customer(relay: ApiClient, streams: Streams, /, **options: object) -> None:
     """Create a customer."""
     _create(relay, streams, {**options, "kind": "customer"})
@@ -108,7 +104,7 @@ def show_customer(relay: ApiClient, streams: Streams, tenant: str) -> None:
 @api_command(customers, "update", "relay customers update cus_42 --events-per-second 50", fields=_UPDATE_OPTIONS)
 @customer_argument
 @click.option("--name", help="New name.")
-@settings_options(_CUSTOMER_SETTINGS)
+@settings_options(for_customer=True)
 def update_customer(relay: ApiClient, streams: Streams, /, tenant: str, **options: object) -> None:
     """Update a customer. Omitted options keep their values."""
     _update(relay, streams, tenant, options)

@@ -10,13 +10,16 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Any, NamedTuple
+from typing import Annotated, Any, Literal, NamedTuple
 
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
+from relay.domain.emails.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
+from relay.domain.options import Declaration, declared_options
 
 ID_PREFIX = "acct_"
 MAX_PAYLOAD_RETENTION_SECONDS = 3650 * 86_400
+MAX_LIMIT = 1_000_000
 
 ALL_TENANTS = "*"
 
@@ -43,9 +46,27 @@ class Unrouted(StrEnum):
     CLOSE = "close"
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Setting(Declaration):
+    """The declaration of a field of `TenantConfig`. A number whose name ends with `_seconds` is a duration."""
+
+    section: Literal["emails", "events", "limits", "advanced"] = "advanced"
+    """The part of the console's form. The API nests a limit in `limits`, which a tenant cannot change for itself."""
+    hint: str = ""
+    """The text below the console's field."""
+    choice_labels: tuple[str, ...] = ()
+    """The console's labels for false and true, or for an enum's members."""
+    organization_only: bool = False
+    fallback: str = ""
+    """If None means the organization's value: the value that applies if the organization has none, in words."""
+
+
 @dataclass(frozen=True, slots=True)
 class TenantConfig:
-    """A tenant's settings. `parent` and `uid` are set only for customers. A limit of None means unlimited."""
+    """A tenant's settings, in the order of the API's fields. Each is stored in the column of the same name.
+
+    `parent` and `uid` are set only for customers. A limit of None means unlimited.
+    """
 
     name: str
     kind: TenantKind = TenantKind.STANDARD
@@ -53,23 +74,125 @@ class TenantConfig:
     uid: str | None = None
     metadata: Mapping[str, Any] = field(default_factory=dict)
     endpoint_defaults: Mapping[str, Any] | None = None
-    unrouted: Unrouted = Unrouted.DEAD_LETTER
-    events_per_second: float | None = None
-    max_endpoints: int | None = None
-    operational_events: bool = False
-    strict_schemas: bool = False
+    unrouted: Annotated[
+        Unrouted,
+        Setting(
+            flag="--unrouted",
+            label="Events without subscribers",
+            description="What happens to an event without subscribers.",
+            api_note="The default is `close` for customers and `dead_letter` for other tenants.",
+            section="events",
+            choice_labels=("Become dead letters", "Are closed at once"),
+        ),
+    ] = Unrouted.DEAD_LETTER
+    events_per_second: Annotated[
+        float | None,
+        Setting(
+            flag="--events-per-second",
+            label="Events per second",
+            description="The maximum rate of accepted events.",
+            minimum=0,
+            excludes_minimum=True,
+            maximum=MAX_LIMIT,
+            section="limits",
+            hint="Leave empty for no limit.",
+        ),
+    ] = None
+    max_endpoints: Annotated[
+        int | None,
+        Setting(
+            flag="--max-endpoints",
+            label="Endpoints",
+            description="The maximum number of endpoints.",
+            minimum=0,
+            maximum=MAX_LIMIT,
+            section="limits",
+            hint="Leave empty for no limit.",
+        ),
+    ] = None
+    operational_events: Annotated[
+        bool,
+        Setting(
+            flag="--operational-events",
+            label="Operational events",
+            description="Whether a standard tenant receives `relay.` events. An organization always does.",
+        ),
+    ] = False
+    strict_schemas: Annotated[
+        bool,
+        Setting(
+            flag="--strict-schemas",
+            label="Event types without a schema",
+            description="Whether to reject an event if its event type has no schema.",
+            section="events",
+            choice_labels=("Are accepted", "Are rejected with 422"),
+        ),
+    ] = False
     portal: PortalSettings | None = None
     svix_id: str | None = None
     """The id that a customer had as an application in Svix, if it was imported."""
     throttle_rate: int | None = None
     """A field of Svix's applications. Like Svix's open-source server, Relay only stores it."""
-    restrict_customer_keys: bool = False
+    restrict_customer_keys: Annotated[
+        bool,
+        Setting(
+            flag="--restrict-customer-keys",
+            label="Restrict customer keys",
+            description="Whether the keys of an organization's customers have the same caps as portal sessions.",
+            hint="Gives your customers' own keys the same caps as portal sessions.",
+            organization_only=True,
+        ),
+    ] = False
     notification_emails: tuple[str, ...] = ()
-    notify_after_seconds: int | None = None
-    """None means the organization's value, or else the default."""
-    payload_retention_seconds: int | None = None
-    """None means the organization's value, or else as long as the event is kept."""
-    svix_payload_retention: bool = False
+    notify_after_seconds: Annotated[
+        int | None,
+        Setting(
+            flag="--notify-after",
+            label="Send after failing for",
+            description="How long an endpoint fails before an email is sent.",
+            api_note=f"Null means the organization's value, or else {DEFAULT_NOTIFY_AFTER_SECONDS:,}.",
+            minimum=1,
+            maximum=MAX_NOTIFY_AFTER_SECONDS,
+            section="emails",
+            hint="Such as 15 minutes.",
+            fallback="1 hour",
+        ),
+    ] = None
+    payload_retention_seconds: Annotated[
+        int | None,
+        Setting(
+            flag="--payload-retention",
+            label="Erase payloads after",
+            description="The age at which payloads and stored responses are erased, also those of existing events.",
+            api_note="Null means the organization's value, or else as long as the event is kept.",
+            minimum=1,
+            maximum=MAX_PAYLOAD_RETENTION_SECONDS,
+            section="events",
+            hint="Such as 30 days. Older payloads are erased for good, including existing ones.",
+            fallback="when their events expire",
+        ),
+    ] = None
+    svix_payload_retention: Annotated[
+        bool,
+        Setting(
+            flag="--svix-payload-retention",
+            label="Retention that Svix messages ask for",
+            description="Whether an organization honors Svix's `payloadRetentionPeriod` and `payloadRetentionHours`.",
+            choice_labels=("Is ignored", "Is honored"),
+            organization_only=True,
+        ),
+    ] = False
+
+
+SETTINGS = {setting.name: setting for setting in declared_options(TenantConfig, Setting)}
+LIMITS = tuple(name for name, setting in SETTINGS.items() if setting.section == "limits")
+
+
+def nest_limits(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Move any limits into the field `limits`, where the API has them."""
+    others = {name: value for name, value in values.items() if name not in LIMITS}
+    limits = {name: value for name, value in values.items() if name in LIMITS}
+    return others | {"limits": limits} if limits else others
 
 
 class Customer(NamedTuple):

@@ -14,7 +14,8 @@ from uuid import UUID
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.options import Option, declared_options
+from relay.domain.endpoints.options import Option
+from relay.domain.options import declared_options
 from relay.domain.transformations.script import Script
 
 _YEAR_SECONDS = 365 * 86_400
@@ -414,7 +415,7 @@ class EndpointConfig:
     has_url_credentials: bool = False
 
 
-OPTIONS = declared_options(EndpointConfig)
+OPTIONS = declared_options(EndpointConfig, Option)
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Callable, Iterable
+from dataclasses import fields
 from typing import Annotated, Any
 
 from pydantic import AfterValidator, Field, field_validator
@@ -10,17 +12,20 @@ from pydantic import AfterValidator, Field, field_validator
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import MAX_NAME_LENGTH
 from relay.domain.auth.tenants import (
+    LIMITS,
     MAX_APPLICATION_NAME_LENGTH,
-    MAX_PAYLOAD_RETENTION_SECONDS,
     MAX_UID_LENGTH,
+    SETTINGS,
+    Setting,
+    TenantConfig,
     TenantKind,
-    Unrouted,
     check_stored_uid,
+    nest_limits,
 )
 from relay.domain.emails.addresses import ADDRESS, MAX_ADDRESS_LENGTH, MAX_ADDRESSES, check_address
-from relay.domain.emails.changes import DEFAULT_NOTIFY_AFTER_SECONDS, MAX_NOTIFY_AFTER_SECONDS
 from relay.services.credentials.models import Name, TenantId
-from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
+from relay.services.declared_fields import add_fields, validated_type
+from relay.services.fields import FilterText, M, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
@@ -29,7 +34,6 @@ from relay.web import timestamps
 
 MAX_METADATA_BYTES = 4_096
 MAX_METADATA_DEPTH = 8
-MAX_LIMIT = 1_000_000
 
 
 def _check_nested(value: object, depth: int) -> None:
@@ -57,7 +61,6 @@ JsonObject = Annotated[dict[str, Any], AfterValidator(check_storable), could_fit
 Uid = Annotated[
     Text, Field(min_length=1, max_length=MAX_UID_LENGTH, examples=["cus_42"]), AfterValidator(check_stored_uid)
 ]
-Flag = Annotated[bool, Field(strict=True)]
 Address = Annotated[
     Text,
     Field(max_length=MAX_ADDRESS_LENGTH, json_schema_extra={"pattern": f"^{ADDRESS}$"}),
@@ -65,21 +68,38 @@ Address = Annotated[
 ]
 
 
+_TOP_LEVEL = [name for name in SETTINGS if name not in LIMITS]
+_ORDER = ["id", *(each.name for each in fields(TenantConfig)), "created_at"]
+_ORDER.insert(_ORDER.index("events_per_second"), "limits")
+_EXAMPLE_LIMITS: dict[str, Any] = {"events_per_second": 100, "max_endpoints": 20}
+
+
+def _request_field(setting: Setting) -> tuple[object, object]:
+    return validated_type(setting) | None, Field(None, description=f"{setting.description} {setting.api_note}".strip())
+
+
+def _response_field(setting: Setting) -> tuple[object, object]:
+    description = "Null if the organization's value or the default applies." if setting.fallback else None
+    examples = [_EXAMPLE_LIMITS[setting.name]] if setting.name in _EXAMPLE_LIMITS else None
+    return setting.value_type | None if setting.nullable else setting.value_type, Field(
+        description=description, examples=examples
+    )
+
+
+def _with_settings(make_field: Callable[[Setting], object], names: Iterable[str]) -> Callable[[type[M]], type[M]]:
+    """Return a class decorator that adds a field from `make_field` for each of the named settings."""
+    added = {name: make_field(SETTINGS[name]) for name in names}
+    return lambda model: add_fields(model, added, sorted([*model.model_fields, *added], key=_ORDER.index))
+
+
+@_with_settings(_request_field, LIMITS)
 class TenantLimits(RequestModel):
     """A tenant's limits. Null means unlimited. In a change, an omitted limit keeps its value."""
 
-    model_config = request_config(
-        {"events_per_second": 100, "max_endpoints": 20}, nullable=("events_per_second", "max_endpoints")
-    )
-
-    events_per_second: Annotated[float, Field(strict=True, gt=0, le=MAX_LIMIT, allow_inf_nan=False)] | None = Field(
-        None, description="The maximum rate of accepted events."
-    )
-    max_endpoints: Annotated[int, Field(strict=True, ge=0, le=MAX_LIMIT)] | None = Field(
-        None, description="The maximum number of endpoints."
-    )
+    model_config = request_config(_EXAMPLE_LIMITS, nullable=LIMITS)
 
 
+@_with_settings(_request_field, _TOP_LEVEL)
 class _TenantFields(RequestModel):
     kind: TenantKind | None = Field(
         None,
@@ -102,24 +122,10 @@ class _TenantFields(RequestModel):
             "that it omits, and null removes one."
         ),
     )
-    unrouted: Unrouted | None = Field(
-        None,
-        description=(
-            "What happens to an event without subscribers. The default is `close` for customers and `dead_letter` for "
-            "other tenants."
-        ),
-    )
     limits: TenantLimits | None = Field(
         None, description="Set by an operator for any tenant, or by an organization for its customers."
     )
-    operational_events: Flag | None = Field(
-        None, description="Whether a standard tenant receives `relay.` events. An organization always does."
-    )
-    strict_schemas: Flag | None = Field(None, description="Whether to reject an event if its event type has no schema.")
     portal: PortalChange | None = Field(None, description="An organization's portal settings. Null resets all of them.")
-    restrict_customer_keys: Flag | None = Field(
-        None, description="Whether the keys of an organization's customers have the same caps as portal sessions."
-    )
     notification_emails: Annotated[list[Address], Field(max_length=MAX_ADDRESSES)] | None = Field(
         None,
         description=(
@@ -127,35 +133,13 @@ class _TenantFields(RequestModel):
             "addresses also hear when a widespread failure of its customers starts and ends."
         ),
     )
-    notify_after_seconds: Annotated[int, Field(strict=True, ge=1, le=MAX_NOTIFY_AFTER_SECONDS)] | None = Field(
-        None,
-        description=(
-            "How long an endpoint fails before an email is sent. Null means the organization's value, or else "
-            f"{DEFAULT_NOTIFY_AFTER_SECONDS:,}."
-        ),
-    )
-    payload_retention_seconds: Annotated[int, Field(strict=True, ge=1, le=MAX_PAYLOAD_RETENTION_SECONDS)] | None = (
-        Field(
-            None,
-            description=(
-                "The age at which payloads and stored responses are erased, also those of existing events. Null means "
-                "the organization's value, or else as long as the event is kept."
-            ),
-        )
-    )
-    svix_payload_retention: Flag | None = Field(
-        None, description="Whether an organization honors Svix's `payloadRetentionPeriod` and `payloadRetentionHours`."
-    )
 
     _not_null = field_validator(
         "kind",
         "metadata",
-        "unrouted",
-        "operational_events",
-        "strict_schemas",
-        "restrict_customer_keys",
-        "svix_payload_retention",
+        *(name for name in _TOP_LEVEL if not SETTINGS[name].nullable),
         mode="before",
+        check_fields=False,
     )(reject_null)
 
 
@@ -165,8 +149,7 @@ _NULLABLE = (
     "limits",
     "portal",
     "notification_emails",
-    "notify_after_seconds",
-    "payload_retention_seconds",
+    *(name for name in _TOP_LEVEL if SETTINGS[name].nullable),
 )
 
 
@@ -195,13 +178,12 @@ class TenantChange(_TenantFields):
     _name_not_null = field_validator("name", mode="before")(reject_null)
 
 
+@_with_settings(_response_field, LIMITS)
 class LimitsShown(ResponseModel):
     """A tenant's limits. Null means unlimited."""
 
-    events_per_second: float | None = Field(examples=[100])
-    max_endpoints: int | None = Field(examples=[20])
 
-
+@_with_settings(_response_field, _TOP_LEVEL)
 class TenantShown(ResponseModel):
     """A tenant."""
 
@@ -212,22 +194,17 @@ class TenantShown(ResponseModel):
     uid: str | None = Field(description="The organization's own id for a customer.")
     metadata: dict[str, Any]
     endpoint_defaults: dict[str, Any] | None
-    unrouted: Unrouted = Field(examples=["dead_letter"])
     limits: LimitsShown
-    operational_events: bool
-    strict_schemas: bool
     portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
-    restrict_customer_keys: bool
     notification_emails: list[str] = Field(examples=[["ops@example.com"]])
-    notify_after_seconds: int | None = Field(description="Null if the organization's value or the default applies.")
-    payload_retention_seconds: int | None = Field(description="Null if the organization's value applies, or none.")
-    svix_payload_retention: bool
     created_at: Timestamp
 
     @classmethod
     def of(cls, tenant: TenantRow) -> TenantShown:
         config = tenant.config
         is_organization = config.kind is TenantKind.ORGANIZATION
+        settings = {name: getattr(config, name) for name in SETTINGS}
+        settings["operational_events"] |= is_organization
         return cls(
             id=tenant.id,
             name=config.name,
@@ -236,17 +213,10 @@ class TenantShown(ResponseModel):
             uid=config.uid,
             metadata=dict(config.metadata),
             endpoint_defaults=None if config.endpoint_defaults is None else dict(config.endpoint_defaults),
-            unrouted=config.unrouted,
-            limits=LimitsShown(events_per_second=config.events_per_second, max_endpoints=config.max_endpoints),
-            operational_events=config.operational_events or is_organization,
-            strict_schemas=config.strict_schemas,
             portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
-            restrict_customer_keys=config.restrict_customer_keys,
             notification_emails=list(config.notification_emails),
-            notify_after_seconds=config.notify_after_seconds,
-            payload_retention_seconds=config.payload_retention_seconds,
-            svix_payload_retention=config.svix_payload_retention,
             created_at=timestamps.write(tenant.created_at),
+            **nest_limits(settings),
         )
 
 

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
+from typing import Any
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import MAX_NAME_LENGTH, InvalidName, check_name, check_tenant_id
 from relay.domain.auth.tenants import (
     ID_PREFIX,
+    SETTINGS,
     InvalidTenant,
     TenantConfig,
     TenantKind,
@@ -229,12 +231,15 @@ def with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantC
         change = given.get("endpoint_defaults", {})
         given["endpoint_defaults"] = changed_defaults(ctx.deps, config.endpoint_defaults, change)
     changed = replace(config, **given)
-    if changed.kind is TenantKind.ORGANIZATION and request.operational_events is False:
+    if changed.kind is TenantKind.ORGANIZATION and given.get("operational_events") is False:
         raise invalid_field("operational_events", "An organization always receives operational events.")
     if changed.kind is not TenantKind.ORGANIZATION:
-        if flags := [name for name in ("restrict_customer_keys", "svix_payload_retention") if given.get(name)]:
-            raise invalid_field(flags[0], "Only an organization has this setting.")
-        changed = replace(changed, restrict_customer_keys=False, svix_payload_retention=False)
+        defaults: dict[str, Any] = {
+            name: setting.default for name, setting in SETTINGS.items() if setting.organization_only
+        }
+        if names := [name for name, default in defaults.items() if given.get(name, default) != default]:
+            raise invalid_field(names[0], "Only an organization has this setting.")
+        changed = replace(changed, **defaults)
     try:
         return check_config(changed)
     except InvalidTenant as error:

@@ -7,8 +7,8 @@ limits that depend on settings.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from enum import Enum, StrEnum
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal, cast
+from enum import StrEnum
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal
 
 from pydantic import (
     AfterValidator,
@@ -16,7 +16,6 @@ from pydantic import (
     Field,
     SecretStr,
     ValidationInfo,
-    create_model,
     field_validator,
     model_validator,
 )
@@ -37,6 +36,7 @@ from relay.domain.endpoints.options import Option
 from relay.domain.endpoints.signing import signed_endpoint_id
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
+from relay.services.declared_fields import add_fields, validated_type
 from relay.services.endpoints.auth_models import (
     OAuth2Given,
     OAuth2Shown,
@@ -151,25 +151,16 @@ _MetadataText = Annotated[Text, Field(max_length=MAX_METADATA_TEXT_LENGTH), Afte
 Metadata = Annotated[dict[_MetadataText, _MetadataText], Field(max_length=1_000), AfterValidator(_check_metadata)]
 
 
-def _validated_type(option: Option) -> Any:  # noqa: ANN401 - a type built at run time
-    if issubclass(option.value_type, Enum):
-        return option.value_type
-    if option.value_type is str:
-        length = None if option.maximum is None else int(option.maximum)
-        return Annotated[Text, Field(max_length=length), AfterValidator(without_nul)]
-    return Annotated[option.value_type, Field(strict=True, ge=option.minimum, le=option.maximum)]
-
-
 def _create_field(option: Option) -> tuple[object, object]:
     description = f"{option.description} {option.api_note}".strip()
     if option.nullable or option.default_setting:
         default = None if option.default_setting else option.default
-        return _validated_type(option) | None, Field(default, description=description)
-    return _validated_type(option), Field(option.default, description=description)
+        return validated_type(option) | None, Field(default, description=description)
+    return validated_type(option), Field(option.default, description=description)
 
 
 def _change_field(option: Option) -> tuple[object, object]:
-    return _validated_type(option) | None, None
+    return validated_type(option) | None, None
 
 
 def _response_field(option: Option) -> tuple[object, object]:
@@ -188,14 +179,7 @@ def _with_options(
             names.insert(names.index("tls"), name)
         for option in OPTIONS:
             names.insert(names.index(option.api_before) if option.api_before in names else len(names), option.name)
-        # Pydantic takes the order of the fields from the last base class.
-        placeholders: dict[str, Any] = dict.fromkeys(names, (Any, ...))
-        bases = (model, create_model("FieldOrder", **placeholders))
-        fields: dict[str, Any] = {option.name: make_field(option) for option in OPTIONS} | dict(credentials)
-        return cast(
-            "type[M]",
-            create_model(model.__name__, __base__=bases, __doc__=model.__doc__, __module__=__name__, **fields),
-        )
+        return add_fields(model, {option.name: make_field(option) for option in OPTIONS} | dict(credentials), names)
 
     return decorate
 

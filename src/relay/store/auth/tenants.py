@@ -8,15 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, fields
+from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
 
 import asyncpg
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, tenant_changes
-from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import tenant_partition
 from relay.domain.auth.tenants import (
     Customer,
@@ -24,7 +22,6 @@ from relay.domain.auth.tenants import (
     InvalidTenant,
     TenantConfig,
     TenantKind,
-    Unrouted,
     uid_first,
 )
 from relay.store.auth import audit
@@ -88,13 +85,13 @@ class TenantStore:
                 created_at = await on(connection).fetch_value(
                     "insert_tenant",
                     tenant=tenant,
-                    **_columns(config),
+                    config=_json(config),
                     partition=tenant_partition(tenant),
                     audit_id=author and author.entry_id,
                     actor=author and author.actor,
                     actor_tenant=author and author.tenant,
                     action=AuditAction.TENANT_CREATE,
-                    details=msgspec.json.encode(audit.with_user_name(_audit_details(config), author)).decode(),
+                    details=_json(audit.with_user_name(_audit_details(config), author)),
                 )
             if created_at is None:
                 raise NoSuchTenant
@@ -125,7 +122,7 @@ class TenantStore:
             if config.kind is not before.config.kind and await on(connection).fetch_value("has_customers", tenant):
                 raise HasCustomers
             with _index_errors():
-                updated_at = await on(connection).fetch_value("update_tenant", tenant=tenant, **_columns(config))
+                updated_at = await on(connection).fetch_value("update_tenant", tenant=tenant, config=_json(config))
             if config.strict_schemas != before.config.strict_schemas:
                 await bump_version(lambda: on(connection).execute("bump_schemas"))
             await audit.append(
@@ -211,19 +208,11 @@ def _index_errors() -> Iterator[None]:
         raise NameTaken("uid" if error.constraint_name == "tenants_uid" else "id") from error
 
 
-_JSON_COLUMNS = ("metadata", "endpoint_defaults", "portal")
-
-
-def _columns(config: TenantConfig) -> dict[str, Any]:
-    values = {each.name: getattr(config, each.name) for each in fields(config)}
-    encoded = {name: msgspec.json.encode(values[name]).decode() for name in _JSON_COLUMNS if values[name] is not None}
-    return values | encoded
+def _json(value: object) -> str:
+    return msgspec.json.encode(value).decode()
 
 
 def _tenant(row: asyncpg.Record) -> TenantRow:
-    values = {each.name: row[each.name] for each in fields(TenantConfig)}
-    values |= {name: msgspec.json.decode(row[name] or "null") for name in _JSON_COLUMNS}
-    values |= {"kind": TenantKind(row["kind"]), "unrouted": Unrouted(row["unrouted"])}
-    values["portal"] = values["portal"] and msgspec.convert(values["portal"], PortalSettings)
-    values["notification_emails"] = tuple(row["notification_emails"])
-    return TenantRow(row["id"], TenantConfig(**values), row["created_at"], row["updated_at"] or row["created_at"])
+    decoded = {name: msgspec.json.decode(row[name] or "null") for name in ("metadata", "endpoint_defaults", "portal")}
+    config = msgspec.convert(dict(row.items()) | decoded, TenantConfig)
+    return TenantRow(row["id"], config, row["created_at"], row["updated_at"] or row["created_at"])

@@ -1,25 +1,20 @@
 -- Tenants: standard ones, organizations and their customers.
 
 -- name: insert_tenant
--- parameters: tenant, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second, max_endpoints,
---             operational_events, strict_schemas, portal, svix_id, throttle_rate, partition, audit_id or null, actor,
---             actor_tenant, action, details, restrict_customer_keys, notification_emails, notify_after_seconds,
---             payload_retention_seconds, svix_payload_retention
+-- parameters: tenant, config json, partition, audit_id or null, actor, actor_tenant, action, details
 -- index: tenants_pkey or tenants_top_level, audit_pkey
 -- Insert a tenant and its audit entry. Return no row if the parent is not an organization. The lock blocks the parent's
 -- removal or conversion until the transaction ends.
 with inserted as (
-    insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
-                         max_endpoints, operational_events, strict_schemas, portal, svix_id, throttle_rate, partition,
-                         restrict_customer_keys, notification_emails, notify_after_seconds,
-                         payload_retention_seconds, svix_payload_retention)
-    select $tenant, $name, $kind, $parent::text, $uid, $metadata::text::jsonb, $endpoint_defaults::text::jsonb,
-           $unrouted, $events_per_second, $max_endpoints, $operational_events, $strict_schemas, $portal::text::jsonb,
-           $svix_id, $throttle_rate, $partition, $restrict_customer_keys, $notification_emails, $notify_after_seconds,
-           $payload_retention_seconds, $svix_payload_retention
-    where $parent is null
+    insert into tenants (id, partition,
+        -- include: tenant_columns
+    )
+    select $tenant, $partition,
+        -- include: tenant_columns
+    from jsonb_populate_record(null::tenants, $config::text::jsonb) c
+    where c.parent is null
        or exists (select from tenants t
-                  where t.id = $parent and t.kind = 'organization' and t.removed_at is null for share)
+                  where t.id = c.parent and t.kind = 'organization' and t.removed_at is null for share)
     returning id, name, parent, created_at
 ), audited as (
     insert into audit (id, at, tenant, actor, actor_tenant, action, subject, name, changes, details)
@@ -31,18 +26,16 @@ select i.created_at
 from inserted i;
 
 -- name: update_tenant
--- parameters: tenant, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second, max_endpoints,
---             operational_events, strict_schemas, portal, svix_id, throttle_rate, restrict_customer_keys,
---             notification_emails, notify_after_seconds, payload_retention_seconds, svix_payload_retention
+-- parameters: tenant, config json
 -- index: tenants_pkey
 update tenants t
-set name = $name, kind = $kind, parent = $parent, uid = $uid, metadata = $metadata::text::jsonb,
-    endpoint_defaults = $endpoint_defaults::text::jsonb, unrouted = $unrouted, events_per_second = $events_per_second,
-    max_endpoints = $max_endpoints, operational_events = $operational_events, strict_schemas = $strict_schemas,
-    portal = $portal::text::jsonb, svix_id = $svix_id, throttle_rate = $throttle_rate,
-    restrict_customer_keys = $restrict_customer_keys, notification_emails = $notification_emails,
-    notify_after_seconds = $notify_after_seconds, payload_retention_seconds = $payload_retention_seconds,
-    svix_payload_retention = $svix_payload_retention, updated_at = now()
+set (updated_at,
+    -- include: tenant_columns
+) = (
+    select now(),
+        -- include: tenant_columns
+    from jsonb_populate_record(null::tenants, $config::text::jsonb)
+)
 where t.id = $tenant
 returning t.updated_at;
 

@@ -6,6 +6,7 @@ An operator sees all tenants, and an organization sees its customers.
 from __future__ import annotations
 
 import json
+from typing import NamedTuple
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -13,12 +14,12 @@ from starlette.routing import Route
 from relay.console.links import tenant_url
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.customers import routes as customers
-from relay.console.pages.endpoints.settings import input_text, parse_duration
+from relay.console.pages.endpoints.settings import input_text, is_duration, parse_duration
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import select_tenant
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.tenants import ALL_TENANTS
+from relay.domain.auth.tenants import ALL_TENANTS, SETTINGS, Setting, TenantKind, nest_limits
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
 from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
@@ -30,18 +31,8 @@ TENANTS = f"{PATH}/tenants"
 PAGE_SIZE = 50
 
 _BRANDING = ("name", "color", "logo")
-_LIMITS = ("events_per_second", "max_endpoints")
-_DURATIONS = ("notify_after_seconds", "payload_retention_seconds")
-_TEXT_FIELDS = ("name", "kind", "uid", "unrouted")
-_JSON_FIELDS = (
-    "metadata",
-    "endpoint_defaults",
-    "operational_events",
-    "restrict_customer_keys",
-    "strict_schemas",
-    "svix_payload_retention",
-    *_LIMITS,
-)
+_TEXT_FIELDS = ("name", "kind", "uid")
+_JSON_FIELDS = ("metadata", "endpoint_defaults")
 
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -68,6 +59,7 @@ async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) ->
     if errors:
         values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
     view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
+    view["controls"] = [_control(each, tenant) for each in SETTINGS.values() if _applies_to(each, tenant.kind)]
     if tenant.parent and _permissions(visit)["may_switch"]:
         view["parent"] = await tenants.get_tenant(visit.own_client, tenant.parent)
     return visit.page("settings/tenant.html", status=422 if errors else 200, **view, **_permissions(visit))
@@ -78,9 +70,7 @@ async def save_tenant(visit: PageVisit) -> Response:
     stored = _form_values(tenant)
     edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
     try:
-        body = {name: _parse_field(name, visit.form.text(name)) for name in edited}
-        if limits := {name: body.pop(name) for name in _LIMITS if name in body}:
-            body["limits"] = limits
+        body = nest_limits({name: _parse_field(name, visit.form.text(name)) for name in edited})
         await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
     except ProblemError as rejection:
         return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
@@ -104,29 +94,61 @@ def _permissions(visit: PageVisit) -> dict[str, bool]:
     }
 
 
+class _Control(NamedTuple):
+    """A declared setting's part of the form. It is a menu if it has `choices`, given as (value, label)."""
+
+    name: str
+    section: str
+    label: str
+    hint: str
+    choices: list[tuple[str, str]]
+
+
+def _applies_to(setting: Setting, kind: TenantKind) -> bool:
+    if setting.name == "operational_events":
+        return kind is TenantKind.STANDARD
+    return kind is TenantKind.ORGANIZATION or not setting.organization_only
+
+
+def _control(setting: Setting, tenant: TenantShown) -> _Control:
+    hint = setting.hint
+    if setting.fallback:
+        hint += " Default: the organization's." if tenant.parent else f" Default: {setting.fallback}."
+    values, labels = (("false", "true"), ("Off", "On")) if setting.value_type is bool else (setting.choices,) * 2
+    choices = list(zip(values, setting.choice_labels or labels, strict=True))
+    return _Control(setting.name, setting.section, setting.label, hint, choices)
+
+
+def _is_text(name: str) -> bool:
+    return name in _TEXT_FIELDS or (name in SETTINGS and issubclass(SETTINGS[name].value_type, str))
+
+
 def _form_values(tenant: TenantShown) -> dict[str, str]:
     fields = {**tenant.model_dump(), **tenant.limits.model_dump()}
-    as_json = {
-        name: "" if fields[name] is None else json.dumps(fields[name], ensure_ascii=False) for name in _JSON_FIELDS
-    }
-    addresses = {"notification_emails": ", ".join(tenant.notification_emails)}
-    durations = {name: input_text(name, fields[name]) for name in _DURATIONS}
-    return as_json | addresses | durations | {name: str(fields[name] or "") for name in _TEXT_FIELDS}
+    values = {name: _field_text(name, fields[name]) for name in (*_TEXT_FIELDS, *_JSON_FIELDS, *SETTINGS)}
+    return values | {"notification_emails": ", ".join(tenant.notification_emails)}
+
+
+def _field_text(name: str, value: object) -> str:
+    if value is None or _is_text(name) or is_duration(name):
+        return input_text(name, value)
+    return json.dumps(value, ensure_ascii=False)
 
 
 def _parse_field(name: str, text: str) -> object:
     if name == "notification_emails":
         return text.replace(",", " ").split()
-    if name in _TEXT_FIELDS:
+    if _is_text(name):
         return text or None
-    if name in _DURATIONS and text:
+    if is_duration(name) and text:
         if (seconds := parse_duration(text)) is None:
             raise invalid_field(name, "Enter a number and a unit, such as 30 days.")
         return int(seconds) if seconds.is_integer() else seconds
     try:
         return json.loads(text or ("{}" if name == "metadata" else "null"))
     except (ValueError, RecursionError):
-        raise invalid_field(name, "Enter a number." if name in _LIMITS else "Enter valid JSON.") from None
+        is_number = name in SETTINGS and not SETTINGS[name].choices
+        raise invalid_field(name, "Enter a number." if is_number else "Enter valid JSON.") from None
 
 
 async def save_branding(visit: PageVisit) -> Response:
@@ -165,7 +187,7 @@ async def create_tenant(visit: PageVisit) -> Response:
 
 
 async def change_tenant(visit: PageVisit) -> Response:
-    change = TenantChange(strict_schemas=visit.form.text("strict") == "yes")
+    change = parse_body(TenantChange, {"strict_schemas": visit.form.text("strict") == "yes"})
     await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
     return visit.redirect_with_notice(_list_url(visit), "tenant_changed")
 
