@@ -6,8 +6,10 @@ from dataclasses import dataclass
 from typing import NamedTuple, Protocol
 from uuid import UUID
 
+from pydantic import Field
+
 from relay.domain.schemas.name import SchemaName
-from relay.services.fields import Idempotent
+from relay.services.fields import DeliveryText, EndpointText, Idempotent, ReceiptText, Timestamp
 from relay.services.readiness import DurabilityShown
 from relay.services.response_model import ResponseModel
 from relay.store.auth.rejections import Verify
@@ -59,18 +61,28 @@ class Published(NamedTuple):
 class AcceptedDelivery(ResponseModel):
     """A delivery that was created for an event."""
 
-    id: str
-    endpoint_id: str
-    consumer: str
+    id: DeliveryText
+    endpoint_id: EndpointText
+    consumer: str = Field(examples=["ledger"])
 
 
 class EventAccepted(ResponseModel):
-    """The receipt for a durably stored event."""
+    """The receipt for a durably stored event, with its deliveries."""
 
-    receipt_id: str
-    event_id: str
-    journal_pos: str
-    received_at: str
+    receipt_id: ReceiptText
+    event_id: str = Field(
+        description="The Idempotency-Key, CloudEvent id or batch `event_id`. Generated if you send none.",
+        examples=["invoice-4711-paid"],
+    )
+    journal_pos: str = Field(
+        description=(
+            "The event's position in Relay's event log: a partition and a sequence number. Sequence numbers in a "
+            "partition have no gaps."
+        ),
+        examples=["p06:18442913"],
+        json_schema_extra={"pattern": "^p[0-9]{2}:[0-9]+$"},
+    )
+    received_at: Timestamp
     durability: DurabilityShown
     deliveries: list[AcceptedDelivery]
 

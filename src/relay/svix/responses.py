@@ -1,4 +1,8 @@
-"""The response bodies, for the OpenAPI document. Handlers return plain dictionaries, which tests compare with these."""
+"""The response bodies, for the OpenAPI document.
+
+Handlers return plain dictionaries, which tests compare with these models. A response includes stored payloads and
+schemas byte for byte, which pydantic cannot do.
+"""
 
 # ruff: noqa: D101 - a docstring would only repeat the name, in the OpenAPI document too
 

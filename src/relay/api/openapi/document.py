@@ -81,7 +81,7 @@ def describe(app: FastAPI) -> dict[str, Any]:
     for name in _FASTAPI_SCHEMAS:
         schemas.pop(name, None)
     schemas["Problem"] = PROBLEM_SCHEMA
-    schemas.update(ingest.SCHEMAS)
+    schemas.update(ingest.schemas())
     for path in document["paths"].values():
         for operation in path.values():
             _add_summary(operation, schemas)

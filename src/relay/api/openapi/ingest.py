@@ -6,52 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from relay.api.openapi.problems import IDEMPOTENCY_KEY, REFERENCE, REPLAY, problems
-from relay.services.fields import EXAMPLE_DELIVERY, EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EXAMPLE_TIME, id_schema
+from relay.services.publisher import EventAccepted
 from relay.web.problems import ErrorCode
-
-_ACCEPTED: dict[str, Any] = {
-    "type": "object",
-    "title": "EventAccepted",
-    "description": "The receipt for a durably stored event, with its deliveries.",
-    "required": ["receipt_id", "event_id", "journal_pos", "received_at", "durability", "deliveries"],
-    "properties": {
-        "receipt_id": {"type": "string", **id_schema(EXAMPLE_RECEIPT)},
-        "event_id": {
-            "type": "string",
-            "description": "The Idempotency-Key, CloudEvent id or batch `event_id`. Generated if you send none.",
-            "examples": ["invoice-4711-paid"],
-        },
-        "journal_pos": {
-            "type": "string",
-            "description": (
-                "The event's position in Relay's event log: a partition and a sequence number. Sequence "
-                "numbers in a partition have no gaps."
-            ),
-            "pattern": "^p[0-9]{2}:[0-9]+$",
-            "examples": ["p06:18442913"],
-        },
-        "received_at": {"type": "string", "format": "date-time", "examples": [EXAMPLE_TIME]},
-        "durability": {
-            "type": "object",
-            "description": "How many database servers confirmed storing the event, out of how many.",
-            "required": ["confirmed", "of"],
-            "properties": {"confirmed": {"type": "integer"}, "of": {"type": "integer"}},
-            "examples": [{"confirmed": 1, "of": 1}],
-        },
-        "deliveries": {
-            "type": "array",
-            "items": {
-                "type": "object",
-                "required": ["id", "endpoint_id", "consumer"],
-                "properties": {
-                    "id": {"type": "string", **id_schema(EXAMPLE_DELIVERY)},
-                    "endpoint_id": {"type": "string", **id_schema(EXAMPLE_ENDPOINT)},
-                    "consumer": {"type": "string", "examples": ["ledger"]},
-                },
-            },
-        },
-    },
-}
 
 _REJECTED: dict[str, Any] = {
     "type": "object",
@@ -74,8 +30,6 @@ _CLOUDEVENT: dict[str, Any] = {
     "additionalProperties": True,
     "examples": [_CLOUDEVENT_EXAMPLE],
 }
-
-SCHEMAS = {"EventAccepted": _ACCEPTED, "EventRefused": _REJECTED}
 
 ACCEPTED = {"$ref": "#/components/schemas/EventAccepted"}
 
@@ -154,6 +108,17 @@ _ERRORS = (
     ErrorCode.DRAINING,
     ErrorCode.JOURNAL_QUORUM,
 )
+
+
+def schemas() -> dict[str, Any]:
+    accepted = EventAccepted.model_json_schema()
+    # Generated clients name these objects after their fields only while they are inline and have no title.
+    nested, properties = accepted.pop("$defs"), accepted["properties"]
+    for each in nested.values():
+        del each["title"]
+    properties["durability"] = nested["DurabilityShown"]
+    properties["deliveries"]["items"] = nested["AcceptedDelivery"]
+    return {"EventAccepted": accepted, "EventRefused": _REJECTED}
 
 
 def paths() -> dict[str, Any]:
