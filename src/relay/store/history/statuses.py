@@ -38,7 +38,7 @@ class EventStatuses:
 
     async def summarize(self, tenants: Collection[str], receipts: Collection[UUID]) -> dict[UUID, EventStatus]:
         """Return each event's status. Omit events that were voided, were pruned or belong to other tenants."""
-        rows = await self._database.fetch("summarize_receipts", tenants, receipts) if receipts else []
+        rows = await self._database.fetch("summarize_receipts", [*tenants], [*receipts]) if receipts else []
         return {row["id"]: read_row(row, EventStatus) for row in rows}
 
     async def blocking_limits(self, tenants: Collection[str], receipts: Collection[UUID]) -> dict[UUID, set[str]]:
@@ -47,6 +47,6 @@ class EventStatuses:
         Only the first 100 pending deliveries of each event are checked.
         """
         found: dict[UUID, set[str]] = {each: set() for each in receipts}
-        for row in await self._database.fetch("blocking_limits", tenants, receipts) if receipts else ():
+        for row in await self._database.fetch("blocking_limits", [*tenants], [*receipts]) if receipts else ():
             found[row["receipt_id"]].add(row["blocked_by"])
         return found
