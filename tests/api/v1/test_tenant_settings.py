@@ -26,6 +26,10 @@ def test_store_writes_every_field_of_a_tenant():
     assert generate_docs.TENANT_COLUMNS.read_text() == generate_docs.tenant_columns(), f"run {generate_docs.COMMAND}"
 
 
+def test_every_limit_can_be_removed():
+    assert [name for name in LIMITS if not SETTINGS[name].nullable] == []
+
+
 async def test_declared_numbers_keep_their_range(harness):
     path = f"{TENANTS}/acct_default"
     for name, setting in SETTINGS.items():

@@ -51,7 +51,10 @@ class Setting(Declaration):
     """The declaration of a field of `TenantConfig`. A number whose name ends with `_seconds` is a duration."""
 
     section: Literal["emails", "events", "limits", "advanced"] = "advanced"
-    """The part of the console's form. The API nests a limit in `limits`, which a tenant cannot change for itself."""
+    """The part of the console's form.
+
+    The API nests a limit in `limits`, which a tenant cannot change for itself. A limit's type must allow None.
+    """
     hint: str = ""
     """The text below the console's field."""
     choice_labels: tuple[str, ...] = ()
