@@ -28,6 +28,8 @@ LEASE = "update deliveries set status = 'in_flight', lease_token = id, lease_unt
         ("insert into order_marks (endpoint_id, order_key) select id, 1 from endpoints", {Loop.SEQUENCER}),
         ("insert into order_changes (endpoint_id) select id from endpoints", {Loop.REPLAYER}),
         ("update tenants set payload_retention_seconds = 3600", {Loop.ERASER}),
+        ("insert into customer_deletions (tenant) select id from tenants", {Loop.ERASER}),
+        ("insert into customer_deletions (tenant, due_at) select id, now() + interval '1 hour' from tenants", set()),
     ],
 )
 async def test_only_loops_without_work_are_idle(harness, receiver, change, busy):

@@ -43,7 +43,8 @@ select
     or (select true from payload_expiries x order by x.deadline limit 1)
     or (select true from payload_scans s order by s.stepped_at limit 1)
     or exists (select from payload_cursors)
+    -- The eraser's jobs count only when they are due, because every deletion waits a minute for its last step.
     -- for each job of the eraser
-    or (select true from {job.table} j where {job.unfinished} order by {job.order} limit 1)
+    or (select true from {job.table} j where ({job.unfinished}) and j.{job.due} <= now() order by {job.order} limit 1)
     -- end
     as eraser;
