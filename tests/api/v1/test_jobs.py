@@ -108,6 +108,19 @@ async def test_failing_job_is_reported_and_backs_off_up_to_a_minute(harness):
     assert await harness.count("replays where next_step_at <= now() + interval '1 minute'") == 1
 
 
+async def test_many_failing_jobs_of_one_kind_hide_no_other_kind(harness, organization):
+    organization.act_in("ada")
+    for _ in range(3):
+        await start_replay(harness, None)
+    await start_deletion(harness, organization.customers["bob"])
+    await harness.sql("update replays set failures = 1, last_error = 'stuck'")
+    await harness.sql("update customer_deletions set failures = 1, last_error = 'stuck'")
+
+    failing = await failing_jobs(harness.database, 3)
+
+    assert sorted(each.kind for each in failing) == ["deletion", "replay", "replay"]
+
+
 async def test_tenant_with_many_jobs_gets_one_turn(harness, organization):
     for uid, count in (("ada", 3), ("bob", 1)):
         organization.act_in(uid)

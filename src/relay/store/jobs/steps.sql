@@ -26,8 +26,10 @@ where j.{job.key} = $1;
 -- name: list_failing_jobs
 -- parameters: limit
 -- index:
-select '' as kind, '' as tenant, '' as last_error where false
+-- Kinds take turns, so that many failures of one kind cannot hide the others.
+select '' as kind, '' as tenant, '' as last_error, 0 as turn where false
 -- for each job
-union all select '{job.name}', j.tenant, j.last_error from {job.table} j where ({job.unfinished}) and j.failures > 0
+union all (select '{job.name}', j.tenant, j.last_error, row_number() over () from {job.table} j
+           where ({job.unfinished}) and j.failures > 0 limit $1)
 -- end
-limit $1;
+order by turn, kind limit $1;
