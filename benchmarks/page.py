@@ -73,8 +73,15 @@ WORKLOADS = (
         "full",
         "Full load",
         "A producer keeps 64 requests in progress for six seconds.",
-        (*_THROUGHPUT, "WAL bytes per event", "disk bytes per event"),
+        _THROUGHPUT,
         versions=BOTH_LAYOUTS,
+    ),
+    Workload(
+        "disk",
+        "Disk space",
+        "A producer posts 8,000 events at full load, and Relay delivers them. PostgreSQL compresses large payloads.",
+        ("disk bytes per event", "WAL bytes per event"),
+        cases={"small": "500 bytes", "key": "With an idempotency key", "10-kb": "10 KB of JSON"},
     ),
     Workload(
         "idle",

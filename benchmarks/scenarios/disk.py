@@ -1,0 +1,26 @@
+"""The disk space of a delivered event: a small one, one with an idempotency key, and 10 KB of JSON."""
+
+import uuid
+
+from benchmarks.deployment import Deployment
+from benchmarks.meter import Figures, Meter
+from benchmarks.receivers import Receivers
+from benchmarks.traffic import PAYLOAD_BYTES, Traffic
+
+CASES = {"small": {}, "key": {"has_key": True}, "10-kb": {"payload_bytes": 10_000}}
+
+
+async def measure(relay: Deployment, *, has_key: bool = False, payload_bytes: int = PAYLOAD_BYTES) -> Figures:
+    await relay.start()
+    receivers = Receivers(relay)
+    await relay.add_endpoint(receivers.url())
+
+    def headers(_: int) -> dict[str, str]:
+        return {"Idempotency-Key": str(uuid.uuid4())} if has_key else {}
+
+    traffic = Traffic(relay, receivers, payload_bytes=payload_bytes, headers=headers)
+    await traffic.warm_up()
+    meter = await Meter.start(relay)
+    events = await traffic.load().closed_loop(events=relay.count(8_000))
+    await traffic.settle(events)
+    return await meter.per(len(events), "event")
