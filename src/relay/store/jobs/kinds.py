@@ -15,7 +15,10 @@ from relay.domain.telemetry.events import Loop
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """How a table keeps the jobs that users start, read and cancel. It needs the columns `id` and `status`."""
+    """How a table keeps the jobs that users start, read and cancel.
+
+    It needs the columns `id` and `status`, those that the fields below use, and an index named `TABLE_running`.
+    """
 
     index: str
     """The index on `owner` and `age`."""
@@ -34,7 +37,7 @@ class JobKind:
     name: str
     """The name that `relay doctor` shows."""
     loop: Loop
-    """The loop that takes its steps: the replayer or the eraser."""
+    """The loop that takes its steps: the eraser if it erases data, and otherwise the replayer."""
     table: str
     index: str
     """The index of unfinished jobs."""
