@@ -18,6 +18,7 @@ from relay.store.maintenance.health import DEFAULT_DEADLINES
 from relay.store.stats.activity import read_customer_activity
 from tests.api.harness import ENDPOINTS
 from tests.support.failing import exhaust, fail_for, succeed
+from tests.support.installation import eventually
 from tests.support.organizations import UIDS, create_organization
 
 ALL = "/v1/signals?include_customers=true"
@@ -215,5 +216,11 @@ async def test_organization_that_cannot_be_measured_does_not_hold_up_another(iso
     recorder = CustomerTotalsRecorder(DEFAULT_DEADLINES, lambda: 0.0)
     with pytest.raises(StoreUnavailable):
         await report(harness, recorder)
+
+    async def is_lock_free():
+        async with harness.health.reporting() as reporter:
+            return reporter is not None
+
+    await eventually(is_lock_free, 30, "the failed reporter's session has ended")
     await report(harness, recorder)
     assert await measured(harness) == ["acct_org"]
