@@ -54,6 +54,28 @@ def test_connection_is_kept_alive(connection: socket.socket) -> None:
         assert read_until(connection, b"\r\n\r\nok\n").startswith(b"HTTP/1.1 200 ")
 
 
+@pytest.mark.parametrize(
+    "headers",
+    [
+        pytest.param(b"", id="no host"),
+        pytest.param(b"Host: a\r\nHost: b\r\n", id="two hosts"),
+        pytest.param(b"Host: a\r\n" + b"X: a\r\n" * 2000, id="many headers"),
+        pytest.param(b"Host: a\r\nX: %b\r\n" % (b"a" * 1_000_000), id="large header"),
+        pytest.param(b"Host: a\r\nTransfer-Encoding: gzip\r\n", id="transfer coding"),
+    ],
+)
+def test_accepts_heads_that_a_gateway_rejects(connection: socket.socket, headers: bytes) -> None:
+    connection.sendall(b"POST /ok HTTP/1.1\r\n%bTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n" % headers)
+
+    assert read_until(connection, b"\r\n\r\n").startswith(b"HTTP/1.1 200 ")
+
+
+@pytest.mark.parametrize("status", [204, 304])
+@pytest.mark.parametrize("mode", ["bigbody", "trickle"])
+def test_streaming_mode_returns_a_status_that_allows_no_body(client: httpx.Client, mode: str, status: int) -> None:
+    assert client.post(f"/{mode}?status={status}").status_code == status
+
+
 def test_pipelined_responses_are_in_order(connection: socket.socket) -> None:
     connection.sendall(post("/status/201") + post("/slow?ms=30&status=202") + post("/status/203"))
     received = read_until(connection, b"203 Non-Authoritative Information\n")

@@ -182,11 +182,15 @@ def _too_many(request: ModeRequest) -> Reply:
 
 def _bigbody(request: ModeRequest) -> Reply:
     kibibytes = _number(request, "kb", 1024, maximum=MAX_BODY_KB)
-    return LargeBody(_status_option(request, 200), int(kibibytes * 1024))
+    return _if_body_allowed(LargeBody(_status_option(request, 200), int(kibibytes * 1024)))
 
 
 def _trickle(request: ModeRequest) -> Reply:
-    return Trickle(_status_option(request, 200), _seconds(request, 50, minimum=1))
+    return _if_body_allowed(Trickle(_status_option(request, 200), _seconds(request, 50, minimum=1)))
+
+
+def _if_body_allowed(reply: LargeBody | Trickle) -> Reply:
+    return _plain(reply.status) if reply.status in (204, 304) else reply
 
 
 def _reset(request: ModeRequest) -> Reply:

@@ -26,7 +26,14 @@ async def serve(
     """Serve until `stop` is set, then abort all connections, because modes such as `/hang` never finish."""
     try:
         await server.serve(
-            app, listener, stop=stop, ready=ready, drain_seconds=None, tls=tls, limits=_TRUST_EVERY_REQUEST
+            app,
+            listener,
+            stop=stop,
+            ready=ready,
+            drain_seconds=None,
+            tls=tls,
+            limits=_TRUST_EVERY_REQUEST,
+            is_lenient=True,
         )
     finally:
         listener.close()

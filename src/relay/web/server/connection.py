@@ -66,6 +66,8 @@ class HttpConnection(asyncio.Protocol):
         timeouts: ConnectionTimeouts,
         active: dict[asyncio.Task[None], HttpConnection],
         account: ConnectionAccount,
+        *,
+        is_lenient: bool = False,
     ) -> None:
         self.writable = asyncio.Event()
         self.writable.set()
@@ -75,7 +77,7 @@ class HttpConnection(asyncio.Protocol):
         self._active = active
         self._account = account
         self._loop = asyncio.get_running_loop()
-        self._parser = RequestParser(self._start_request)
+        self._parser = RequestParser(self._start_request, is_lenient=is_lenient)
         # The request being served, followed by any pipelined ones.
         self._exchanges: deque[Exchange] = deque()
         self._wakeup: asyncio.Future[None] | None = None

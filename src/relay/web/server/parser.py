@@ -20,6 +20,9 @@ It bounds memory, and is checked after each read. A larger head is accepted if t
 MAX_HEADERS = 1000
 """The limit on a request's headers and trailers together."""
 
+LENIENT_HEAD_BYTES = 4 * 1024 * 1024
+"""The size limit that replaces both of these in a lenient parser."""
+
 _SLICE_BYTES = 8 * 1024
 _MAX_PIECES = 64
 """`feed` stops after the slice in which it exceeds this many requests and chunks. One read can hold 40,000 of them."""
@@ -46,15 +49,18 @@ class RequestParser:
     """The parser of one connection. `in_head` is true until the headers of the latest request are complete.
 
     After `feed`, `unparsed` is the data to feed next, and `allocated` is the memory used beyond the data itself.
+    A lenient parser accepts any `Host` headers, any transfer coding before `chunked`, and a much larger head.
     """
 
     _exchange: Exchange
 
-    def __init__(self, start_request: StartRequest) -> None:
+    def __init__(self, start_request: StartRequest, *, is_lenient: bool) -> None:
         self.in_head = True
         self.unparsed = b""
         self.allocated = 0
         self._start_request = start_request
+        self._is_strict = not is_lenient
+        self._head_bytes = LENIENT_HEAD_BYTES if is_lenient else HEAD_BYTES
         self._parser = self._new_parser()
         self._target = b""
         self._headers: list[tuple[bytes, bytes]] = []
@@ -86,9 +92,9 @@ class RequestParser:
         # completed request.
         if self._pieces:
             self._overhead_bytes = 0
-        elif self._overhead_bytes > HEAD_BYTES:
+        elif self._overhead_bytes > self._head_bytes:
             subject = "The request line and headers" if self.in_head else "Trailers and chunk extensions"
-            detail = f"{subject} can total at most {HEAD_BYTES} bytes."
+            detail = f"{subject} can total at most {self._head_bytes} bytes."
             return Problem(ErrorCode.MALFORMED, detail, status=431 if self.in_head else None)
         return None
 
@@ -110,7 +116,7 @@ class RequestParser:
     def on_header(self, name: bytes, value: bytes) -> None:
         """Store a header without surrounding whitespace, and ignore trailers (RFC 9110, sections 5.5 and 6.5.1)."""
         self._fields += 1
-        if self._fields > MAX_HEADERS and not self._is_resuming:
+        if self._fields > MAX_HEADERS and self._is_strict and not self._is_resuming:
             raise ProblemError(_TOO_MANY_HEADERS)
         if not self.in_head:
             return
@@ -121,7 +127,7 @@ class RequestParser:
             self._hosts += 1
         elif name == b"expect" and value.lower() == b"100-continue":
             self._expects_continue = True
-        elif name == b"transfer-encoding" and value.lower() != b"chunked":
+        elif name == b"transfer-encoding" and value.lower() != b"chunked" and self._is_strict:
             raise ProblemError(_UNKNOWN_CODING)
         self._headers.append((name, value))
 
@@ -131,7 +137,12 @@ class RequestParser:
         self.in_head = False
         parser, url = self._parser, httptools.parse_url(self._target)
         version, raw_path = parser.get_http_version(), url.path or b"/"
-        if self._hosts != 1 and (self._hosts or version == "1.1") and not raw_path.endswith(_PROBES):
+        if (
+            self._hosts != 1
+            and self._is_strict
+            and (self._hosts or version == "1.1")
+            and not raw_path.endswith(_PROBES)
+        ):
             raise reject(ErrorCode.MALFORMED, "Send exactly one Host header.")
         self.allocated += _REQUEST_BYTES + 2 * len(self._target)
         path = raw_path.decode("ascii")

@@ -42,14 +42,15 @@ async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
     peers: PeerIdentifier = NO_PROXIES,
     timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
     limits: AnonymousLimits = DEFAULT_LIMITS,
+    is_lenient: bool = False,
 ) -> None:
     """Serve until `stop` is set, then close the socket and give active requests `drain_seconds` to finish.
 
     If `drain_seconds` is None, abort every connection instead. `ready` is called once connections are being accepted.
-    Raises `CannotRun` if the TLS files are unusable.
+    `is_lenient` relaxes the checks of `RequestParser`. Raises `CannotRun` if the TLS files are unusable.
     """
     active: dict[asyncio.Task[None], HttpConnection] = {}
-    make_connection = partial(HttpConnection, app, peers, timeouts, active)
+    make_connection = partial(HttpConnection, app, peers, timeouts, active, is_lenient=is_lenient)
     # The other half of the file descriptors is for authenticated clients and for outgoing connections.
     limits = replace(limits, connections=min(limits.connections, open_file_limit() // 2))
     anonymous = AnonymousConnections(limits)
