@@ -83,7 +83,9 @@ class EventAccepted(ResponseModel):
         json_schema_extra={"pattern": "^p[0-9]{2}:[0-9]+$"},
     )
     received_at: Timestamp
-    durability: DurabilityShown
+    durability: DurabilityShown = Field(
+        description="How many database servers confirmed storing the event, out of how many."
+    )
     deliveries: list[AcceptedDelivery]
 
 

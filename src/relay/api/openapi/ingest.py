@@ -116,7 +116,7 @@ def schemas() -> dict[str, Any]:
     nested, properties = accepted.pop("$defs"), accepted["properties"]
     for each in nested.values():
         del each["title"]
-    properties["durability"] = nested["DurabilityShown"]
+    properties["durability"] = nested["DurabilityShown"] | {"description": properties["durability"]["description"]}
     properties["deliveries"]["items"] = nested["AcceptedDelivery"]
     return {"EventAccepted": accepted, "EventRefused": _REJECTED}
 
