@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from relay.domain.auth.audit import FieldChange, tenant_changes
-from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, check_config, is_reference
+from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, check_config, is_reference, nest_limits
 
 CUSTOMER = {"kind": TenantKind.CUSTOMER, "parent": "acct_org"}
 
@@ -34,3 +34,8 @@ def test_setting_that_does_not_fit_the_kind(settings, field):
 def test_audit_log_omits_metadata():
     old, new = TenantConfig("a", **CUSTOMER), check_config(TenantConfig("a", **CUSTOMER, uid="x", metadata={"k": 1}))
     assert tenant_changes(old, new) == (FieldChange("uid", False, None, "x"), FieldChange("metadata", True))
+
+
+def test_limits_are_nested_only_if_given():
+    assert nest_limits({"name": "Bolt", "max_endpoints": None}) == {"name": "Bolt", "limits": {"max_endpoints": None}}
+    assert nest_limits({"name": "Bolt"}) == {"name": "Bolt"}

@@ -3,14 +3,17 @@
 import dataclasses
 from importlib import import_module
 from pkgutil import iter_modules
+from uuid import UUID
 
 import pytest
 
+from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import MoveToDeadLetters, OutcomeClass, OutcomeReason
+from relay.domain.delivery.outcome import HandBackReason, MoveToDeadLetters, OutcomeClass, OutcomeReason
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.telemetry import events, maintenance
 from relay.domain.telemetry.broadcast import Broadcast
+from relay.domain.telemetry.declaration import DEBUG, INFO, WARNING
 from relay.domain.telemetry.events import (
     EVENT_TYPES,
     EndpointBlocked,
@@ -95,3 +98,21 @@ def test_broadcast_calls_listeners_in_order() -> None:
     broadcast(LoopStarted(Loop.REAPER))
 
     assert received == [("metrics", LoopStarted(Loop.REAPER)), ("log", LoopStarted(Loop.REAPER))]
+
+
+@pytest.mark.parametrize(
+    ("event", "level"),
+    [
+        (events.BrokerModeChanged(active=True, reason=""), INFO),
+        (events.BrokerModeChanged(active=False, reason=""), WARNING),
+        (events.DeliveriesHandedBack(1, HandBackReason.LOCAL), DEBUG),
+        (events.DeliveriesHandedBack(1, HandBackReason.DRAINING), INFO),
+        (events.DeadLettered("crm", DeadReason.EXHAUSTED), DEBUG),
+        (events.DeadLettered("crm", DeadReason.EXHAUSTED, delivery_ids=(UUID(int=1),)), WARNING),
+        (events.DeadLettered("", DeadReason.NO_ROUTE), WARNING),
+        (events.BreakerMoved("crm", BreakerState.OPEN, 1, 30.0), WARNING),
+        (events.BreakerMoved("crm", BreakerState.CLOSED, 0, 0.0), INFO),
+    ],
+)
+def test_log_level_depends_on_the_event(event, level):
+    assert type(event).log_level(event) == level
