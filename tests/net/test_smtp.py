@@ -8,7 +8,7 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.emails.changes import Change, Notice, WatchedEndpoint
+from relay.domain.emails.changes import Change, Item, WatchedEndpoint
 from relay.domain.emails.message import Email, compose
 from relay.net.smtp import Mailer, MailServerUnavailable, SmtpServer
 from tests.net.certificate_authority import CertificateAuthority
@@ -97,7 +97,7 @@ async def test_name_adds_no_header_or_address():
     names = ("A", "A\r\nBcc: x@example.org", "Zoë\u2028Bcc: x", "=?utf-8?q?=0ABcc:_x?=", '", <x@example.org>' * 5)
     with Inbox().serving() as inbox:
         for name in names:
-            await send(inbox.url(), compose(name, name, [Notice(Change.FAILING, WatchedEndpoint(uuid4(), name))]))
+            await send(inbox.url(), compose(name, name, [Item(Change.FAILING, WatchedEndpoint(uuid4(), name))]))
     assert [message.keys() for message in inbox.messages] == [inbox.messages[0].keys()] * len(names)
     for message in inbox.messages:
         assert [each.addr_spec for each in message["From"].addresses] == [SENDER]
