@@ -11,6 +11,7 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.store.db import statements
 from relay.store.db.database import Database
 from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.faulty_proxy import FaultyProxy
@@ -34,11 +35,11 @@ STATEMENTS = {
     Loop.RECONCILER: b"with late as materialized",
     Loop.EXPIRER: b"expire_deliveries",
     Loop.SEQUENCER: b"release_in_turns",
-    Loop.REPLAYER: b"and p.next_step_at <= now()",
+    Loop.REPLAYER: statements.text("any_due_in_replays").encode(),
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",
     Loop.PRUNER: b"delete from idempotency_keys",
-    Loop.ERASER: b"and e.next_step_at <= now()",
+    Loop.ERASER: statements.text("any_due_in_erasures").encode(),
     Loop.POLLER: b"as reconciler",
     Loop.CONDENSER: b"insert into dead_letter_days",
     Loop.REPORTER: b"journal_default_partition_rows",
