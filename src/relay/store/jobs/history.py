@@ -28,7 +28,7 @@ async def lock_tenant_jobs(transaction: StatementRunner, tenant: str) -> None:
 
 
 async def admit_job(transaction: StatementRunner, kind: JobKind, owner: str | UUID) -> None:
-    """Make room for one more job, or raise `TooManyJobs`. Lock the owner first, and insert the job afterward."""
+    """Prune old jobs before a new one, or raise `TooManyJobs`. Lock the owner first, and insert the job afterward."""
     if await transaction.fetch_value(kind.statement("count_running"), owner) >= MAX_RUNNING:
         raise TooManyJobs
     await transaction.execute(kind.statement("prune"), owner, KEPT - 1)
