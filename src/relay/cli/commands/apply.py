@@ -12,12 +12,13 @@ import click
 import httpx
 import msgspec
 
-from relay.api_client import TIMEOUT, ApiClient, ApiError
-from relay.cli.api.command import api_command
+from relay.api_client import TIMEOUT, ApiError, connect
 from relay.cli.config_file import openapi, yaml_text
 from relay.cli.config_file.scripts import insert_scripts
 from relay.cli.config_file.variables import Variables
 from relay.cli.input.files import display_name, read_bytes
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
@@ -29,15 +30,15 @@ _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 _SIGNS = {"create": "+", "change": "~", "remove": "-"}
 
 
-@api_command(None, "apply", "relay apply relay.yaml --dry-run", timeout=_TIMEOUT)
+@click.command("apply", epilog=example("relay apply relay.yaml --dry-run"))
 @click.argument("file", metavar="FILE|-", type=click.Path(allow_dash=True))
 @click.option("--dry-run", is_flag=True, help="Validate the file and show the changes without making them.")
 @click.option("--prune", is_flag=True, help="Remove the entries that the file's sections do not list.")
 @click.option("--reset-omitted", is_flag=True, help="Reset the fields that the file's entries omit to their defaults.")
 @click.option("--exit-code", is_flag=True, help="With --dry-run, exit with 1 if Relay differs from the file.")
-def command(
-    relay: ApiClient, streams: Streams, *, file: str, dry_run: bool, prune: bool, reset_omitted: bool, exit_code: bool
-) -> None:
+@json_option
+@click.pass_obj
+def command(streams: Streams, file: str, dry_run: bool, prune: bool, reset_omitted: bool, exit_code: bool) -> None:
     """Apply a configuration file, or an OpenAPI document's webhooks.
 
     Relay validates the whole file first. Masked secrets keep their values. Omitted fields do too, and a warning names
@@ -57,7 +58,7 @@ def command(
     body = msgspec.json.encode({"config": document.value, "dry_run": dry_run, "prune": prune, **reset})
     activity = "Checking" if dry_run else "Applying"
     try:
-        with ProgressBar(streams, activity, None, threshold=0):
+        with connect(read_settings(), _TIMEOUT) as relay, ProgressBar(streams, activity, None, threshold=0):
             result = relay.call("POST", "/v1/config/apply", body=body)
     except ApiError as error:
         located = [each.describe(display_name(file)) for each in _file_errors(error, document, variables)]

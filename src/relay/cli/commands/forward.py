@@ -11,9 +11,10 @@ from contextlib import contextmanager
 
 import click
 
-from relay.api_client import ApiClient
-from relay.cli.api.command import api_command
+from relay.api_client import connect
 from relay.cli.bundled_client import use_bundled_client
+from relay.cli.input.options import example, json_option, text_option
+from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.type_from import TypeHeader, parse_type_from
@@ -27,13 +28,14 @@ from relay.forwarder.window import MIB, Capacity
 MAX_PREFIX_CHARACTERS = 100
 
 
-@api_command(
-    None,
+@click.command(
     "forward",
-    "relay forward sqs://eu-west-1/123456789012/events",
-    "relay forward kafkas://kafka.example.com:9093/orders --type-from body:type",
-    "relay forward 'amqps://mq.example.com/?queue=orders' --type order.created",
-    "relay forward postgresql://app@db.example.com/shop",
+    epilog=example(
+        "relay forward sqs://eu-west-1/123456789012/events",
+        "relay forward kafkas://kafka.example.com:9093/orders --type-from body:type",
+        "relay forward 'amqps://mq.example.com/?queue=orders' --type order.created",
+        "relay forward postgresql://app@db.example.com/shop",
+    ),
 )
 @click.argument("url")
 @click.option("--type", "event_type", metavar="TYPE", help="Treat each message as a payload of this event type.")
@@ -49,8 +51,10 @@ MAX_PREFIX_CHARACTERS = 100
     metavar="N",
     help="Temporary disk space for a queue's messages that wait for a rate limit.",
 )
-def command(  # noqa: PLR0913 - one parameter per option
-    relay: ApiClient,
+@json_option
+@text_option
+@click.pass_obj
+def command(
     streams: Streams,
     *,
     url: str,
@@ -71,7 +75,8 @@ def command(  # noqa: PLR0913 - one parameter per option
         if id_prefix or any(each is not None for each in (event_type, type_from, dead_letter, group)):
             raise click.UsageError("An outbox takes no --type, --type-from, --dead-letter, --id-prefix or --group.")
         use_bundled_client()
-        forward_outbox(url, relay, streams)
+        with connect(read_settings()) as relay:
+            forward_outbox(url, relay, streams)
         return
     message_format = _message_format(event_type, type_from, id_prefix)
     with _errors_of("URL"):
@@ -80,8 +85,9 @@ def command(  # noqa: PLR0913 - one parameter per option
         rejected = None if dead_letter is None else find_queue(dead_letter, os.environ, is_source=False)
     if rejected is not None and rejected.name == source.name:
         raise click.UsageError("--dead-letter has the source's name. Use another queue or topic.")
-    progress, capacity = Progress(streams, source.url), Capacity.of(buffer_mib * MIB)
-    asyncio.run(_run(Forwarder(source, rejected, relay, message_format, progress, capacity=capacity)))
+    with connect(read_settings()) as relay:
+        progress, capacity = Progress(streams, source.url), Capacity.of(buffer_mib * MIB)
+        asyncio.run(_run(Forwarder(source, rejected, relay, message_format, progress, capacity=capacity)))
 
 
 async def _run(forwarder: Forwarder) -> None:

@@ -14,8 +14,7 @@ from typing import Any
 import click
 import httpx
 
-from relay.api_client import ApiClient, ApiError, is_loopback_url, tls_verification
-from relay.cli.api.command import api_command
+from relay.api_client import ApiClient, ApiError, connect, is_loopback_url, tls_verification
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.forwarding import (
     PATH,
@@ -31,6 +30,8 @@ from relay.cli.input.endpoint_options import secret_option
 from relay.cli.input.files import read_secret
 from relay.cli.input.keyboard import Keyboard, keyboard
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
@@ -56,11 +57,12 @@ def _check_url(_: click.Context, __: click.Parameter, text: str) -> str:
     return str(url)
 
 
-@api_command(
-    None,
+@click.command(
     "listen",
-    "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*'",
-    "relay listen --forward-to http://localhost:3000/hooks --since 2h",
+    epilog=example(
+        "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*'",
+        "relay listen --forward-to http://localhost:3000/hooks --since 2h",
+    ),
 )
 @click.option("--forward-to", "url", required=True, metavar="URL", callback=_check_url, help="Your receiver's URL.")
 @click.option(
@@ -74,8 +76,9 @@ def _check_url(_: click.Context, __: click.Parameter, text: str) -> str:
     help="Sign in this format only. By default, each event is signed as its real deliveries are.",
 )
 @secret_option("File with the signing secret. By default, a new one is generated and printed.")
+@json_option
+@click.pass_obj
 def command(
-    relay: ApiClient,
     streams: Streams,
     *,
     url: str,
@@ -95,7 +98,10 @@ def command(
         raise click.UsageError("--receipt cannot be combined with --since or --type.")
     profile = SignatureProfile(signature or SignatureProfile.RELAY)
     secret = _signing_secret(profile, secret_file, streams)
-    with httpx.Client(trust_env=not is_loopback_url(url), verify=tls_verification(url)) as http:
+    with (
+        connect(read_settings()) as relay,
+        httpx.Client(trust_env=not is_loopback_url(url), verify=tls_verification(url)) as http,
+    ):
         with errors_as_options({"event_types": "--type", "receipt_id": "--receipt"}):
             start = relay.call("POST", PATH, body={"event_types": types})
             chosen = [stored_event(relay, each) for each in receipts]

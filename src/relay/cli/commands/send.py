@@ -7,11 +7,12 @@ from contextlib import contextmanager
 
 import click
 
-from relay.api_client import ApiClient, ApiError
-from relay.cli.api.command import api_command
+from relay.api_client import ApiError, connect
 from relay.cli.input.batch import send_batch
 from relay.cli.input.files import read_file
+from relay.cli.input.options import example, json_option
 from relay.cli.input.payload import read_payload
+from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
@@ -23,13 +24,14 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 """The error codes that Relay can return even though it stored the event."""
 
 
-@api_command(
-    None,
+@click.command(
     "send",
-    "relay send invoice.paid invoice.json",
-    "echo '{\"amount\": 12}' | relay send invoice.paid --key invoice-4711",
-    "relay send invoice.paid invoice.json --schema v3",
-    "relay send --batch events.ndjson",
+    epilog=example(
+        "relay send invoice.paid invoice.json",
+        "echo '{\"amount\": 12}' | relay send invoice.paid --key invoice-4711",
+        "relay send invoice.paid invoice.json --schema v3",
+        "relay send --batch events.ndjson",
+    ),
 )
 @click.argument("event_type", metavar="TYPE", required=False)
 @click.argument("file", metavar="[FILE|-]", required=False, type=click.Path(allow_dash=True))
@@ -55,8 +57,9 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
         "Omit TYPE."
     ),
 )
+@json_option
+@click.pass_obj
 def command(  # noqa: PLR0913 - one parameter per option
-    relay: ApiClient,
     streams: Streams,
     *,
     event_type: str | None,
@@ -83,7 +86,8 @@ def command(  # noqa: PLR0913 - one parameter per option
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
-        send_batch(relay, read_file(batch, decode_batch, streams), streams)
+        with connect(read_settings()) as relay:
+            send_batch(relay, read_file(batch, decode_batch, streams), streams)
         return
     if event_type is None:
         raise click.UsageError("Missing argument 'TYPE'.")
@@ -97,7 +101,7 @@ def command(  # noqa: PLR0913 - one parameter per option
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
     headers |= _label_headers(ordering_key, subject)
-    with _cli_errors(streams, has_key=key is not None):
+    with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     receipt = response.json()
     streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
