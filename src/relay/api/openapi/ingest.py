@@ -185,8 +185,8 @@ def _ingest() -> dict[str, Any]:
     }
 
 
-def _ingest_batch() -> dict[str, Any]:
-    event = {
+def _batch_event() -> dict[str, Any]:
+    return {
         "type": "object",
         "required": ["type", "payload"],
         "properties": {
@@ -217,6 +217,9 @@ def _ingest_batch() -> dict[str, Any]:
         "additionalProperties": False,
         "examples": [{"type": "invoice.paid", "event_id": "invoice-4711-paid", "payload": {"amount": "129.00"}}],
     }
+
+
+def _ingest_batch() -> dict[str, Any]:
     results = {
         "type": "object",
         "required": ["data"],
@@ -241,7 +244,7 @@ def _ingest_batch() -> dict[str, Any]:
         "requestBody": {
             "required": True,
             "content": {
-                "application/json": {"schema": {"type": "array", "maxItems": 1000, "items": event}},
+                "application/json": {"schema": {"type": "array", "maxItems": 1000, "items": _batch_event()}},
                 "application/cloudevents-batch+json": {
                     "schema": {"type": "array", "maxItems": 1000, "items": _CLOUDEVENT}
                 },
