@@ -22,7 +22,9 @@ _DESCRIPTIONS = {
         "a Discord webhook or Telegram bot URL that contains its token, checked when you save the endpoint; see "
         "[Chats](../guides/chats.md)"
     ),
-    EgressRejectionReason.NO_ADDRESS: "a hostname that resolves to no address",
+    EgressRejectionReason.NO_ADDRESS: (
+        "an empty list of addresses; a hostname that does not resolve fails with `dns_failed` instead, and is retried"
+    ),
     EgressRejectionReason.UNREADABLE_ADDRESS: (
         "a resolved address that cannot be parsed or was not validated before connecting"
     ),
