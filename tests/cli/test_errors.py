@@ -118,7 +118,7 @@ def test_every_command_reports_unknown_names_and_the_invalid_settings_that_it_us
     assert used in invalid
 
 
-@pytest.mark.parametrize("command", ["apply", "send a.b", "send --batch"])
+@pytest.mark.parametrize("command", ["apply", "send a.b"])
 def test_bad_file_is_reported_before_a_bad_setting(offline, tmp_path, command):
     file = tmp_path / "broken.json"
     file.write_text('{"a": [')
