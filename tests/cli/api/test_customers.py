@@ -7,7 +7,15 @@ from tests.cli.scripted_api import scripted
 
 
 @pytest.mark.parametrize(
-    "command", ["endpoints list", "dlq list", "receipt", f"receipt rcp_{0:032}", "export-attempts -o out"]
+    "command",
+    [
+        "endpoints list",
+        "dlq list",
+        "receipt",
+        f"receipt rcp_{0:032}",
+        "export-attempts -o out",
+        "events erase --subject user_4711 --yes",
+    ],
 )
 @pytest.mark.parametrize(
     ("customers", "options", "is_noted"), [({}, "", True), ({}, "--tenant ada", False), (None, "", False)]
@@ -16,6 +24,8 @@ def test_omitted_customers_are_noted(command, customers, options, is_noted, tmp_
     def respond(call):
         if call.path == "/v1/signals":
             return 200, {"commit_latency": {}, "customers": customers}
+        if call.path == "/v1/erasures":
+            return 200, {"id": "era_1", "status": "done", "count": 1, "total": 1, "progress": 1.0}
         return (404, {"code": "not_found"}) if "/rcp_" in call.path else (200, {"data": [], "next_cursor": None})
 
     monkeypatch.chdir(tmp_path)

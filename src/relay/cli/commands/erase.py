@@ -8,6 +8,7 @@ import click
 
 from relay.api_client import ApiClient
 from relay.cli.api.command import api_command
+from relay.cli.api.customers import note_omitted_customers
 from relay.cli.api.jobs import watch_job
 from relay.cli.input.options import yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
@@ -60,3 +61,4 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
             "This tenant has no unerased events with that subject. For a customer's events, pass --tenant. "
             "A vendor's event has a subject only if its source had --subject-from when it arrived."
         )
+    note_omitted_customers(relay, streams)
