@@ -67,7 +67,8 @@ def run_replay(relay: ApiClient, streams: Streams, endpoint: str, body: dict[str
     if no_wait:
         _show(replay, streams)
     else:
-        streams.note(f"Started. To cancel, run: {suggest('admin', 'replays', 'cancel', replay['id'])}")
+        activity = "Counting" if replay["dry_run"] else "Started"
+        streams.note(f"{activity}. To cancel, run: {suggest('admin', 'replays', 'cancel', replay['id'])}")
         _watch(relay, replay, streams)
 
 

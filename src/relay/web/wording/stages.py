@@ -64,8 +64,8 @@ def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
         return Stage("B3", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
     if dead:
         return Stage("B3", StageStatus.STOPPED, f"{dead} dead", routed)
-    if unsent := sum(each["boundary"] == "B3" and each["status"] != "delivered" for each in receipt["deliveries"]):
-        return Stage("B3", StageStatus.AHEAD, f"{unsent} not sent", routed)
+    if pending := sum(each["boundary"] == "B3" and each["status"] != "delivered" for each in receipt["deliveries"]):
+        return Stage("B3", StageStatus.AHEAD, f"{pending} not delivered", routed)
     if routed is None:
         return Stage("B3", StageStatus.PASSED, "resent", at.get("redriven"))
     sent = receipt["delivery_count"] - _count_canceled(receipt)
