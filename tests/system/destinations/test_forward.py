@@ -4,13 +4,13 @@ import asyncio
 import json
 import random
 import resource
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from uuid import uuid4
 
 import pika
 import pytest
 
-from relay.forwarder.broker import BrokerError
+from relay.forwarder.broker import BrokerError, Standby
 from relay.forwarder.queues import find_queue
 from relay.forwarder.rabbitmq import MAX_REDELIVERIES, PREFETCH_BYTES, PREFETCH_MESSAGES
 from tests.support.forwarding import (
@@ -238,6 +238,14 @@ async def test_rabbitmq_prefetches_fewer_once_messages_outgrow_their_memory(rabb
     await wait_for_backlog(queue, small + large)
 
 
+async def take_over(source, stack):
+    """Open a reader as a standby forwarder does. RabbitMQ releases a closed connection's lock a moment later."""
+    while True:
+        with suppress(Standby):
+            return await source.open_reader(stack, print)
+        await asyncio.sleep(0.1)
+
+
 async def test_rabbitmq_fills_the_window_while_old_messages_leave(rabbitmq):
     queue = RabbitMqQueue(rabbitmq, {"x-queue-type": "quorum"})
     with rabbitmq.channel() as channel:
@@ -248,7 +256,7 @@ async def test_rabbitmq_fills_the_window_while_old_messages_leave(rabbitmq):
     for first in range(2):
         await wait_for_backlog(queue, BACKLOG + PREFETCH_MESSAGES - first)
         async with AsyncExitStack() as stack, asyncio.timeout(DEADLINE):
-            reader, held = await source.open_reader(stack, print), []
+            reader, held = await take_over(source, stack), []
             while len(held) <= PREFETCH_MESSAGES:
                 held += await reader.receive(wait=True)
             await reader.acknowledge(held[:1])
@@ -264,7 +272,7 @@ async def test_reading_ahead_stops_near_a_quorum_queues_delivery_limit(rabbitmq)
     for redeliveries in range(MAX_REDELIVERIES + 1):
         await wait_for_backlog(queue, PREFETCH_MESSAGES + 1)
         async with AsyncExitStack() as stack, asyncio.timeout(DEADLINE):
-            reader, held = await source.open_reader(stack, print), []
+            reader, held = await take_over(source, stack), []
             while len(held) < PREFETCH_MESSAGES + (redeliveries < MAX_REDELIVERIES):
                 held += await reader.receive(wait=True)
             assert await reader.receive(wait=redeliveries == MAX_REDELIVERIES) == []
