@@ -240,10 +240,12 @@ async def test_rabbitmq_prefetches_fewer_once_messages_outgrow_their_memory(rabb
 
 async def take_over(source, stack):
     """Open a reader as a standby forwarder does. RabbitMQ releases a closed connection's lock a moment later."""
-    while True:
+
+    async def try_to_open():
         with suppress(Standby):
             return await source.open_reader(stack, print)
-        await asyncio.sleep(0.1)
+
+    return await eventually(try_to_open, DEADLINE, "RabbitMQ releases the previous reader's lock")
 
 
 async def test_rabbitmq_fills_the_window_while_old_messages_leave(rabbitmq):
