@@ -41,6 +41,7 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         raise CommandFailed("The tenant '*' works only with --subject. Omit it.", WRONG_USAGE)
     everywhere = subject is not None and relay.spans_tenants
     where = " in every tenant that your key can reach" if everywhere else ""
+    omits_customers = subject is not None and note_omitted_customers(relay, streams)
     confirm_unless(
         yes, f"Permanently erase {receipt_id or 'all events of this subject'}{where}?", "Nothing was erased."
     )
@@ -57,8 +58,8 @@ def command(relay: ApiClient, streams: Streams, receipt_id: str | None, subject:
         raise CommandFailed(f"The erasure {erasure['id']} is queued but not advancing. Start a dispatcher.")
     streams.result(erasure, f"Events erased: {erasure['count']} ({erasure['id']})")
     if not erasure["count"] and not everywhere:
+        remedy = "" if omits_customers else "For a customer's events, pass --tenant. "
         streams.note(
-            "This tenant has no unerased events with that subject. For a customer's events, pass --tenant. "
+            f"This tenant has no unerased events with that subject. {remedy}"
             "A vendor's event has a subject only if its source had --subject-from when it arrived."
         )
-    note_omitted_customers(relay, streams)
