@@ -7,6 +7,13 @@ from relay_client import Relay, inbox, outbox
 TENANT = "acct_outbox"
 
 
+def enqueue_in_sql(db, event_type):
+    """Call the database's `relay_enqueue`, and describe its event."""
+    call = "select relay_enqueue(%s, '[1.0,  2]', tenant => %s, ordering_key => 'cart-1', subject => 'ada')"
+    (event_id,) = db.execute(call, [event_type, TENANT]).fetchone()
+    return {"type": event_type, "payload": "[1.0,  2]", "event_id": event_id}
+
+
 def write(scenario, dsn):
     """Write the tables, and return what the test needs to forward the outbox and to check its events."""
     scenario.call("POST", "/v1/tenants", {"id": TENANT, "name": "Outbox"})
@@ -37,6 +44,7 @@ def write(scenario, dsn):
         assert outbox.forward(dsn, relay, once=True) == 1
         for event in events:
             event["event_id"] = enqueue(event)
+        events.append(enqueue_in_sql(db, "cart.paid"))
     return {
         "api_key": key,
         "tenant": TENANT,

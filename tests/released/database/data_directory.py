@@ -6,6 +6,8 @@ from urllib.parse import quote
 KEY_FILE = "secret-keys"
 PASSWORD_FILE = "pg/credentials.json"
 CLUSTER = "pg/r1"
+IMAGE_ARGUMENTS = ("--container", "--single-process")
+"""The arguments with which the default image runs `relay up`."""
 
 
 def describe(directory):

@@ -22,14 +22,14 @@ class Destinations:
     def write_history(self):
         """Deliver an event, so that the dispatcher stores a shared OAuth2 token."""
         scenario = self.scenario
-        oauth2 = {
+        self.oauth2 = {
             "token_url": scenario.receiver.url + TOKEN_PATH,
             "client_id": CLIENT_ID,
             "client_secret": CLIENT_SECRET,
             "scopes": [SCOPE],
             "params": {"audience": "hooks"},
         }
-        scenario.event_for("audience", 200, {"oauth2": oauth2}, status="delivered")
+        scenario.event_for("audience", 200, {"oauth2": self.oauth2}, status="delivered")
 
     def write_backlog(self):
         scenario = self.scenario
@@ -40,13 +40,15 @@ class Destinations:
         long_url = f"{scenario.receiver.url}/adaptive?padding={'x' * 2_100}"
         scenario.endpoint("adaptive", "signed.*", url=long_url, adaptive_concurrency=True)
         scenario.endpoint("non-ascii-header", "unused.*", headers={"X-Team": "Größe"})
+        scenario.endpoint("cloud-events", "signed.*", headers={"ce-source": "/custom"}, breaker_holds="retries")
         scenario.expect(scenario.post("signed.event"))
         self._queues()
 
     def _queues(self):
         """Only the SQS endpoint gets an event. The receiver checks its AWS signature."""
         scenario = self.scenario
-        aws = {"access_key_id": AWS_KEY_ID, "secret_access_key": AWS_SECRET_KEY, "endpoint_url": scenario.receiver.url}
+        key = {"access_key_id": AWS_KEY_ID, "secret_access_key": AWS_SECRET_KEY}
+        aws = key | {"endpoint_url": scenario.receiver.url}
         login = {"username": "relay", "password": "released-broker-password"}
         for name, url, credentials in (
             ("sqs", f"sqs://{_ACCOUNT}/orders", {"aws": aws}),
@@ -55,6 +57,9 @@ class Destinations:
             ("kinesis", f"kinesis://{_ACCOUNT}/orders", {"aws": aws}),
             ("s3", "s3://orders/events?region=eu-west-1", {"aws": aws}),
             ("kafka", "kafkas://127.0.0.1:9093/orders", {"login": login | {"mechanism": "SCRAM-SHA-512"}}),
+            ("kafka-oauth2", "kafkas://127.0.0.1:9093/orders", {"oauth2": self.oauth2}),
+            ("kafka-iam", "kafkas://127.0.0.1:9098/orders?region=eu-west-1", {"aws": key}),
+            ("sqs-iso", "sqs://us-iso-east-1/123456789012/orders", {"aws": aws}),
             ("rabbitmq", "amqps://127.0.0.1/shop?exchange=events", {"login": login}),
         ):
             scenario.endpoint(name, f"{name}.*", url=url, **credentials)

@@ -26,6 +26,7 @@ class EndpointOptions:
 
     def write_backlog(self):
         self._ordering()
+        self._change_of_ordering()
         self._pull()
         self._filtered_replay()
         self._credentials()
@@ -51,6 +52,14 @@ class EndpointOptions:
         scenario.checks["sequences"] = [
             [scenario.receipt(event)["deliveries"][0]["id"] for event in events] for events in (self.ordered, unseen)
         ]
+
+    def _change_of_ordering(self):
+        """No sequencer has released these deliveries since their endpoint stopped being ordered."""
+        scenario = self.scenario
+        scenario.endpoint("unordered", "unordered.*", ordering="key")
+        for _ in range(2):
+            scenario.expect(scenario.post("unordered.event", headers={"Relay-Ordering-Key": "a"}))
+        scenario.call("PATCH", scenario.path("unordered"), {"ordering": "none"})
 
     def _pull(self):
         """Consume before the dispatcher starts, because it expires a pull delivery after seven days."""

@@ -58,7 +58,7 @@ class Jobs:
         scenario.receiver.statuses["/reported"] = 503
         scenario.endpoint("reported", "reported.*", EXPIRING, **LATE_RETRY)
         held = scenario.post("reported.event", headers=EXPIRING)
-        scenario.wait_until("the failure is emailed", lambda: self.inbox.messages)
+        scenario.wait_until("the failure is emailed", lambda: ADDRESS in [each["To"] for each in self.inbox.messages])
         scenario.expect(held)
         payload = request("GET", f"{held['path']}/payload", scenario.operator | EXPIRING)
         scenario.check("jobs", "expired payload", payload, 410, code="payload_erased")

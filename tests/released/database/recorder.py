@@ -18,12 +18,15 @@ from tests.released.database.calls import connect, request, send
 from tests.released.database.console import CALLBACK, Console, sign_on_settings
 from tests.released.database.customers import Customers
 from tests.released.database.destinations import Destinations
+from tests.released.database.emails import Emails
 from tests.released.database.endpoint_options import EndpointOptions
+from tests.released.database.forwarding import Forwarding
 from tests.released.database.jobs import Jobs
 from tests.released.database.receiver import running_receiver
 from tests.released.database.restore import SETTINGS
 from tests.released.database.scenario import Scenario
 from tests.released.database.scripts import Scripts
+from tests.released.database.source_options import SourceOptions
 from tests.released.database.vendors import Vendors
 from tests.support.aws import ISOLATED_ENVIRONMENT, PRINCIPAL
 from tests.support.installation import Installation
@@ -47,6 +50,11 @@ DEADLINE_COLUMNS = [
     ("payload_expiries", "due_at"),
     ("email_recipients", "due_at"),
     ("email_recipients", "refilled_at"),
+    ("email_recipients", "widespread_since"),
+    ("email_recipients", "widespread_until"),
+    ("rejections", "received_at"),
+    ("rejections", "retried_at"),
+    ("order_changes", "next_step_at"),
     *((table, "next_step_at") for table in ("replays", "erasures", "recoveries", "recovery_tasks", "dead_letter_jobs")),
 ]
 DEADLINE_FIELDS = ["next_attempt_at", "previous_secret_expires_at"]
@@ -82,6 +90,10 @@ def record(directory: Path) -> None:
         application_dsn = asyncio.run(_create_database(data, layout["files"], "application"))
         receiver = stack.enter_context(running_receiver())
         _record_database(_installation(stack, dsn, settings), kept_settings, receiver, inbox, application_dsn, target)
+    with ExitStack() as stack:
+        container = _installation(stack, None, {})
+        assert container.up(*data_directory.IMAGE_ARGUMENTS).started
+        _write_json(target / "volume.json", data_directory.describe(Path(container.environment["RELAY_DATA_DIR"])))
 
 
 def _record_database(relay, kept_settings, receiver, inbox, application_dsn, target):
@@ -99,6 +111,9 @@ def _record_database(relay, kept_settings, receiver, inbox, application_dsn, tar
             Vendors(scenario),
             Destinations(scenario),
             Jobs(scenario, inbox, Console(scenario, browser)),
+            Forwarding(scenario),
+            SourceOptions(scenario),
+            Emails(scenario, inbox),
             scenario,
         ]
         for part in parts:

@@ -37,6 +37,7 @@ class Scenario:
     - `credentials` uses each key and source secret, and each schema.
     - `actions` resumes, re-drives and acknowledges before the dispatcher starts.
     - `deliveries` and `chat_messages` must then arrive, and the receipts in `closing` must close.
+    - `replayed` has the bodies that each path must receive from deliveries that do not exist yet.
     - `jobs` must get their responses once the dispatcher has finished its background work.
 
     The recorder reads every resource of `tenants`, and each path in `reads` with its headers.
@@ -107,6 +108,21 @@ class Scenario:
             "content_type": headers["Content-Type"],
             "payload": payload,
         }
+
+    def ingest(self, described, tenant=None):
+        """Send a vendor's request, and return the description of its event."""
+        response = send(self.client, described)
+        assert response.status_code == 200, response.text
+        event = self.newest_event(tenant or {}, described["body"].encode("latin-1"))
+
+        def is_noted():
+            sources = self.call("GET", "/v1/sources?limit=100", headers=tenant)["data"]
+            return any(
+                event["path"].endswith(each["last_event"]["receipt_id"]) for each in sources if each["last_event"]
+            )
+
+        self.wait_until("the source shows its last event", is_noted)
+        return event
 
     def _tenants_and_schemas(self):
         self.call("POST", "/v1/tenants", {"id": TENANT, "name": "Acme Größe"})
@@ -290,8 +306,8 @@ class Scenario:
 
         self.wait_until(f"the deliveries of {event['path']} have {state}", reached)
 
-    def wait_until(self, description, check):
-        asyncio.run(eventually(lambda: asyncio.to_thread(check), WAIT_SECONDS, description))
+    def wait_until(self, description, check, seconds=WAIT_SECONDS):
+        asyncio.run(eventually(lambda: asyncio.to_thread(check), seconds, description))
 
     def _send_with_key(self, described, key):
         """Send a request with an idempotency key, and expect the same response after the upgrade."""

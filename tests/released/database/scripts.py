@@ -1,7 +1,7 @@
 """Add transformations to the scenario: variables, a pinned revision, a failure, a cancel and Svix's parameters."""
 
 from tests.released.database.calls import bearer, request
-from tests.released.database.scenario import LATE_RETRY
+from tests.released.database.scenario import LATE_RETRY, SLACK_TOKEN
 
 ORGANIZATION = {"Relay-Tenant": "acct_scripts"}
 
@@ -36,6 +36,7 @@ class Scripts:
         redrive = request("POST", f"{failed['path']}/redrive", scenario.operator, b"{}")
         scenario.check("actions", "re-drive after a script failed", redrive, 202)
         scenario.expect(failed | {"payload": b'{"fixed":true}'}, outcome="delivered_after_redrive")
+        self._revision_by_a_customers_key()
 
     def write_backlog(self):
         scenario = self.scenario
@@ -46,6 +47,27 @@ class Scripts:
         scenario.expect(scenario.post("script-off.event"))
         self._customers_script()
         self._svix_parameters()
+        self._chat_message()
+
+    def _chat_message(self):
+        scenario, written = self.scenario, script("w.payload = {text: 'scripted-' + w.payload.n}")
+        scenario.endpoint(
+            "chat-script", "chat.*", url="slack://T0123/B0789", secret=SLACK_TOKEN, transformation=written
+        )
+        scenario.expect_outcome(scenario.post("chat.event"), "delivered")
+        message = {"path": f"/services/T0123/B0789/{SLACK_TOKEN}", "contains": ["scripted-1"]}
+        scenario.checks["chat_messages"].append(message)
+
+    def _revision_by_a_customers_key(self):
+        scenario = self.scenario
+        key = bearer(scenario.call("POST", "/v1/keys", {"name": "own", "scopes": ["admin"]}, self.customer)["secret"])
+        scenario.receiver.statuses["/key-script"] = 503
+        scenario.endpoint("key-script", "key.*", self.customer, **LATE_RETRY)
+        self._change("key-script", script("w.payload = {by: 'key'}"), key)
+        pinned = scenario.post("key.event", headers=self.customer)
+        scenario.wait(pinned, waiting_for="retry")
+        self._change("key-script", script("w.payload = {by: 'organization'}"), self.customer)
+        scenario.expect(pinned | {"payload": b'{"by":"key"}'})
 
     def _customers_script(self):
         scenario = self.scenario

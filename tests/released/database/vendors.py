@@ -10,7 +10,7 @@ TENANT = {"Relay-Tenant": "acct_vendors"}
 SECRETS = ["released-previous-github-secret", "released-current-github-secret"]
 
 
-def _sign(secret, body):
+def sign(secret, body):
     return hmac.digest(secret.encode(), body, "sha256").hex()
 
 
@@ -31,21 +31,20 @@ class Vendors:
     def write_backlog(self):
         scenario = self.scenario
         scenario.endpoint("github-events", "github.push", TENANT)
-        push = self._from_github("push", SECRETS[1])
-        assert send(scenario.client, push).status_code == 200
-        scenario.expect(scenario.newest_event(TENANT, push["body"].encode()), {"X-GitHub-Event": "push"})
+        push = github_request(self.github, "push", SECRETS[1])
+        scenario.expect(scenario.ingest(push, TENANT), {"X-GitHub-Event": "push"})
         # A second event would be an unexpected delivery.
         scenario.check("replays", "a vendor's redelivery", push, 200)
-        forged = self._from_github("star", "another-secret")
+        forged = github_request(self.github, "star", "another-secret")
         assert send(scenario.client, forged).status_code == 401
         scenario.check("credentials", "a wrong vendor signature", forged, 401)
         for number, secret in enumerate(SECRETS):
-            scenario.check("credentials", secret, self._from_github(f"star_{number}", secret), 200)
+            scenario.check("credentials", secret, github_request(self.github, f"star_{number}", secret), 200)
 
         body = encode({"type": "ticket.closed", "event_id": 7})
         signed = self._source("hmac", secret=SECRETS[0], id_from="body:event_id", hmac={"header": "X-Signature"})
-        for source, headers in ((signed, {"X-Signature": _sign(SECRETS[0], body)}), (self._source("token"), {})):
-            scenario.check("credentials", source["name"], request("POST", _path(source), headers, body), 200)
+        for source, headers in ((signed, {"X-Signature": sign(SECRETS[0], body)}), (self._source("token"), {})):
+            scenario.check("credentials", source["name"], request("POST", ingest_path(source), headers, body), 200)
 
         def is_noted():
             source = scenario.call("GET", f"/v1/sources/{self.github['id']}", headers=TENANT)
@@ -57,13 +56,12 @@ class Vendors:
         fields = {"name": f"from-{provider}", "provider": provider, **fields}
         return self.scenario.call("POST", "/v1/sources", fields, TENANT)
 
-    def _from_github(self, event, secret):
-        body = encode({"repository": event})
-        headers = {"X-GitHub-Event": event, "X-GitHub-Delivery": f"guid-{event}"}
-        return request(
-            "POST", _path(self.github), headers | {"X-Hub-Signature-256": f"sha256={_sign(secret, body)}"}, body
-        )
+
+def github_request(source, event, secret):
+    body = encode({"repository": event})
+    headers = {"X-GitHub-Event": event, "X-GitHub-Delivery": f"guid-{event}"}
+    return request("POST", ingest_path(source), headers | {"X-Hub-Signature-256": f"sha256={sign(secret, body)}"}, body)
 
 
-def _path(source):
+def ingest_path(source):
     return urlsplit(source["ingest_url"]).path

@@ -23,6 +23,7 @@ from tests.released.interface import (
     services,
     settings,
     svix,
+    volumes,
 )
 from tests.released.interface.clients import outbox_command, python, typescript
 from tests.released.interface.facts import Facts, to_facts, write_snapshot
@@ -36,6 +37,7 @@ SURFACES = {
     "errors": errors.collect,
     "metrics": metrics.collect,
     "alerts": alerts.collect,
+    "volumes": volumes.collect,
     "settings": settings.collect,
     "command_options": command_options.collect,
     "console": console.collect,

@@ -6,6 +6,7 @@ Each step waits until its deliveries have settled, so the output has the same sh
 import shlex
 from collections.abc import Iterator
 from typing import Any
+from urllib.parse import urlsplit
 
 from tests.released.interface import program
 from tests.released.interface.facts import Fact, json_paths, json_shape
@@ -53,6 +54,9 @@ def collect(relay: Relay) -> Iterator[Fact]:
         _customers,
         _scripts_and_vendors,
         _recovery_and_files,
+        _event_commands,
+        _shared_verbs,
+        _forwarding_source,
         _backups,
     ):
         steps(recorder)
@@ -219,6 +223,54 @@ def _recovery_and_files(cli: _Recorder) -> None:
     cli.run("apply {file} --dry-run", file=config)
     cli.run("apply {file}", file=config)
     cli.run("schemas withdraw invoice/v1 --yes")
+
+
+def _event_commands(cli: _Recorder) -> None:
+    relay = cli.relay
+    endpoint = relay.add_endpoint("resent", "/status/422")
+    accepted = relay.call("POST", "/v1/events", json={"type": "resent"})
+    receipt, delivery = accepted["receipt_id"], accepted["deliveries"][0]["id"]
+    relay.wait_for_status(delivery, "dead")
+    cli.run("events list --endpoint resent")
+    cli.run("events show {receipt}", receipt=receipt)
+    cli.run("deliveries list --endpoint resent")
+    cli.run("deliveries show {delivery}", delivery=delivery)
+    cli.run("events resend --status failed --endpoint resent --dry-run")
+    cli.run("events resend --status all --endpoint resent --since 1h --dry-run")
+    relay.call("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    cli.run("events resend {receipt}", receipt=receipt)
+    cli.run("events erase {receipt} --yes", receipt=receipt)
+
+
+def _shared_verbs(cli: _Recorder) -> None:
+    for command in (
+        "create Bolt --uid bolt",
+        "update bolt --max-endpoints 3",
+        "show bolt",
+        "list",
+        "delete bolt --yes",
+    ):
+        cli.run(f"customers {command} --tenant acct_saas")
+    for command in ("create verbs --description Verbs", "update verbs --archived", "delete verbs --yes"):
+        cli.run(f"event-types {command}")
+    for command in ("create {url} --name verbs --type verbs", "update verbs --rate 50", "delete verbs --yes"):
+        cli.run(f"endpoints {command}", url=cli.relay.receiver.url)
+    cli.run("keys show local")
+    cli.run("keys delete local --yes")
+    config = cli.relay.write_file("relay.json", '{"event_types": {"drifted": {"description": "Drifted"}}}')
+    cli.run("apply {changed} --dry-run --exit-code", changed=config)
+    cli.run("admin completion bash")
+
+
+def _forwarding_source(cli: _Recorder) -> None:
+    relay = cli.relay
+    create = "sources create store --provider shopify --secret-file {file} --forward-to {url}"
+    source = cli.run(create, file=relay.write_file("key", "a-shopify-secret"), url=relay.receiver.url)
+    relay.http.post(urlsplit(source["ingest_url"]).path, json={})
+    program.wait_for("a kept rejection", lambda: relay.call("GET", f"/v1/sources/{source['id']}/rejections")["total"])
+    for options in ("", "--retry", "--discard --yes"):
+        cli.run(f"sources rejections store {options}")
+    cli.run("sources delete store --yes")
 
 
 def _database(cli: _Recorder) -> None:

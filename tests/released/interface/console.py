@@ -14,6 +14,8 @@ _PATHS = [
     ("", "/", "/overview/live", "/sign-in", "/sign-out", "/events", "/tail", "/tail/live", "/static/{digest}/{name}"),
     ("/dead-letters", "/redrive", "/redrive/stopped", "/discard", "/discard/stopped"),
     ("/receipts/{id}", "/live", "/payload", "/redrive", "/discard", "/resend", "/ack", "/erase"),
+    ("/receipts/{id}/panel", "/live"),
+    ("/start", "/live"),
     ("/endpoints", "/new"),
     ("/endpoints/{id}", "/edit", "/pause", "/resume", "/rotate", "/test", "/remove", "/disable", "/filter", "/replays"),
     ("/endpoints/{id}", "/try-now", "/transformation"),
@@ -28,6 +30,7 @@ _PATHS = [
     ("/settings/keys", "/{id}/revoke"),
     ("/settings/sources", "/{id}/change", "/{id}/rotate", "/{id}/remove"),
     ("/settings/sources", "/new", "/new/{provider}", "/{id}", "/{id}/secret", "/{id}/options"),
+    ("/settings/sources", "/new/application", "/{id}/rejections/retry", "/{id}/rejections/discard"),
     ("/settings/tenants", "/look", "/{id}/settings", "/{id}/branding", "/{id}/change", "/{id}/remove"),
 ]
 
