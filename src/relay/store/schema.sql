@@ -1733,6 +1733,9 @@ ALTER STATISTICS public.attempt_stats_fence SET STATISTICS 0;
 CREATE STATISTICS public.audit_fence ON public.passes_upgrade_fence() FROM public.audit;
 ALTER STATISTICS public.audit_fence SET STATISTICS 0;
 
+CREATE STATISTICS public.cache_changes_fence ON public.passes_upgrade_fence() FROM public.cache_changes;
+ALTER STATISTICS public.cache_changes_fence SET STATISTICS 0;
+
 CREATE STATISTICS public.commit_days_fence ON public.passes_upgrade_fence() FROM public.commit_days;
 ALTER STATISTICS public.commit_days_fence SET STATISTICS 0;
 
@@ -1864,6 +1867,9 @@ ALTER STATISTICS public.recoveries_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.recovery_tasks_fence ON public.passes_upgrade_fence() FROM public.recovery_tasks;
 ALTER STATISTICS public.recovery_tasks_fence SET STATISTICS 0;
+
+CREATE STATISTICS public.rejections_fence ON public.passes_upgrade_fence() FROM public.rejections;
+ALTER STATISTICS public.rejections_fence SET STATISTICS 0;
 
 CREATE STATISTICS public.replay_events_fence ON public.passes_upgrade_fence() FROM public.replay_events;
 ALTER STATISTICS public.replay_events_fence SET STATISTICS 0;

@@ -14,6 +14,7 @@ import asyncpg
 import pytest
 
 from benchmarks.seed import history
+from relay import __version__
 from relay.domain.auth.credentials import hash_secret
 from relay.domain.auth.sso import UserSession, parse_role
 from relay.store.auth.sessions import Sessions
@@ -29,6 +30,9 @@ pytestmark = pytest.mark.requires_tool("git")
 
 TIMEOUT_SECONDS = 90.0
 PRODUCERS, PAUSE_SECONDS = 2, 0.05
+
+THIS_RELEASE = __version__.partition(".dev")[0]
+ROLLBACK_TARGETS = RELEASES[3:]
 
 METHODS = ("GET", "POST", "PUT", "PATCH", "DELETE")
 EXEMPT_ROUTES = re.compile(r"GET /(healthz|metrics|console(/(static|oidc)/.*)?|api/v1/(openapi.json|health(/ping)?))")
@@ -156,6 +160,7 @@ async def test_old_dispatcher_prunes_on_the_new_schema(old, installation, receiv
     assert await installation.value(left) == ["evt_1"]
 
 
+@pytest.mark.slow
 async def test_rolling_upgrade_under_traffic_fails_no_request_and_loses_no_event(old, installation, receiver):
     old_gateway, old_dispatcher = installation.services
     add_endpoint(old_gateway, receiver.url())
@@ -175,8 +180,57 @@ async def test_rolling_upgrade_under_traffic_fails_no_request_and_loses_no_event
     assert set(statuses.values()) <= {202, 503}
     assert {body for body, status in statuses.items() if status == 202} <= set(receiver.bodies())
     assert "loop_crashed" not in old_dispatcher.log.read_text()
+    if old.release not in ROLLBACK_TARGETS:
+        old_dispatcher.start()
+        assert old_dispatcher.wait() == 1, "this release cannot start on a later schema"
+
+
+@pytest.mark.slow
+@from_release(*(each.version for each in ROLLBACK_TARGETS))
+async def test_rollback_delivers_the_backlog_of_this_version_and_can_go_forward(old, installation, receiver):
+    old_gateway, old_dispatcher = installation.services
+    assert (old_gateway.stop(), old_dispatcher.stop()) == (0, 0)
+    assert installation.run("migrate").returncode == 0
+    gateway, statuses = installation.gateway(), {}
+    add_endpoint(gateway, receiver.url())
+    with api(gateway) as client:
+        publish(client, statuses).raise_for_status()
+    assert gateway.stop() == 0
+
+    with old.running_in(installation):
+        assert json.loads(installation.run("migrate", "--json").stdout) == {"applied": []}
+    old_gateway.start()
     old_dispatcher.start()
-    assert old_dispatcher.wait() == 1, "an old process cannot start on the new schema"
+    with api(old_gateway) as client:
+        publish(client, statuses).raise_for_status()
+        await wait_for_open_receipts(installation)
+        assert await installation.value("select oldest_running_schema()") == old.release.schema
+        assert old_dispatcher.stop() == 0
+        publish(client, statuses).raise_for_status()
+    assert old_gateway.stop() == 0
+    assert "loop_crashed" not in old_gateway.log.read_text() + old_dispatcher.log.read_text()
+
+    assert json.loads(installation.run("migrate", "--json").stdout) == {"applied": []}
+    installation.dispatcher()
+    await wait_for_open_receipts(installation)
+    assert set(receiver.bodies()) == set(statuses)
+
+
+@pytest.mark.slow
+@from_release(RELEASES[-1].version)
+async def test_plan_from_before_the_migration_does_not_skip_the_fence(old, installation):
+    assert [service.stop() for service in installation.services] == [0, 0]
+    settings = {"application_name": "relay gateway api", "relay.schema": str(old.release.schema)}
+    connection = await asyncpg.connect(installation.dsn, server_settings=settings)
+    try:
+        planned = await connection.prepare("select count(*) from subject_key")
+        await planned.fetchval()
+        assert installation.run("migrate").returncode == 0
+        await installation.fetch("select require_release($1, 'a feature')", THIS_RELEASE)
+        with pytest.raises(asyncpg.ObjectNotInPrerequisiteStateError):
+            await planned.fetchval()
+    finally:
+        await connection.close()
 
 
 @pytest.mark.slow
@@ -209,7 +263,7 @@ async def test_every_released_statement_is_valid_on_the_new_schema(old, database
 
 
 async def test_fence_covers_every_table_that_a_release_queries(old, database, database_dsn):
-    words = set(re.findall(r"\w+", " ".join(old.statements().values())))
+    words = set(re.findall(r"\w+\b(?!'::regclass)", " ".join(old.statements().values())))
     async with database.connection() as connection:
         await connection.execute("update upgrade_fence set oldest_schema = $1", old.release.schema + 1)
         tables = {row["name"] for row in await connection.fetch("select name from table_policies()")} & words
@@ -315,12 +369,12 @@ async def test_processes_that_reconnect_after_a_new_feature_neither_read_nor_wri
 
 
 @pytest.mark.slow
-@from_release("0.1.0", "0.3.0")
+@from_release("0.1.0", "0.3.0", "0.4.0")
 async def test_fence_stops_the_other_releases(old, installation):
     assert installation.run("migrate").returncode == 0
     key = json.loads(installation.run("keys", "create", "--local", "--json").stdout)["secret"]
     old_gateway, old_dispatcher = installation.services
-    turn_on = "select require_release('0.4.0', 'a feature')"
+    turn_on = f"select require_release('{THIS_RELEASE}', 'a feature')"
     with pytest.raises(asyncpg.PostgresError, match="a feature"):
         await installation.fetch(turn_on)
     async with disconnected(installation, old_gateway, old_dispatcher):
