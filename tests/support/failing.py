@@ -52,7 +52,11 @@ async def sweep(harness):
 
 async def fail_for(harness, seconds):
     """Move the first failure of every failure period back by `seconds`, then sweep."""
-    await harness.sql("update endpoint_state set failing_since = failing_since - $1 * interval '1 second'", seconds)
+    await harness.sql(
+        "update endpoint_state set failing_since = failing_since - $1 * interval '1 second',"
+        " outage_since = outage_since - $1 * interval '1 second'",
+        seconds,
+    )
     await sweep(harness)
 
 

@@ -240,7 +240,9 @@ CREATE TABLE public.endpoint_state (
     recovered_at timestamp with time zone,
     newest_first_until timestamp with time zone,
     first_failed_at timestamp with time zone,
-    last_error text
+    last_error text,
+    failing_receipt uuid,
+    outage_since timestamp with time zone
 )
 WITH (fillfactor='50');
 

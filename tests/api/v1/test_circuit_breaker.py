@@ -1,7 +1,5 @@
 """What an open circuit breaker holds, and what passes it. Time is simulated, and requests are counted."""
 
-from datetime import timedelta
-
 import pytest
 
 from relay.dispatcher.broker.announced import AnnouncementTracker
@@ -15,10 +13,8 @@ from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
+from tests.support.simulated_endpoint import advance_clock
 
-STATE_TIMES = ("opened_at", "cooldown_until", "recovered_at", "looked_from", "tokens_at", "failing_since")
-STATE_TIMES += ("newest_first_until",)
-DELIVERY_TIMES = ("due_at", "claimed_at", "generation_started_at", "first_failed_at")
 REFUSED = ErrorClass.CONNECT_REFUSED
 
 
@@ -85,13 +81,7 @@ class Outage:
         await self.harness.queue.record([record._replace(endpoint_feedback=feedback)])
 
     async def wait(self, seconds):
-        back = timedelta(seconds=seconds)
-        state, delivery = (
-            ", ".join(f"{each} = {each} - $1::interval" for each in times) for times in (STATE_TIMES, DELIVERY_TIMES)
-        )
-        state += ", probe_search.probed_early_at = (probe_search).probed_early_at - $1"
-        await self.harness.sql(f"update endpoint_state set {state}", back)  # noqa: S608 - constants
-        await self.harness.sql(f"update deliveries set {delivery} where due_at < parked_at()", back)  # noqa: S608 - constants
+        await advance_clock(self.harness, seconds)
 
     async def show(self, event):
         return (await self.harness.send("GET", f"/v1/deliveries/{event['deliveries'][0]['id']}")).json()
@@ -162,7 +152,7 @@ async def test_one_claim_takes_many_first_attempts(harness, customer, bad, token
     await harness.sql("update endpoints set rate_per_second = 0.001")
     await harness.sql("update endpoint_state set tokens = $1", tokens)
     claim = await claim_due(harness.queue, batch=12, token=new_id(), lease_seconds=60.0)
-    assert [(each.attempt, each.is_free) for each in claim.deliveries] == [(1, True)] * claimed
+    assert [(each.attempt, each.is_breaker_open) for each in claim.deliveries] == [(1, True)] * claimed
     assert int((await harness.sql("select tokens from endpoint_state"))[0][0]) == tokens - claimed
 
 
@@ -186,52 +176,49 @@ async def test_first_attempts_start_and_stop_with_the_connection(harness, custom
     assert len(await customer.send()) == 14
 
 
-@pytest.mark.parametrize(("error", "ordering"), [(500, "none"), (REFUSED, "none"), (REFUSED, "endpoint")])
-async def test_no_event_dies_of_an_attempt_while_the_breaker_is_open(harness, customer, error, ordering):
-    customer.error, customer.retry = error, DEFAULT.with_overrides({"max_attempts": 1})
-    await customer.start(7, ordering=ordering, on_dead_letter="skip")
-    for _ in range(4):
-        await customer.wait(3600)
-        assert await customer.send()
-    pending = await harness.sql(
-        "select generation_attempts, generation_started_at from deliveries where status <> 'dead'"
-    )
-    assert [tuple(row) for row in pending] == [(0, None)] * 2
-
-
-@pytest.mark.parametrize(("on_dead_letter", "later_key"), [("block", "a"), ("skip", "b")])
-async def test_probes_kill_no_ordered_event_unless_that_frees_another(harness, customer, on_dead_letter, later_key):
-    customer.retry = DEFAULT
-    await customer.create(ordering="key", on_dead_letter=on_dead_letter)
-    await harness.post_event("bad", relay_ordering_key="a")
-    assert await customer.send() == ["bad"] * 5
-    await harness.post_event("bad", relay_ordering_key=later_key)
-    for _ in range(3):
-        await customer.wait(3600)
-        assert await customer.send()
-    assert not await harness.sql("select from deliveries where status = 'dead'")
-
-
-async def test_no_event_dies_of_a_lost_attempt_while_the_breaker_is_open(harness, customer):
-    customer.retry = DEFAULT.with_overrides({"max_attempts": 1})
-    await customer.start(6)
-    assert await customer.claim()
-    await harness.sql("update deliveries set lease_until = now() where lease_token is not null")
-    assert await harness.queue.reap(batch=1) == 1
-    await customer.wait(30)
+async def test_early_probe_of_a_new_event_counts(harness, customer):
+    customer.error = REFUSED
+    await customer.start(5)
+    await harness.post_event("bad")
+    await customer.wait(5)
     assert await customer.send() == ["bad"]
-    pending = await harness.sql("select generation_attempts from deliveries where status = 'pending'")
-    assert [tuple(row) for row in pending] == [(0,)]
+    assert [count for (count,) in await harness.sql("select generation_attempts from deliveries")] == [1] * 6
 
 
-async def test_lone_bad_event_runs_out_of_retries_once_another_succeeds(harness, customer):
-    customer.retry = DEFAULT
-    await customer.start(1)
-    await customer.wait(3600)
-    assert await customer.send() == ["bad"]
+@pytest.mark.parametrize("seconds", [0, 30])
+@pytest.mark.parametrize("action", [("resume",), ("replays", {"since": "2020-01-01", "mode": "failed"})])
+async def test_only_a_users_probe_is_free(harness, own, action, seconds):
+    own.retry = DEFAULT.with_overrides({"max_attempts": 1})
+    await own.start(6)
+    await own.wait(seconds)
+    assert (await harness.send("POST", f"{own.path}/{action[0]}", *action[1:])).status < 300
+    for expected in (("pending", 0), ("dead", 1)):
+        assert await own.send() == ["bad"]
+        (row,) = await harness.sql(
+            "select status::text, generation_attempts from deliveries where id = $1", own.last.id
+        )
+        assert tuple(row) == expected
+        await own.wait(60)
+
+
+@pytest.mark.parametrize(("seconds", "requests"), [(0, 11 + 5), (30, 5)])
+async def test_breaker_reopens_after_one_retry_each_or_one_cooldown(harness, customer, seconds, requests):
+    await customer.start(12)
+    await customer.send()
     await harness.post_event("good")
-    assert await customer.send() == ["good", "bad"]
-    assert (await customer.show(customer.backlog[0]))["status"] == "dead"
+    assert await customer.send(2) == ["good", "bad"]
+    await customer.wait(seconds)
+    assert len(await customer.send()) == requests
+
+
+async def test_breaker_that_retries_reopened_holds_all_once_a_new_event_fails(harness, own):
+    await own.start(1)
+    await harness.post_event("good")
+    await own.wait(30)
+    assert await own.send() == ["good"] + ["bad"] * 6
+    for waiting_for, sent in ((None, ["bad"]), ("breaker", [])):
+        assert (await own.show(await harness.post_event("bad")))["waiting_for"] == waiting_for
+        assert await own.send() == sent
 
 
 async def test_late_success_does_not_stop_first_attempts(harness, customer):
@@ -254,16 +241,6 @@ async def test_one_success_does_not_put_bad_events_first_again(harness, customer
     await customer.wait(60)
     await harness.post_event("good")
     assert await customer.send(1) == ["bad"]
-
-
-async def test_bad_message_does_not_block_its_key_forever(harness, customer):
-    customer.retry = DEFAULT.with_overrides({"max_attempts": 6})
-    await customer.start(1, ordering="endpoint", on_dead_letter="skip")
-    await harness.post_event("good")
-    await customer.wait(29)
-    assert await customer.send() == []
-    await customer.wait(1)
-    assert await customer.send() == ["bad", "good"]
 
 
 async def test_first_attempt_of_another_key_passes(harness, customer):
@@ -347,9 +324,7 @@ async def test_retries_of_bad_messages_do_not_delay_other_retries(harness, custo
     await harness.post_event("good")
     await customer.wait(300)
     assert "good" in await customer.send(2)
-    for _ in range(2):
-        await customer.wait(3600)
-        assert await customer.send(8) == ["bad"] * 8
+    assert await customer.send(8) == ["bad"] * 8
 
     customer.failing.add("unlucky")
     await harness.post_event("unlucky")
@@ -359,10 +334,19 @@ async def test_retries_of_bad_messages_do_not_delay_other_retries(harness, custo
     assert "unlucky" in await customer.send(2)
 
 
+async def test_probe_prefers_a_new_failure_to_bad_messages(harness, customer):
+    await customer.start(1)
+    customer.failing.add("unlucky")
+    await harness.post_event("unlucky")
+    assert await customer.send() == ["unlucky"]
+    await customer.wait(30)
+    assert await customer.send() == ["unlucky"]
+
+
 async def test_retries_of_bad_messages_open_the_breaker_if_relay_cannot_connect(harness, customer):
     await customer.start(5)
     await harness.post_event("good")
-    assert len(await customer.send(12)) == 12
+    assert await customer.send(1) == ["good"]
     customer.error = REFUSED
     assert await customer.send() == ["bad"] * 5
 

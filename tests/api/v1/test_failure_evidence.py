@@ -6,7 +6,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from tests.api.harness import ENDPOINTS, attempt_record
 from tests.support.consistency import assert_consistent
-from tests.support.failing import fail, stay_silent
+from tests.support.failing import exhaust, fail, stay_silent
 
 DAY = 86_400
 
@@ -18,8 +18,8 @@ DAY = 86_400
         (100, [1, 1, 1], "active"),
         (100, [60, 60], "disabled"),
         (100, [DAY], "disabled"),
-        (5 * DAY, [3 * DAY, 3 * DAY], "disabled"),
-        (5 * DAY, [30 * DAY, 5], "active"),
+        (4 * DAY, [3 * DAY, 3 * DAY], "disabled"),
+        (4 * DAY, [30 * DAY, 5], "active"),
     ],
 )
 async def test_failures_must_span_the_period(harness, limit, gaps, state):
@@ -28,6 +28,16 @@ async def test_failures_must_span_the_period(harness, limit, gaps, state):
     for seconds in (*gaps, 10 * limit):
         await fail(harness)
         await stay_silent(harness, seconds)
+    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"] == state
+
+
+@pytest.mark.parametrize(("days", "state"), [([3, 3], "active"), ([0, 3, 3], "disabled"), ([0, 30, 0], "active")])
+async def test_long_limit_counts_from_the_second_event(harness, days, state):
+    endpoint = await harness.create(disable_after_seconds=5 * DAY)
+    for gap in (*days, 0):
+        await harness.post_event()
+        await exhaust(harness)
+        await stay_silent(harness, gap * DAY)
     assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["state"] == state
 
 

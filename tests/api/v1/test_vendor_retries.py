@@ -31,7 +31,6 @@ async def test_only_vendors_first_attempts_pass_the_breaker(harness, send, outag
     waiting = await harness.sql("select held_reason from shown_deliveries order by id desc limit 2")
     assert {reason for (reason,) in waiting} == {"breaker", None}
     assert await outage.send() == ["shop.bad"]
-    assert outage.last.is_free
     await send("good")
     assert await outage.send(2) == ["shop.good", "good"]
 
@@ -57,17 +56,6 @@ async def test_receipt_counts_as_open_while_it_is_retried(harness, send, is_from
     await (send() if is_from_vendor else harness.post_event())
     await harness.sql("update deliveries set generation_started_at = now() - $1 * interval '1 hour'", hours)
     assert bool((await harness.get("/v1/signals")).json()["oldest_open_receipt"]["receipt_id"]) is is_open
-
-
-async def test_only_vendors_probes_spend_no_budget(harness, send, outage):
-    await outage.start(5)
-    await send("bad")
-    await outage.send()
-    outage.claimed.clear()
-    for _ in range(6):
-        await outage.wait(301)
-        await outage.send(1)
-    assert {(each.type, each.is_free) for each in outage.claimed} == {("bad", False), ("shop.bad", True)}
 
 
 async def test_only_vendors_event_probes_an_unreachable_receiver_early(harness, send, outage):

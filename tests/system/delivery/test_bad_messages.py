@@ -9,7 +9,7 @@ from tests.support.manual_receiver import ManualReceiver
 
 DEADLINE = 60.0
 IS_OPEN = "select breaker = 'open' from endpoint_state"
-ARE_RETRIES_HELD = "select count(*) = 10 from deliveries where status = 'pending' and attempts = 1"
+ARE_EXHAUSTED = "select count(*) = 15 from deliveries where dead_reason = 'exhausted' and attempts = 1"
 
 
 @pytest.mark.parametrize("transport", ["polling", pytest.param("broker", marks=pytest.mark.slow)], indirect=True)
@@ -38,14 +38,9 @@ async def test_good_event_passes_bad_messages(installation, transport):
             client.post("/v1/events/batch", json=[{"type": "bad", "payload": {}}] * 10).raise_for_status()
             for _ in range(10):
                 (await receiver.next_request(DEADLINE)).respond(500)
-            await eventually(lambda: installation.value(ARE_RETRIES_HELD), DEADLINE, "the attempts are recorded")
+            await eventually(lambda: installation.value(ARE_EXHAUSTED), DEADLINE, "the attempts are recorded")
             post("events", type="good")
 
             request = await receiver.next_request(DEADLINE)
             assert json.loads(request.body) == {"type": "good"}
             request.respond(200)
-            # The first attempts did not use the events' only attempt.
-            for _ in range(10):
-                request = await receiver.next_request(DEADLINE)
-                assert json.loads(request.body) == {}
-                request.respond(200)

@@ -165,7 +165,7 @@ class Executor:
             queues.on_response(delivery.queue, now, seconds=seconds, is_complete=is_complete)
         else:
             endpoint = delivery.endpoint
-            pace = endpoint.rate_per_second if delivery.claimed.is_free else FIRST_ATTEMPTS_PER_SECOND
+            pace = endpoint.rate_per_second if delivery.claimed.is_breaker_open else FIRST_ATTEMPTS_PER_SECOND
             limit = endpoint.vendor_failing_limit if delivery.has_vendor_retries else endpoint.failing_limit
             queues.on_failure(delivery.queue, now, at_least=slots_after_failure(result, limit, pace))
         if feedback.disable or feedback.hold_seconds:

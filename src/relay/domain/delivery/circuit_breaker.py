@@ -2,6 +2,7 @@
 
 The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's clock.
 
+- Waiting uses no attempts. Every request counts toward its retry policy, except a probe that a user asked for.
 - An open breaker holds every delivery, or only retries, as the endpoint's `breaker_holds` says.
 - After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
   allowed. A user's action can probe early.
@@ -66,7 +67,7 @@ def cooldown(policy: BreakerPolicy, trips: int) -> float:
 
 
 def free_attempt_policy(retry: RetryPolicy) -> RetryPolicy:
-    """Return the retry policy for an attempt that spends no retry budget, so its failure exhausts nothing."""
+    """Return the retry policy for a probe that a user asked for, whose failure exhausts nothing."""
     return replace(retry, max_attempts=retry.max_attempts + MAX_LOST_RESULTS, window_seconds=math.inf)
 
 

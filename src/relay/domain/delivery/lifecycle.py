@@ -94,5 +94,6 @@ class ClaimedDelivery(NamedTuple):
     internal_failures: int = 0
     # How many of those tries may have reached the endpoint.
     cut_short_tries: int = 0
-    # True if this attempt passes an open circuit breaker and spends no retry budget.
+    # True for a probe that a user asked for. It does not count toward the retry policy.
     is_free: bool = False
+    is_breaker_open: bool = False

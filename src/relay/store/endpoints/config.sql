@@ -218,6 +218,7 @@ for no key update;
 update endpoint_state s
 set held_until = now(), cooldown_until = case when s.breaker = 'open' or s.cooldown_until > now() then now()
                                               else s.cooldown_until end,
+    probe_requests = case when s.breaker = 'open' then coalesce(s.probe_requests, '{}') else s.probe_requests end,
     failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 

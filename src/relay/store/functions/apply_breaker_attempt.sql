@@ -1,7 +1,8 @@
--- Decide whether an attempt's result is due to its message or its endpoint, and return the endpoint's next state.
+-- Return an endpoint's state after an attempt. `p_class` is null for a failed test event.
 --
--- `p_class` is null for a failed test event. `recovered_at` is the latest success that followed a failure. If a
--- delivery failed before that and fails again, its message is to blame, unless Relay could not connect.
+-- `recovered_at` is the latest success that followed a failure. Bad messages must not hold up good ones, so after it:
+-- - The breaker ignores one more failure of each earlier delivery, until everything has failed for one cooldown.
+-- - First attempts pass the breaker (`probes_new_events`), until one of them fails.
 create or replace function apply_breaker_attempt(
     s endpoint_state, p_delivery uuid, p_token uuid, p_started_at timestamptz, p_class text, p_responded boolean,
     p_status_code smallint, p_error_class text, p_threshold integer, p_cooldown double precision,
@@ -13,9 +14,16 @@ begin
         s.cooldown_until := greatest(s.cooldown_until, now() + least(p_cooldown, 5) * interval '1 second');
     elsif p_class = 'success' and not is_healthy(s) then
         s.recovered_at := now();
-    elsif not p_responded and s.breaker = 'closed' and (p_status_code is not null or is_connected(p_error_class)) then
-        if (select d.attempts > 1 and greatest(d.first_failed_at, d.redriven_at) < s.recovered_at
-            from deliveries d where d.id = p_delivery) then
+        s.probes_new_events := s.breaker = 'closed' or p_started_at >= s.opened_at;
+    elsif not p_responded then
+        if (select d.attempts = 1 or d.redriven_at > s.recovered_at from deliveries d where d.id = p_delivery) then
+            s.probes_new_events := false;
+        elsif s.breaker = 'closed' and s.recovered_at is not null and is_connected(p_error_class)
+              and greatest(coalesce(receiver_failing_since(s), now()), s.recovered_at)
+                  > now() - p_cooldown * interval '1 second'
+              and not exists (select from delivery_attempts a
+                              where a.delivery_id = p_delivery and a.at > s.recovered_at and a.at < p_started_at
+                                and a.outcome_class <> 'deferred') then
             return s;
         end if;
     end if;

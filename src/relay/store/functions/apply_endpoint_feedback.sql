@@ -91,7 +91,7 @@ begin
             opened_at = new_state.opened_at, cooldown_until = new_state.cooldown_until,
             probe_token = new_state.probe_token, probe_until = new_state.probe_until,
             probe_requests = new_state.probe_requests, answered_at = new_state.answered_at,
-            recovered_at = new_state.recovered_at
+            recovered_at = new_state.recovered_at, probes_new_events = new_state.probes_new_events
         where s.endpoint_id = feedback.endpoint;
         -- A failed early probe starts no cooldown, so there is nothing to report.
         continue when new_state.breaker = 'open' and new_state.cooldown_until = old_state.cooldown_until;

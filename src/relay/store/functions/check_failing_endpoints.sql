@@ -4,6 +4,8 @@
 -- An endpoint is reported as failing after `p_report_seconds`, even without a new attempt. It is disabled once the
 -- period's first and last failures are `disable_after_seconds` apart. The period of an endpoint that is no longer
 -- active ends, so that later calls do not examine it. Locked endpoints are left for the next call.
+--
+-- A limit of five days or more is meant to outlast one event's retries, so it counts from `outage_since` instead.
 create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
 returns table (consumer text, reason text) language plpgsql as $$
 declare
@@ -21,7 +23,8 @@ begin
             from endpoints e0 where e0.id = s.endpoint_id offset 0
         ) e
         cross join lateral (
-            select s.failing_since + e.disable_after_seconds * interval '1 second' <= s.last_failed_at as is_overdue,
+            select case when e.disable_after_seconds < 5 * 86400 then s.failing_since else s.outage_since end
+                       + e.disable_after_seconds * interval '1 second' <= s.last_failed_at as is_overdue,
                    s.failed_delivery is not null and coalesce(s.failing_reported_at < s.failing_since, true)
                        and s.failing_since + least(p_report_seconds, e.disable_after_seconds) * interval '1 second'
                            <= now() as is_unreported

@@ -1,11 +1,9 @@
 -- Return the deliveries that go ahead of the queue in a claim of `p_count`, and the endpoint's next `probe_requests`.
 --
--- Those that a user asked for go first. Next come the least tried, and only untried ones pass an open circuit breaker.
--- With `breaker_holds: all`, they must also be vendors' events.
--- Every tenth request goes to the oldest instead, so that none starves. A probe that finds no untried delivery takes
--- the one that was tried least recently, among the first 1,000 in the queue.
+-- Those that a user asked for go first. Next come the least tried, and only untried ones pass an open circuit breaker:
+-- see allows_first_attempts. Every tenth request goes to the oldest instead, so that none starves.
 --
--- `is_free` means that a failure spends no retry budget. The function is strict, so a healthy endpoint costs nothing.
+-- Only a probe that a user asked for `is_free`. The function is strict, so a healthy endpoint costs nothing.
 create or replace function choose_deliveries(
     s endpoint_state, p_count integer, p_is_open boolean, p_is_probe boolean,
     out first_ids uuid[], out next_requests uuid[], out is_free boolean
@@ -18,6 +16,7 @@ begin
     if p_is_open then
         select * into e from endpoints e0 where e0.id = s.endpoint_id;
     end if;
+    is_free := p_is_probe and s.probe_requests is not null;
     next_requests := s.probe_requests;
     if s.probe_requests is not null and (p_is_probe or not p_is_open) then
         -- A request lasts until apply_endpoint_feedback sees its attempt, because the dispatcher may release the
@@ -32,34 +31,21 @@ begin
     first_ids := coalesce(first_ids, case
         when not p_is_open then least_tried(
             s.endpoint_id, scan_from, 3, case when fails_messages(s) or s.newest_first_until > now() then newest else 0 end)
-        when not p_is_probe and e.breaker_holds = 'all' then untried_vendor_events(e, scan_from, p_count)
+        when not p_is_probe and e.breaker_holds = 'all' and s.probes_new_events is not true
+            then untried_vendor_events(e, scan_from, p_count)
         else array(select unnest(least_tried(s.endpoint_id, scan_from, 0, newest))
                    union
                    (select d.id from deliveries d
                     where d.endpoint_id = s.endpoint_id and tries_rank(d.status, d.attempts) = 0
                       and d.due_at between scan_from and now()
                     order by d.due_at limit p_count - newest)) end);
-    is_free := p_is_open;
     if p_is_probe and first_ids = '{}' then
         first_ids := array(
             select q.id from (
-                select d.id, d.claimed_at from deliveries d
+                select d.id, d.attempts, d.claimed_at from deliveries d
                 where d.status = 'pending' and d.endpoint_id = s.endpoint_id and d.due_at between scan_from and now()
                 order by d.due_at limit 1000
             ) q
-            order by q.claimed_at limit 1);
-    end if;
-    if p_is_probe and s.cooldown_until <= now() then
-        -- A bad message must run out of retries if later events of its key are waiting to skip it.
-        is_free := holds_only_retries(e, first_ids[1]) and (e.on_dead_letter = 'skip' and is_connected(s.last_error) and (
-            select last.due_at = parked_at() from deliveries d
-            cross join lateral (
-                select n.due_at from deliveries n
-                where n.endpoint_id = d.endpoint_id and n.order_key = d.order_key
-                  and n.status in ('pending', 'in_flight', 'dead')
-                order by n.status = 'dead' or n.due_at = parked_at() desc, n.order_no desc limit 1
-            ) last
-            where d.id = first_ids[1] and d.attempts > 0
-        )) is not true;
+            order by least(q.attempts, 3), q.claimed_at limit 1);
     end if;
 end $$;

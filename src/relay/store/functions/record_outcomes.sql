@@ -103,13 +103,8 @@ begin
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
-            -- A free attempt also refunds the lost attempts just before it, which the reaper counted.
-            generation_attempts = case when c.is_cut_short then d.generation_attempts - 1
-                                       when c.is_free then greatest(d.generation_attempts - 1 - coalesce(d.cut_short_tries, 0), 0)
-                                       else d.generation_attempts end,
-            generation_started_at = case when c.is_free and d.generation_attempts <= 1 + coalesce(d.cut_short_tries, 0) then null
-                                         else d.generation_started_at end,
-            first_failed_at = coalesce(d.first_failed_at, case when o.move not in ('ack', 'receive') then o.claimed_at end),
+            generation_attempts = d.generation_attempts - (c.is_cut_short or c.is_free)::integer,
+            generation_started_at = case when not c.is_free or d.generation_attempts > 1 then d.generation_started_at end,
             internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
             cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
         from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class,
@@ -118,8 +113,8 @@ begin
         -- An attempt that Relay itself aborted spends no budget either. Version 0.3.0 does not mark its early probes.
         cross join lateral (
             select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short,
-                   o.move = 'free_retry' or o.move = 'retry' and (select (s.probe_search).probed_early_at = o.claimed_at
-                                                                  from state_of(o.endpoint) s) is true as is_free
+                   o.move = 'free_retry' or o.move = 'retry' and session_schema() = release_schema('0.3.0')
+                       and (select (s.probe_search).probed_early_at = o.claimed_at from state_of(o.endpoint) s) is true as is_free
         ) c
         where d.id = o.delivery and d.id = any (leased) and d.lease_token = o.token
         returning d.receipt_id, o.move

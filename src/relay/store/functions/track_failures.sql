@@ -10,6 +10,9 @@
 -- Silence is no evidence. At an endpoint with `disable_after_seconds`, a failure starts a new period if the previous
 -- failure is older than that limit, and older than two days, which exceeds the delays of every retry preset.
 --
+-- One bad event is no evidence either. `outage_since` is the period's first failure that its first event,
+-- `failing_receipt`, cannot have caused.
+--
 -- A script's failure is reported too, but is no evidence against the receiver. A period that it starts has no
 -- `last_failed_at`, and the receiver's first failure then starts a new period.
 --
@@ -66,6 +69,12 @@ begin
                 ) then
                     s.failing_since := null;
                     s.failed_attempts := null;
+                    s.failing_receipt := null;
+                    s.outage_since := null;
+                end if;
+                s.failing_receipt := coalesce(s.failing_receipt, o_receipt[ordinal]);
+                if s.failing_receipt <> o_receipt[ordinal] or not is_connected(o_error_class[ordinal]) then
+                    s.outage_since := coalesce(s.outage_since, now());
                 end if;
                 s.failing_since := coalesce(s.failing_since, now());
                 s.last_failed_at := now();
@@ -95,6 +104,7 @@ begin
         update endpoint_state k
         set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
             failing_reported_at = s.failing_reported_at, last_failed_at = s.last_failed_at,
+            failing_receipt = s.failing_receipt, outage_since = s.outage_since,
             first_failed_at = s.first_failed_at, last_error = s.last_error, newest_first_until = s.newest_first_until
         where k.endpoint_id = batch.endpoint;
     end loop;

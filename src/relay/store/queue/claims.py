@@ -372,4 +372,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row["internal_failures"] or 0,
         row["cut_short_tries"] or 0,
         row.get("is_free") or False,
+        row.get("is_open") or False,
     )

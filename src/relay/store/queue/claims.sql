@@ -215,7 +215,7 @@ with visited as (
 )
 select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= r.slots as is_full, r.revision,
        r.sign_with_previous is true as sign_with_previous, r.blocked_by, r.newly_blocked, r.is_contended, r.deferrals,
-       r.is_free, r.starts_from_demand,
+       r.is_free, r.is_open, r.starts_from_demand,
        d.id, d.receipt_id, d.journal_day, d.attempts, d.generation, d.generation_attempts, now() as claimed_at,
        date_part('epoch', now() - d.generation_started_at) as generation_age, d.internal_failures, d.cut_short_tries,
        d.owed_by::xid as queued_by, j.*,
