@@ -250,6 +250,20 @@ async def test_old_processes_give_an_organization_its_default_and_still_probe(in
     await wait_for_open_receipts(installation)
 
 
+@pytest.mark.slow
+@from_release("0.4.0")
+async def test_old_dispatcher_counts_attempts_behind_an_open_breaker(installation, receiver):
+    old_gateway, _ = installation.services
+    with api(old_gateway) as client:
+        endpoint = {"url": receiver.url("/status/500"), "breaker_holds": "retries", "retry": {"max_attempts": 1}}
+        client.post("/v1/endpoints", json=endpoint).raise_for_status()
+        assert installation.run("migrate").returncode == 0
+        await installation.fetch("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 h'")
+        retry_503(lambda: publish(client, {}))
+    is_exhausted = "select dead_reason = 'exhausted' and attempts = 1 from deliveries"
+    await eventually(lambda: installation.value(is_exhausted), 60.0, "the only attempt counts")
+
+
 async def test_every_released_statement_is_valid_on_the_new_schema(old, database):
     statements, errors = old.statements(), {}
     async with database.connection() as connection:
