@@ -151,6 +151,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
         "warning",
         "The database has synchronous standbys, but is configured to commit without waiting for them.",
     ),
+    "first_key_missing": ("warning", "`RELAY_PUBLIC_URL` rules out anonymous access, and no API key exists yet."),
     "fsync_off": ("warning", "The database runs with `fsync=off`, so a power failure can lose accepted events."),
     "connection_parameter_ignored": ("warning", "Relay ignores or replaces a parameter of a connection string."),
     "append_failed": ("warning", "A journal append failed, and its senders received 503."),

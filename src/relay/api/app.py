@@ -39,6 +39,7 @@ def create_api(
     max_body_bytes: int,
     exposition: Callable[[str], tuple[str, bytes]],
     version: str,
+    public_metrics: bool = True,
 ) -> FastAPI:
     """Create the API application.
 
@@ -47,6 +48,7 @@ def create_api(
     app = _with_routes(version)
     app.state.deps = deps
     app.state.exposition = exposition
+    app.state.public_metrics = public_metrics
     app.state.bodies = BodyReader(max_body_bytes)
     app.state.config_bodies = BodyReader(MAX_CONFIG_BYTES)
     app.add_exception_handler(RequestValidationError, _validation_error)

@@ -11,7 +11,8 @@ from pydantic import BaseModel
 from relay.api.openapi.problems import problems_at_root
 from relay.services.readiness import ReadinessShown
 from relay.services.status import check_readiness
-from relay.web.problems import ErrorCode
+from relay.web.auth.origin import is_direct
+from relay.web.problems import ErrorCode, reject
 
 router = APIRouter(tags=["health"])
 
@@ -71,11 +72,16 @@ async def readyz(
         200: {
             "description": "The metrics, in the format requested by the `Accept` header.",
             "content": {"text/plain": _METRICS, "application/openmetrics-text": _METRICS},
-        }
+        },
+        **problems_at_root(ErrorCode.NOT_FOUND),
     },
 )
 async def metrics(request: Request) -> Response:
     """Retrieve Prometheus metrics for all workers of this gateway."""
+    if not (request.app.state.public_metrics or is_direct(dict(request.headers.raw))):
+        raise reject(
+            ErrorCode.NOT_FOUND, "RELAY_PUBLIC_METRICS is off. Request the gateway's private address directly."
+        )
     # Rendering is slow enough to delay ingest, so it runs in a thread.
     content_type, text = await asyncio.to_thread(request.app.state.exposition, request.headers.get("accept", ""))
     return Response(text, headers={"content-type": content_type})

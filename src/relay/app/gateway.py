@@ -102,8 +102,9 @@ from relay.store.svix.messages import MessageStore
 from relay.store.svix.responses import ResponseStore
 from relay.web.anonymous import AnonymousLimits
 from relay.web.auth.authenticator import Authenticator
-from relay.web.auth.caller import CredentialCache
+from relay.web.auth.caller import NO_KEY_YET, CredentialCache
 from relay.web.auth.customers import CustomerCache
+from relay.web.auth.origin import is_for_other_machines
 from relay.web.bodies import MAX_BUFFERED_BYTES
 from relay.web.lazy_app import LazyApp
 from relay.web.public_url import PublicUrlMiddleware
@@ -160,6 +161,7 @@ async def run_gateway(
         await check_pooler(installation, pools.appends, pools.api)
         await apply_initial_key_in_gateway(CredentialStore(pools.api, vault), work.settings.initial_api_key)
         await check_public_bind(CredentialStore(pools.api, vault), bound_address(work.listener))
+        await _warn_of_missing_key(CredentialStore(pools.api, vault), work.settings)
         await check_connections(pools.api, gateway_connections(work.settings), work.settings)
         await log_key_warnings(pools.api, vault)
         await log_database_warnings(installation, pools.api)
@@ -264,13 +266,23 @@ async def _warn_of_unused_standbys(pools: _Pools) -> None:
         logger.warning("standbys_not_waited_for", extra={"fields": {"detail": unused}})
 
 
+async def _warn_of_missing_key(credentials: CredentialStore, settings: Settings) -> None:
+    """Warn if nobody can use the gateway yet."""
+    with database_errors():
+        if is_for_other_machines(settings.public_url) and settings.oidc_issuer is None and await credentials.is_open():
+            logger.warning("first_key_missing", extra={"fields": {"detail": NO_KEY_YET.detail}})
+
+
 def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
     """Create the authenticator. Until a credential exists, it allows anonymous access if the gateway listens on
-    loopback and has no single sign-on.
+    loopback, and has neither single sign-on nor a public URL for other machines.
     """
     reader = CredentialReader(pools.appends, vault, monotonic=runtime.monotonic)
     is_private = bound_address(work.listener).is_loopback and work.settings.oidc_issuer is None
-    cache = CredentialCache(reader.read, monotonic=runtime.monotonic, sleep=runtime.sleep, is_private=is_private)
+    is_published = is_for_other_machines(work.settings.public_url)
+    cache = CredentialCache(
+        reader.read, monotonic=runtime.monotonic, sleep=runtime.sleep, is_private=is_private, is_published=is_published
+    )
     customers = CustomerCache(TenantStore(pools.appends).find_customers)
     return Authenticator(
         credential_cache=cache,

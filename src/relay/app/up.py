@@ -31,6 +31,7 @@ from relay.process.sockets import bound_address, local_url
 from relay.process.worker_pool import WorkerPool
 from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
+from relay.web.auth.origin import is_for_other_machines
 
 if TYPE_CHECKING:
     from relay.app import single_process as single
@@ -44,7 +45,7 @@ class LocalStack:
     """The running services and their local URLs.
 
     `receiver` is None without a receiver, and `data_dir` is None with an external database. `requires_auth` is true if
-    a credential existed at startup.
+    requests needed a credential at startup.
     """
 
     gateway: str
@@ -108,7 +109,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
             database_supervisor = await stack.enter_async_context(
                 local_database(settings, replicas, log=log, warn=warn)
             )
-        requires_auth = await _prepare_database(settings, log, key_directory=data_dir if container else None)
+        has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)
         pools: list[WorkerPool | InProcessWorker] = []
         secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
         overrides = {"RELAY_URL": urls[Role.GATEWAY], "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
@@ -133,7 +134,7 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
             dispatcher=urls[Role.DISPATCHER],
             receiver=urls.get(Role.RECEIVER),
             data_dir=data_dir if settings.database_url is None else None,
-            requires_auth=requires_auth,
+            requires_auth=has_credential or is_for_other_machines(settings.public_url),
             pools=tuple(pools),
             database_supervisor=database_supervisor,
         )
@@ -150,7 +151,7 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
 
 
 async def _prepare_database(settings: Settings, log: LogMessage, *, key_directory: Path | None) -> bool:
-    """Migrate the database and store its first key, if any. Return whether requests need a credential.
+    """Migrate the database and store its first key, if any. Return whether a credential exists.
 
     With a `key_directory`, a key is generated there unless the settings give one.
     """

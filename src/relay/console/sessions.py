@@ -1,7 +1,7 @@
 """Session cookies and CSRF tokens.
 
 Signing in always issues a new session token. The session's API key or role is checked on every request, so removing
-either ends its sessions. With no API key and no single sign-on, the console is open, but only to a local `Host` header.
+either ends its sessions. With no API key and no single sign-on, the console is open, but only to direct local requests.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from relay.console.deps import ConsoleDeps
 from relay.domain.auth.credentials import Scope, User
 from relay.domain.auth.sso import UserSession
 from relay.web.anonymous import mark_authenticated
-from relay.web.auth.caller import ANONYMOUS, CROSS_SITE, Caller, read_bearer, require_scope
-from relay.web.auth.origin import is_local_host, is_same_origin
+from relay.web.auth.caller import ANONYMOUS, NO_KEY_YET, Caller, read_bearer, require_scope
+from relay.web.auth.origin import is_direct, is_same_origin
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 COOKIE = "relay_console"
@@ -62,8 +62,7 @@ class Visitor:
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
     """Identify the visitor from the session cookie.
 
-    Raise `StoreUnavailable` if the database is down, or `ProblemError` if an anonymous request is not addressed to the
-    local host.
+    Raise `StoreUnavailable` if the database is down, or `ProblemError` if the visitor needs a key and none exists.
     """
     submitted = request.cookies.get(COOKIE)
     token = submitted or new_token(deps)
@@ -73,11 +72,13 @@ async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
         return Visitor(token, False, None)
     try:
         caller = await _authenticate(deps, owner)
-    except ProblemError:
+    except ProblemError as error:
+        if error.problem is NO_KEY_YET:
+            raise
         return Visitor(token, submitted is None, None)
     visitor = Visitor(token, submitted is None, caller)
-    if visitor.is_anonymous and not is_local_host(request.headers.get("host", "")):
-        raise ProblemError(CROSS_SITE)
+    if visitor.is_anonymous and not is_direct(dict(request.headers.raw)):
+        raise ProblemError(NO_KEY_YET)
     mark_authenticated(request.scope)
     return visitor
 

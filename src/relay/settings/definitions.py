@@ -148,7 +148,12 @@ class Settings:
         parsers.PUBLIC_URL,
         "the origin of each request",
         "Where users reach the gateway, such as `https://example.com/webhooks`. Links, redirects and cookies follow "
-        "it. Your proxy may keep or strip the path.",
+        "it. Your proxy may keep or strip the path. Unless it is local, it ends anonymous access.",
+    )
+    public_metrics: bool = setting(
+        parsers.BOOLEAN,
+        "true",
+        "Whether the gateway serves `/metrics` to a request that has a forwarding header or a public `Host`.",
     )
     oidc_issuer: str | None = optional(
         parsers.PROVIDER_URL, "no single sign-on", "OpenID Connect provider for the console. It ends anonymous access."

@@ -57,7 +57,6 @@ class PublicUrlMiddleware:
         self._app = app
         self._url = url
         self._prefix = parts.path
-        self._host = (b"host", parts.netloc.encode())
         self._origin = (b"origin", f"{parts.scheme}://{parts.netloc}".encode())
         self._is_https = parts.scheme == "https"
         self._has_portal_origin = has_portal_origin
@@ -70,8 +69,10 @@ class PublicUrlMiddleware:
         elif self._has_portal_origin and _is_under(scope["path"], "/portal"):
             prefix = ""
         if self._origin in scope["headers"]:
-            # The CSRF check compares `Origin` with `Host`, which the proxy may have replaced.
-            scope["headers"] = [self._host if each[0] == b"host" else each for each in scope["headers"]]
+            # The CSRF check compares `Origin` with `Host`, which the proxy may have replaced. `Host` must not
+            # change, because anonymous access depends on it.
+            own = (b"origin", b"http://" + dict(scope["headers"]).get(b"host", b""))
+            scope["headers"] = [own if each == self._origin else each for each in scope["headers"]]
         await self._app(scope, receive, _PublicSender(send, scope["path"], prefix, is_https=self._is_https).send)
 
 

@@ -142,6 +142,11 @@ def test_whole_tutorial_from_a_wheel(embedded_installation, application, tmp_pat
 
     up = reader.start()
     assert up.started
+    for host, status in (("localhost", 200), ("hooks.example.com", 404)):
+        assert (
+            httpx.get(f"{reader.url}/metrics", headers={"host": host}, trust_env=False, timeout=60).status_code
+            == status
+        )
     code, payments = re.findall(r'"(https://hooks\.example\.com/in/\w+)"', reader.run())
     other = "relay sources create other --provider stripe --secret-file - --forward-to http://127.0.0.1:%d/other"
     reader.run(f'{other % application.server.port} <<< "$STRIPE_WEBHOOK_SECRET"')

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from relay.domain.auth.credentials import CredentialSet
+from relay.domain.auth.credentials import NO_CREDENTIALS, CredentialSet
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.caller import PACE_SECONDS, CredentialCache
+from relay.web.auth.caller import NO_KEY_YET, PACE_SECONDS, CredentialCache
 
 
 class GatedStore:
@@ -107,3 +107,12 @@ async def test_paced_callers_wait_and_share_a_read_that_starts_after_them(store)
     store.finish_read()
     assert ((await early).version, {each.version for each in await late}) == (1, {2})
     assert pauses == [0, PACE_SECONDS]
+
+
+async def test_published_gateway_has_no_anonymous_caller() -> None:
+    async def load() -> CredentialSet:
+        return CredentialSet(1)
+
+    cache = CredentialCache(load, monotonic=lambda: 0.0, sleep=asyncio.sleep, is_private=True, is_published=True)
+    assert cache.identify(await cache.latest(), NO_CREDENTIALS) is NO_KEY_YET
+    assert cache.anonymous() is None

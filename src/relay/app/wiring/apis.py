@@ -49,7 +49,12 @@ def create_apis(
     """
     guard = ReplayGuard(SignedRequests(replay_pool))
     api = create_api(
-        deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
+        deps,
+        replay_guard=guard,
+        max_body_bytes=API_BODY_BYTES,
+        exposition=metrics.exposition,
+        version=__version__,
+        public_metrics=settings.public_metrics,
     )
 
     def create_pages() -> ASGIApp:

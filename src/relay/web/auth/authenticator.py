@@ -12,7 +12,7 @@ from uuid import UUID
 
 from msgspec import Struct, structs
 
-from relay.domain.auth.credentials import NO_CREDENTIALS, CredentialSet, PresentedCredentials, Source, User
+from relay.domain.auth.credentials import CredentialSet, PresentedCredentials, Source, User
 from relay.domain.auth.portal import PortalSession
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.signed_requests import InvalidSignature, RequestSignature, parse_signature
@@ -24,7 +24,7 @@ from relay.web.auth import origin
 from relay.web.auth.caller import (
     ANONYMOUS,
     BAD_SIGNATURE,
-    CROSS_SITE,
+    NO_KEY_YET,
     REVOKED,
     WRONG_TENANT,
     Caller,
@@ -111,7 +111,7 @@ class Authenticator:
             if bearer is not None:
                 cached = self.credential_cache.by_key(bearer)
             else:
-                cached = None if origin.is_cross_site(headers) else self.credential_cache.anonymous()
+                cached = self.credential_cache.anonymous() if origin.may_be_anonymous(headers) else None
             if cached is not None:
                 return Authenticated(await self._in_requested_tenant(cached, headers) if TENANT in headers else cached)
         return await self._authenticate(
@@ -224,8 +224,8 @@ class Authenticator:
             tenant = headers[TENANT].decode("latin-1") if TENANT in headers else None
             return Authenticated(await self.authenticate_portal(presented.bearer, tenant))
         signed, body = None, None
-        if credentials.is_empty and (presented != NO_CREDENTIALS or SOURCE in headers):
-            # The request's credential may have been created after the cache was loaded.
+        if credentials.is_empty and not fresh:
+            # The first credential may have been created after the cache was loaded.
             credentials = await self.credential_cache.latest()
         if SOURCE in headers and not credentials.is_empty:
             signed = self._read_signature(headers, has_certificate=bool(presented.subjects))
@@ -237,8 +237,8 @@ class Authenticator:
                 result = self._identify(newest, presented, signed, body or b"")
         if isinstance(result, Problem):
             raise ProblemError(result)
-        if result.actor == ANONYMOUS.actor and origin.is_cross_site(headers):
-            raise ProblemError(CROSS_SITE)
+        if result.actor == ANONYMOUS.actor and not origin.may_be_anonymous(headers):
+            raise ProblemError(NO_KEY_YET)
         if TENANT in headers:
             result = await self._in_requested_tenant(result, headers, fresh=fresh)
         digest = None if signed is None or result.presented.signed is None else signed.digest(body or b"")

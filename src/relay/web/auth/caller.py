@@ -35,6 +35,7 @@ from relay.domain.auth.tenants import Customer
 from relay.domain.auth.vendor_sources import VendorSource
 from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.origin import may_be_anonymous
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 _BEARER = re.compile(rb"(?i:bearer) +([A-Za-z0-9._~+/-]+=*)")
@@ -120,7 +121,7 @@ class CredentialCache:
     """One process's cache of credentials.
 
     `is_private` means that only local clients can connect. In that case, anonymous requests are allowed until the first
-    credential is created.
+    credential is created, unless `is_published` says that a proxy serves the gateway to other machines.
     """
 
     def __init__(
@@ -130,11 +131,13 @@ class CredentialCache:
         monotonic: Callable[[], float],
         sleep: Callable[[float], Awaitable[None]],
         is_private: bool,
+        is_published: bool = False,
     ) -> None:
         self._load = load
         self._monotonic = monotonic
         self._sleep = sleep
         self._is_private = is_private
+        self._is_published = is_published
         self._cached: CredentialSet | None = None
         self._by_key: dict[bytes, Caller] = {}
         self._by_vendor: dict[UUID, Caller] = {}
@@ -209,8 +212,11 @@ class CredentialCache:
 
     def has_valid_key(self, headers: Iterable[tuple[bytes, bytes]]) -> bool:
         """Return whether the cached credentials accept a request's bearer secret alone. This grants no access."""
+        by_name = dict(headers)
+        if self.anonymous() is not None:
+            return may_be_anonymous(by_name)
         try:
-            bearer = read_bearer(dict(headers).get(b"authorization"))
+            bearer = read_bearer(by_name.get(b"authorization"))
         except ProblemError:
             return False
         if bearer is not None and self.by_key(bearer) is not None:
@@ -229,12 +235,13 @@ class CredentialCache:
 
     def anonymous(self) -> Caller | None:
         """Return the anonymous caller, if the cached credentials allow anonymous access."""
-        return self._anonymous if self._is_private and self._cached is not None and self._cached.is_empty else None
+        is_local = self._is_private and not self._is_published
+        return self._anonymous if is_local and self._cached is not None and self._cached.is_empty else None
 
     def identify(self, credentials: CredentialSet, presented: PresentedCredentials) -> Caller | Problem:
         """Return the caller for the presented credentials, or the authentication error."""
         if credentials.is_empty and self._is_private and presented.vendor is None:
-            return self._anonymous
+            return NO_KEY_YET if self._is_published else self._anonymous
         result = credentials.authenticate(presented, self._monotonic())
         match result:
             case Identity(tenant, source, actor, scopes, type_from, expiry, endpoint):
@@ -302,11 +309,12 @@ MISSING = Problem(
         "present a client certificate."
     ),
 )
-CROSS_SITE = Problem(
+NO_KEY_YET = Problem(
     ErrorCode.CREDENTIAL_MISSING,
     (
-        "Relay has no API key yet, so it rejects browser requests that come from another site or use a public "
-        "hostname. Create an API key and send it with the request."
+        "Relay has no API key yet. It needs one if RELAY_PUBLIC_URL is not local, and for a request that comes through "
+        "a proxy, uses a public hostname or comes from another site. On Relay's machine, run "
+        "`relay keys create --local --scope operator`, and use that key."
     ),
 )
 WRONG_TENANT = Problem(

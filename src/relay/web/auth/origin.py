@@ -1,51 +1,94 @@
-"""Protect anonymous access against cross-site requests (CSRF) and DNS rebinding.
+"""Decide whether a request comes from this machine's user, who has full access until Relay has an API key.
 
-Until Relay has an API key, any local request has full access, and a malicious website could make a local browser send
-one. Only browser requests are checked. They are recognized by an `Origin`, `Sec-Fetch-Site` or `Accept-Language`
-header.
+A connection from loopback does not prove that. A tunnel or a proxy connects from there for its visitors, and a
+malicious website can make a local browser do so (CSRF and DNS rebinding). Their requests differ only in their headers.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
-from ipaddress import ip_address
+from functools import lru_cache
+from ipaddress import ip_address, ip_network
 from urllib.parse import urlsplit
 
 HOST = b"host"
 ORIGIN = b"origin"
 SITE = b"sec-fetch-site"
 
-LANGUAGE = b"accept-language"
-"""A header that browsers always send, used to recognize their requests.
+_FORWARDING_HEADERS = frozenset(
+    {
+        b"cdn-loop",
+        b"cf-connecting-ip",
+        b"fastly-client-ip",
+        b"fly-client-ip",
+        b"forwarded",
+        b"tailscale-funnel-request",
+        b"true-client-ip",
+        b"via",
+        b"x-client-ip",
+        b"x-envoy-external-address",
+        b"x-forwarded-for",
+        b"x-forwarded-host",
+        b"x-forwarded-port",
+        b"x-forwarded-prefix",
+        b"x-forwarded-proto",
+        b"x-forwarded-scheme",
+        b"x-forwarded-server",
+        b"x-forwarded-ssl",
+        b"x-original-forwarded-for",
+        b"x-original-host",
+        b"x-real-ip",
+    }
+)
+"""Headers that proxies add. Any value counts, because a visitor may have chosen it."""
 
-Any value counts, even the `*` that Node's `fetch` sends, because a malicious page could send `*` to pose as Node.
-"""
-
-HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})
+HEADERS = frozenset({HOST, ORIGIN, SITE, *_FORWARDING_HEADERS})
 """The lowercase names of all headers that this module reads."""
 
-_BROWSER_HEADERS = frozenset({LANGUAGE, ORIGIN, SITE})
+_HOST_AND_PORT = re.compile(rb"(\[[0-9a-f:.]{2,45}\]|[a-z0-9_.-]{1,254})(?::\d{0,5})?")
 
-_RESERVED_ZONES = (".localhost", ".internal")
-"""Zones that cannot exist in public DNS (RFC 6761, section 6.3; ICANN resolution 2024.07.29.06)."""
+_LOOPBACK_ZONES = (".localhost", ".localhost.", ".localhost.localdomain", ".docker.internal")
+_RESERVED_ZONES = (*_LOOPBACK_ZONES, ".internal", ".test")
+"""Zones that do not exist in public DNS (RFC 6761, section 6; ICANN resolution 2024.07.29.06)."""
+
+_PRIVATE_NETWORKS = tuple(map(ip_network, ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7")))
+"""A container or a virtual machine reaches its host's loopback at such an address."""
 
 _SAME_ORIGIN_VALUES = frozenset({b"same-origin", b"none"})
 """The `Sec-Fetch-Site` values that mean the request came from one of Relay's pages, or the user entered the URL."""
 
 
-def is_local_host(host: str) -> bool:
-    """Return whether `host` is an IP address, a name in a reserved DNS zone, or a name without a dot.
+def may_be_anonymous(headers: Mapping[bytes, bytes]) -> bool:
+    return is_direct(headers) and is_same_origin(headers)
 
-    Any other name could belong to an attacker who points it at this machine (DNS rebinding).
-    """
+
+def is_direct(headers: Mapping[bytes, bytes]) -> bool:
+    """Return whether a request has neither a forwarding header nor a public `Host`. HTTP/1.0 needs no `Host`."""
+    host = _HOST_AND_PORT.fullmatch(headers.get(HOST, b"localhost").lower())
+    return host is not None and _FORWARDING_HEADERS.isdisjoint(headers) and _is_private_host(host[1])
+
+
+@lru_cache(maxsize=16)
+def _is_private_host(host: bytes) -> bool:
+    name = host.decode().strip("[]")
     try:
-        name = urlsplit(f"//{host}").hostname or ""
-        if name.endswith(_RESERVED_ZONES) or (name and "." not in name and ":" not in name):
-            return True
-        ip_address(name)
+        address = ip_address(name.removeprefix("::ffff:"))
     except ValueError:
+        return f".{name}".endswith(_RESERVED_ZONES) or not ("." in name or ":" in name)
+    is_local = address.is_loopback or address.is_unspecified or address.is_link_local
+    return is_local or any(address in network for network in _PRIVATE_NETWORKS)
+
+
+def is_for_other_machines(public_url: str | None) -> bool:
+    """Return whether `RELAY_PUBLIC_URL` is set to an address that other machines can use, even a private one."""
+    if public_url is None:
         return False
-    return True
+    name = urlsplit(public_url).hostname or ""
+    try:
+        return not ip_address(name).is_loopback
+    except ValueError:
+        return not f".{name}".endswith(_LOOPBACK_ZONES)
 
 
 def is_same_origin(headers: Mapping[bytes, bytes]) -> bool:
@@ -64,11 +107,3 @@ def is_same_origin(headers: Mapping[bytes, bytes]) -> bool:
         return urlsplit(origin.decode("ascii")).netloc.encode() == headers.get(HOST)
     except ValueError:  # No browser sends such a value.
         return False
-
-
-def is_cross_site(headers: Mapping[bytes, bytes]) -> bool:
-    """Return whether another site may have made a browser send this request."""
-    if not is_same_origin(headers):
-        return True
-    is_browser = not headers.keys().isdisjoint(_BROWSER_HEADERS)
-    return is_browser and not is_local_host(headers.get(HOST, b"").decode("latin-1"))
