@@ -42,3 +42,14 @@ def test_only_the_current_revision_authenticates_and_only_to_ingest():
         PresentedCredentials(signed=("code", REVISION.secret_id)),
     ):
         assert isinstance(CREDENTIALS.authenticate(presented, 0), AuthFailure)
+
+
+def test_only_a_customers_source_under_the_setting_is_restricted():
+    large = replace(SOURCE, revision=replace(REVISION, overrides={"max_payload_bytes": 20}))
+    for by_customer, setting, limit in ((True, True, 10), (True, None, 20), (False, True, 20)):
+        sources = {SOURCE.id: replace(large, by_customer=by_customer)}
+        changes = CredentialChanges(parents={"acct_a": "acct_org"}, sources=sources, restricting={"acct_org": setting})
+        credentials = CREDENTIALS.with_changes(2, changes)
+        found = credentials.vendor_source("new", 0)
+        assert found is credentials.vendor_by_id(SOURCE.id)
+        assert (found.size_limit(10), found.size_limit(30)) == (limit, 20)

@@ -1,10 +1,13 @@
 """A source's last rejection names the options that its owner can set."""
 
+from dataclasses import replace
+
 import pytest
 
 from relay.domain.ids import EPOCH
 from relay.domain.vendors.outcomes import Rejection
 from relay.gateway.vendors.responses import last_rejection, rejection_problem
+from tests.domain.auth.test_vendor_sources import SOURCE
 
 
 @pytest.mark.parametrize(
@@ -17,5 +20,5 @@ from relay.gateway.vendors.responses import last_rejection, rejection_problem
     ],
 )
 def test_last_rejection_names_only_the_options_that_apply(provider, cause, options):
-    shown = last_rejection(rejection_problem(cause), provider, EPOCH)
+    shown = last_rejection(rejection_problem(cause), replace(SOURCE, provider=provider), EPOCH)
     assert (shown.cause, [name for name in ("challenge", "hmac") if name in shown.detail]) == (cause, options)

@@ -265,6 +265,7 @@ class CredentialChanges:
     parents: Mapping[str, str | None] = field(default_factory=dict)
     keys: Mapping[bytes, Key | None] = field(default_factory=dict)
     sources: Mapping[UUID, Source | VendorSource | None] = field(default_factory=dict)
+    restricting: Mapping[str, bool | None] = field(default_factory=dict)
 
 
 class CredentialSet:
@@ -272,12 +273,14 @@ class CredentialSet:
 
     `tenants` maps each tenant to whether it is an organization. It omits customers, because there can be very many.
     `parents` maps each customer that has credentials of its own to its organization.
+    `restricting` contains the organizations that have `restrict_customer_keys`.
     """
 
     def __init__(self, version: int) -> None:
         self.version = version
         self.tenants: SharedMap[str, bool] = SharedMap()
         self.parents: SharedMap[str, str] = SharedMap()
+        self.restricting: SharedMap[str, bool] = SharedMap()
         self.is_empty = True
         self._keys: SharedMap[bytes, Key] = SharedMap()
         self._by_id: SharedMap[UUID, Source | VendorSource] = SharedMap()
@@ -295,6 +298,7 @@ class CredentialSet:
         copy = CredentialSet(version)
         copy.tenants = self.tenants.with_changes(changes.tenants)
         copy.parents = self.parents.with_changes(changes.parents)
+        copy.restricting = self.restricting.with_changes(changes.restricting)
         copy._keys = self._keys.with_changes(changes.keys)
         copy._by_id = self._by_id.with_changes(changes.sources)
         copy._sources = _replace(self._sources, old.by_name, new.by_name)
@@ -342,11 +346,17 @@ class CredentialSet:
 
     def vendor_by_id(self, source_id: UUID) -> VendorSource | None:
         vendor = self._by_id.get(source_id)
-        return vendor if isinstance(vendor, VendorSource) else None
+        return self._with_restriction(vendor) if isinstance(vendor, VendorSource) else None
 
     def ingest_url(self, token: str) -> tuple[VendorSource | None, float]:
         """Return the source of a current or previous ingest URL, and the URL's expiry on the monotonic clock."""
-        return self._by_url.get(hash_secret(token)) or (None, 0.0)
+        vendor, until = self._by_url.get(hash_secret(token)) or (None, 0.0)
+        return vendor and self._with_restriction(vendor), until
+
+    def _with_restriction(self, vendor: VendorSource) -> VendorSource:
+        """Apply the organization's setting, which can change without the source."""
+        organization = self.parents.get(vendor.tenant) if vendor.by_customer else None
+        return vendor.restricted if organization is not None and organization in self.restricting else vendor
 
     def authenticate(self, presented: PresentedCredentials, now: float) -> Identity | AuthFailure:
         """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""

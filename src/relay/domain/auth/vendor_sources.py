@@ -6,7 +6,7 @@ A vendor source is not a `Source`, so its secret can never authenticate a bearer
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import cached_property
 from typing import Any
@@ -72,6 +72,8 @@ class VendorRevision:
     source_id: UUID
     secret_id: UUID | None
     overrides: Mapping[str, Any] = field(hash=False)
+    is_restricted: bool = False
+    """Whether the tenant's rate limit and the operator's size limit bind the source."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,6 +99,17 @@ class VendorSource:
     verify_token: str | None = field(repr=False)
     credentials: tuple[VendorCredential, ...]
     decrypt: Callable[[bytes], Secret | None]
+    by_customer: bool = False
+    """Whether a customer's own key has created, changed or rotated the source."""
+
+    @cached_property
+    def restricted(self) -> VendorSource:
+        return replace(self, revision=replace(self.revision, is_restricted=True))
+
+    def size_limit(self, default: int) -> int:
+        """Return the largest body in bytes. `default` is the operator's limit."""
+        limit = (self.options and self.options.max_payload_bytes) or default
+        return min(limit, default) if self.revision.is_restricted else limit
 
     @property
     def id(self) -> UUID:

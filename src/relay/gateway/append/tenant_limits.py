@@ -43,12 +43,13 @@ class BlockedTenants:
         """Return the error for an event that is certain to exceed the limit, or None.
 
         An event with an idempotency key may repeat an accepted one, which only the database can tell. A vendor's event
-        is exempt from the limit.
+        is exempt from the limit, unless its source is restricted.
         """
         if now >= self._all_expire_at:
             self._blocked.clear()
         until, problem = self._blocked.get(submission.envelope.tenant, (now, None))
-        is_certain = now < until and submission.key is None and submission.caller.presented.vendor is None
+        vendor = submission.caller.presented.vendor
+        is_certain = now < until and submission.key is None and (vendor is None or vendor.is_restricted)
         return problem if is_certain else None
 
 

@@ -75,7 +75,7 @@ class VendorEvents:
         self._activity = activity
 
     def size_limit(self, source: VendorSource) -> int:
-        return (source.options and source.options.max_payload_bytes) or self._deps.max_payload_bytes
+        return source.size_limit(self._deps.max_payload_bytes)
 
     def verify(self, source: VendorSource, sent: VendorRequest, at: datetime) -> Outcome | Problem:
         """Verify and read a request as of the time `at`."""

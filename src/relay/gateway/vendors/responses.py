@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from relay.domain.auth.vendor_sources import LastRejection
+from relay.domain.auth.vendor_sources import LastRejection, VendorSource
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.web.problems import ErrorCode, Problem
@@ -39,14 +39,16 @@ def rejection_problem(rejection: Rejection) -> Problem:
     return Problem(_CODES[rejection.status], rejection.message, {"cause": rejection.value}, headers)
 
 
-def last_rejection(problem: Problem, provider: str, at: datetime) -> LastRejection:
+def last_rejection(problem: Problem, source: VendorSource, at: datetime) -> LastRejection:
     """Describe a problem to the source's owner, whose remedy differs from a sender's."""
     detail, cause = problem.detail, str(problem.extra.get("cause", problem.code))
     if "limit_bytes" in problem.extra:
         detail += " Raise the source's max_payload_bytes, then resend the event from the vendor."
+        if source.revision.is_restricted:
+            detail += " A restricted customer's source cannot exceed RELAY_MAX_PAYLOAD_BYTES."
     elif cause == Rejection.METHOD_NOT_ALLOWED:
         detail += " If the vendor is testing the URL, set the source's challenge option, such as query:challenge."
-    elif provider == "hmac" and problem.code is ErrorCode.SIGNATURE_INVALID:
+    elif source.provider == "hmac" and problem.code is ErrorCode.SIGNATURE_INVALID:
         detail += " Also check the source's hmac options."
     elif isinstance(problem.kind.counted_as, IngestFailureReason):
         detail = f"{problem.kind.title}: Relay could not accept the event. Resend it unless the vendor retries."

@@ -86,7 +86,7 @@ class VendorHandler(IngestHandler):
         except ProblemError as error:
             problem = error.problem
         if request is not None and request.source is not None and not _is_visit(scope):
-            rejection = responses.last_rejection(problem, request.source.provider, self._runtime.now())
+            rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
             if request.source.provider in PROVIDERS:
                 self._emit(VendorRequestRejected(request.source.provider))

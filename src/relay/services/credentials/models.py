@@ -250,6 +250,10 @@ class SourceShown(ResponseModel):
     ordering_key_from: str | None
     max_payload_bytes: int | None
     keep_rejected: bool | None
+    by_customer: bool | None = Field(
+        description="Whether a customer's own key has created, changed or rotated the source. Under "
+        "`restrict_customer_keys`, the tenant's rate limit and `RELAY_MAX_PAYLOAD_BYTES` then apply to it."
+    )
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None

@@ -75,7 +75,7 @@ async def change_source(
         if vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
-            source, secret = await vendors.change(ctx, source_id, vendor.provider, change, secret_version), None
+            source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
             if change.secret is not None:
                 await forwarding.share_secret(ctx, source, 0.0)
     return SourceChanged.of(source, base_url, is_admin=True, secret=secret)

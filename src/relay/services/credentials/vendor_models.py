@@ -149,6 +149,7 @@ def vendor_fields(vendor: VendorRow, base_url: str, *, is_admin: bool) -> dict[s
         token = vendor.secret.expose()
     fields: dict[str, Any] = {
         "provider": vendor.provider,
+        "by_customer": vendor.by_customer,
         "ingest_url": None if token is None else f"{base_url}{INGEST_PATH}{token}",
         "verify_token": vendor.verify_token if is_admin else None,
     }

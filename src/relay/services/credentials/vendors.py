@@ -13,7 +13,7 @@ from relay.services.context import Context
 from relay.services.credentials.changes import apply_change, apply_source_change
 from relay.services.credentials.models import SourceChange, SourceNew
 from relay.services.parsing import invalid_field
-from relay.store.auth.source_rows import SourceRow
+from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.auth.vendors import VendorStore
 
 
@@ -29,6 +29,7 @@ def read_secret(provider: str, body: SourceChange) -> Secret | None:
 
 async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> SourceRow:
     options, secret = read_new(provider, new)
+    _check_size_limit(ctx, new.max_payload_bytes, None)
     verify_token = _new_token(ctx).expose() if options.provider.uses_verify_token else None
     return await apply_change(
         ctx,
@@ -39,9 +40,10 @@ async def create(ctx: Context, tenant: str, provider: str, new: SourceNew) -> So
 
 
 async def change(
-    ctx: Context, source_id: UUID, provider: str, body: SourceChange, secret_version: str | None
+    ctx: Context, source_id: UUID, vendor: VendorRow, body: SourceChange, secret_version: str | None
 ) -> SourceRow:
-    secret = read_secret(provider, body)
+    secret = read_secret(vendor.provider, body)
+    _check_size_limit(ctx, body.max_payload_bytes, vendor.overrides.get("max_payload_bytes"))
     return await apply_source_change(
         ctx,
         source_id,
@@ -62,6 +64,13 @@ async def rotate(
         secret_version,
         lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap),
     )
+
+
+def _check_size_limit(ctx: Context, requested: int | None, stored: int | None) -> None:
+    """Reject a new limit that the gateway would not honor. A form can send the stored one back."""
+    allowed = ctx.deps.limits.max_payload_bytes
+    if ctx.is_restricted and requested is not None and requested != stored and requested > allowed:
+        raise invalid_field("max_payload_bytes", f"Your key cannot exceed Relay's size limit. Use at most {allowed}.")
 
 
 def _reject_auth(body: SourceNew | SourceChange) -> None:

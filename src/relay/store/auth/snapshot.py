@@ -58,6 +58,7 @@ class _Source(msgspec.Struct):
     provider: str | None
     options: dict[str, Any] | None
     keep_rejected: bool
+    by_customer: bool
     verify_token: str | None
     sha256: str | None
     secret_id: UUID | None
@@ -71,6 +72,7 @@ class _Source(msgspec.Struct):
 class _Tenant(msgspec.Struct):
     is_organization: bool
     parent: str | None
+    restrict_customer_keys: bool
 
 
 class _Changes(msgspec.Struct):
@@ -154,6 +156,7 @@ def _changes(found: _Changes, vault: Vault, requested_at: float) -> CredentialCh
     return CredentialChanges(
         tenants={tenant: None if row is None or row.parent else row.is_organization for tenant, row in tenants},
         parents={tenant: None if row is None else row.parent for tenant, row in tenants},
+        restricting={tenant: True if row and row.restrict_customer_keys else None for tenant, row in tenants},
         keys={bytes.fromhex(sha256): None if row is None else _key(row, requested_at) for sha256, row in keys},
         sources={each: None if row is None else _any_source(each, row, vault, requested_at) for each, row in sources},
     )
@@ -190,7 +193,9 @@ def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: fl
         )
     overrides = {**(row.options or {}), "keep_rejected": row.keep_rejected}
     revision, decrypt = VendorRevision(source_id, row.secret_id, overrides), partial(readable_secret, vault)
-    return VendorSource(row.tenant, row.name, row.provider, revision, row.verify_token, tuple(credentials), decrypt)
+    return VendorSource(
+        row.tenant, row.name, row.provider, revision, row.verify_token, tuple(credentials), decrypt, row.by_customer
+    )
 
 
 @dataclass(slots=True)

@@ -34,6 +34,7 @@ class VendorRow:
     last_rejection: LastRejection | None
     last_duplicate: LastDuplicate | None
     not_kept: NotKept | None
+    by_customer: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,4 +87,5 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["last_rejection"] and msgspec.json.decode(row["last_rejection"], type=LastRejection),
         row["last_duplicate"] and msgspec.json.decode(row["last_duplicate"], type=LastDuplicate),
         row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
+        row["by_customer"],
     )

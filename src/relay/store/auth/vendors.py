@@ -133,4 +133,5 @@ class VendorStore:
         source, _ = await self._get(connection, source_id)
         subject = ids.write(ids.SOURCE, source_id)
         await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
-        return source
+        # The entry's trigger may have set `by_customer`.
+        return await self._credentials.fetch_source(connection, self._tenant, source_id)

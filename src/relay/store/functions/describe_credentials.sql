@@ -27,7 +27,7 @@ begin
     from (select distinct unnest(p_sources)) as w (id)
     left join lateral (
         select s0.tenant, source_name(s0.name) as name, s0.auth, s0.certificate_subject as subject, s0.type_from,
-               exists (select from keys k where k.source_id = s0.id offset 0) as keyed,
+               exists (select from keys k where k.source_id = s0.id offset 0) as keyed, s0.by_customer,
                s0.provider, s0.options, s0.keep_rejected, s0.verify_token, s0.secret_id, s0.previous_secret_id,
                encode(coalesce(s0.secret_sha256, sha256(convert_to(s0.url_token, 'UTF8'))), 'hex') as sha256,
                encode(s0.previous_secret_sha256, 'hex') as previous_sha256,
@@ -44,7 +44,7 @@ begin
     select json_object_agg(w.id, to_json(t)) into tenant_states
     from (select distinct unnest(p_tenants)) as w (id)
     left join lateral (
-        select t0.kind = 'organization' as is_organization, t0.parent
+        select t0.kind = 'organization' as is_organization, t0.parent, t0.restrict_customer_keys
         from (select * from tenants t1 where t1.id = w.id offset 0) t0
         where t0.removed_at is null
           and (t0.parent is null

@@ -2,8 +2,8 @@
 -- that got no token, and the milliseconds until its tenant has one.
 --
 -- A bucket holds the events of one second, and at least one. An event whose idempotency key is in use needs no token,
--- because it is not stored again. A vendor's event needs none, because the vendor may never retry. Buckets are locked
--- in order, and stay locked until commit.
+-- because it is not stored again. A vendor's event needs none, because the vendor may never retry, unless its source
+-- is a restricted customer's. Buckets are locked in order, and stay locked until commit.
 create or replace function take_event_tokens(p_events new_event[], p_keys new_key[])
 returns table (ordinal integer, wait_ms bigint)
 language plpgsql as $$
@@ -27,6 +27,8 @@ begin
           and not exists (select from sources s
                           where s.name in (e.source, e.source || ':' || e.tenant) and s.tenant = e.tenant
                             and s.removed_at is null and s.provider is not null
+                            and not (s.by_customer
+                                     and (select o.restrict_customer_keys from tenants o where o.id = t.parent))
                           offset 0)
         group by t.id order by t.id
     loop
