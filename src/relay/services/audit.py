@@ -99,14 +99,14 @@ class AuditQuery(PageQuery):
 @query(Scope.ADMIN)
 async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
     tenant = await ctx.resolve_tenants(params.tenant)
-    is_customers_key = ctx.caller.customer is not None and ctx.caller.home is None
     matching = AuditFilter(
         actor=params.actor,
         action=params.action,
         subject=params.subject,
         since=params.since,
         until=params.until,
-        hides_users=is_customers_key,
+        hides_users=ctx.customer_access is not None,
+        hides_outside_actors=ctx.is_restricted,
     )
     named = tenant if isinstance(tenant, str) else None
     bound_to = (named, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))

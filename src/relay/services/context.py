@@ -1,6 +1,7 @@
 """The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for replication.
 
 A caller needs one of the scopes that a use case declares. A portal session also needs `portal=True`.
+A customer's restrictions apply in every use case. Its quota of changes covers only those with `portal=True`.
 
 The `@query` and `@command` decorators apply these rules and turn the caller's `Client` into a `Context`. Every use case
 needs a `Context`, so it cannot skip the rules by accident.
@@ -78,7 +79,7 @@ class Context:
     """The context of one authorized call to a use case.
 
     Changes made through `endpoints`, `schemas`, `credentials` and `tenants` are recorded in the audit log.
-    `customer_access` is set if a customer calls for itself, in a use case that is open to portal sessions.
+    `customer_access` is set if a customer calls for itself.
     """
 
     def __init__(self, client: Client, customer_access: CustomerAccess | None) -> None:
@@ -180,10 +181,10 @@ class UseCase(Generic[P, R]):
         require_permission(client.caller, self.permission)
         try:
             with store_errors(), borrowing_for(client.caller.tenant):
-                ctx = Context(client, await find_customer_access(client) if self.permission.portal else None)
+                ctx = Context(client, await _find_customer_access(client))
                 waits = self.waits_for_quorum and not client.is_planned
                 async with _confirmed(client.deps.barrier) if waits else nullcontext():
-                    if self.permission.scope is not Scope.READ:
+                    if self.permission.portal and self.permission.scope is not Scope.READ:
                         await ctx.use_portal_quota(PortalQuota.CHANGES)
                     return await self._run(ctx, *args, **kwargs)
         except NoSuchTenant:
@@ -193,17 +194,17 @@ class UseCase(Generic[P, R]):
             raise ProblemError(Problem(ErrorCode.UPGRADE_IN_PROGRESS, str(error))) from None
 
 
-async def find_customer_access(client: Client) -> CustomerAccess | None:
+async def _find_customer_access(client: Client) -> CustomerAccess | None:
     """Return the access of a customer that calls for itself, or None for any other caller."""
     caller = client.caller
     if caller.portal is not None:
         return SESSION
     if caller.organization is None or caller.organization == caller.actors_tenant or Scope.OPERATOR in caller.scopes:
         return None
-    organization = await client.deps.tenants.get(caller.organization)
-    if organization is None:
+    credentials = await client.deps.authenticator.credential_cache.cached()  # Authentication has refreshed them.
+    if caller.organization not in credentials.tenants:
         raise NoSuchTenant
-    return CustomerAccess(is_key=True, is_restricted=organization.config.restrict_customer_keys)
+    return CustomerAccess(is_key=True, is_restricted=caller.organization in credentials.restricting)
 
 
 @contextmanager

@@ -28,11 +28,11 @@ from tests.support.credentials import bearer
 SESSIONS = "/v1/tenants/ada/portal-sessions"
 
 _ISSUER = "http://127.0.0.1/unused"
-_CREDENTIAL = "Zq7xK2mVb9Lr4TtW8pYc3NdH"
+CREDENTIAL = "Zq7xK2mVb9Lr4TtW8pYc3NdH"
 _ENDPOINT = {
-    "url": f"https://example.com/hook/{_CREDENTIAL}?token={_CREDENTIAL}",
-    "headers": {"X-Api-Key": _CREDENTIAL},
-    "oauth2": {"token_url": f"https://example.com/?key={_CREDENTIAL}", "client_id": "a", "client_secret": _CREDENTIAL},
+    "url": f"https://example.com/hook/{CREDENTIAL}?token={CREDENTIAL}",
+    "headers": {"X-Api-Key": CREDENTIAL},
+    "oauth2": {"token_url": f"https://example.com/?key={CREDENTIAL}", "client_id": "a", "client_secret": CREDENTIAL},
 }
 _CONFIGURATION = ("tenants", "endpoints", "keys", "sources", "secrets", "schemas", "event_types", "erasures")
 _IN_ORGANIZATION = re.compile(r"/(tenants|customers|event-types|schemas)")
@@ -52,7 +52,7 @@ class Site:
         pages = route_by_prefix("/portal", create_portal(deps), console.app)
         self.app = route_by_prefix(svix.PREFIX, SvixApi(deps, max_body_bytes=MAX_BODY_BYTES), pages)
         self.tokens = {"admin": organization.secret}
-        self.secrets = [_CREDENTIAL, organization.secret]
+        self.secrets = [CREDENTIAL, organization.secret]
         self.since = (datetime.now(UTC) - timedelta(hours=1)).isoformat()
         self.ids = {}
         self._browsers = {}
@@ -80,6 +80,8 @@ class Site:
         method, template = route.split()
         path = self._fill(template)
         tenant = self.organization.id if _IN_ORGANIZATION.search(path) else "ada"
+        if who == "customer":  # Its own key cannot use its uid.
+            tenant = self.organization.customers["ada"]
         if path.startswith("/console"):
             browser = await self.browser(who, tenant)
             if method == "GET":

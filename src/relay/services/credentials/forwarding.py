@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination, RetryOn, SignatureProfile
 from relay.domain.endpoints.portal import SECRET_SOURCE
-from relay.services.context import Context, find_customer_access
+from relay.services.context import Context
 from relay.services.credentials.vendor_models import SourceEndpoint
 from relay.services.endpoints import service, validation
 from relay.services.endpoints.models import EndpointNew
@@ -33,8 +33,7 @@ async def create_endpoint(ctx: Context, source: SourceRow, type_prefix: str, url
         "event_types": [f"{type_prefix}.*"],
         "filter": {"metadata": {"source": source.name}},
     }
-    access = await find_customer_access(ctx.client)
-    if not (access and access.is_restricted):
+    if not ctx.is_restricted:
         # An organization's defaults would opt out of the retry rules for vendors' events.
         fields |= {"retry": None, "retry_on": RetryOn.TRANSIENT}
     if profile := _PROFILES.get(source.vendor.provider):
@@ -63,7 +62,7 @@ async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) 
         current = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
         if not (isinstance(current, Destination) and current.secret == vendor.secret):
             # Each audit entry needs its own context.
-            await Context(ctx.client, None).endpoints.rotate_secret(
+            await Context(ctx.client, ctx.customer_access).endpoints.rotate_secret(
                 source.tenant,
                 endpoint.id,
                 secret_id=ctx.new_id(),

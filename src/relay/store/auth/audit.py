@@ -47,6 +47,8 @@ class AuditFilter:
     until: datetime | None = None
     hides_users: bool = False
     """Whether to remove users' identities from one tenant's entries, before `actor` can match them."""
+    hides_outside_actors: bool = False
+    """Whether to do the same for the names of other tenants' credentials."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +145,13 @@ def _window_scan(
 ) -> WindowScan[AuditCursor]:
     """Return a function that scans one batch of audit entries and adds those that match the filters to `found`."""
     if isinstance(tenant, str):
-        walk = partial(on(connection).fetch, "walk_audit", tenant=tenant, hides_users=filters.hides_users)
+        walk = partial(
+            on(connection).fetch,
+            "walk_audit",
+            tenant=tenant,
+            hides_users=filters.hides_users,
+            hides_outside_actors=filters.hides_outside_actors,
+        )
     else:
         walk = partial(on(connection).fetch, "walk_audit_of_all", organization=tenant.organization)
 

@@ -10,7 +10,7 @@ values ($id, clock_timestamp(), $tenant, $actor, $actor_tenant, $action, $subjec
         $details::text::jsonb);
 
 -- name: walk_audit
--- parameters: tenant, hides_users, before_at, before_id, since, window, limit, actor, action, subject
+-- parameters: tenant, hides_users, hides_outside_actors, before_at, before_id, since, window, limit, actor, action, subject
 -- index: audit_page
 -- Scan one window of the log, newest first. Return the matching entries, or one row of nulls if none match. `floor_at`
 -- and `floor_id` give the end of the window and are null at the end of the log.
@@ -18,7 +18,9 @@ with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor_tenant, a.subject, a.name, a.changes,
            coalesce(a.details ->> 'action', a.action) as action,
            -- Some identity providers use the email address as the subject.
-           case when $hides_users::boolean and a.actor like 'user:%' then 'user:***' else a.actor end as actor,
+           case when $hides_users::boolean and a.actor like 'user:%'
+                     or $hides_outside_actors::boolean and a.actor_tenant <> a.tenant
+                then regexp_replace(a.actor, ':.*', ':***') else a.actor end as actor,
            case when $hides_users::boolean then a.details - 'actor' else a.details end - 'action' as details
     from audit a
     where a.tenant = $tenant and (a.at, a.id) < ($before_at, $before_id) and a.at >= $since
