@@ -309,6 +309,20 @@ CREATE TABLE public.tenants (
     CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
+CREATE TABLE public.audit (
+    id uuid NOT NULL,
+    at timestamp with time zone DEFAULT now() NOT NULL,
+    tenant text NOT NULL,
+    actor text NOT NULL,
+    actor_tenant text NOT NULL,
+    action text NOT NULL,
+    subject text,
+    name text,
+    changes jsonb DEFAULT '[]'::jsonb NOT NULL,
+    details jsonb DEFAULT '{}'::jsonb NOT NULL,
+    CONSTRAINT audit_actor_check CHECK ((actor <> ''::text))
+);
+
 CREATE TABLE public.disabled_periods (
     endpoint_id uuid NOT NULL,
     disabled_at timestamp with time zone NOT NULL,
@@ -489,20 +503,6 @@ CREATE TABLE public.attempt_stats (
     seconds integer NOT NULL,
     tenant text NOT NULL,
     latencies bigint[] NOT NULL
-);
-
-CREATE TABLE public.audit (
-    id uuid NOT NULL,
-    at timestamp with time zone DEFAULT now() NOT NULL,
-    tenant text NOT NULL,
-    actor text NOT NULL,
-    actor_tenant text NOT NULL,
-    action text NOT NULL,
-    subject text,
-    name text,
-    changes jsonb DEFAULT '[]'::jsonb NOT NULL,
-    details jsonb DEFAULT '{}'::jsonb NOT NULL,
-    CONSTRAINT audit_actor_check CHECK ((actor <> ''::text))
 );
 
 CREATE TABLE public.commit_days (
@@ -1195,6 +1195,7 @@ CREATE TABLE public.sources (
     keep_rejected boolean DEFAULT false NOT NULL,
     not_kept jsonb,
     last_duplicate jsonb,
+    by_customer boolean DEFAULT false NOT NULL,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
     CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
@@ -1931,6 +1932,8 @@ CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state 
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.recount_unrouted_event();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.reject_audit_change();
+
+CREATE TRIGGER audit_marks_source AFTER INSERT ON public.audit FOR EACH ROW WHEN ((new.action ~~ 'source.%'::text)) EXECUTE FUNCTION public.mark_customer_source();
 
 CREATE CONSTRAINT TRIGGER endpoints_copied_disabled AFTER INSERT ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((new.status = 'disabled'::public.endpoint_status)) EXECUTE FUNCTION public.record_disabled_period();
 

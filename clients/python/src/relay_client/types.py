@@ -802,6 +802,7 @@ class SourceCreated(TypedDict):
     ordering_key_from: str | None
     max_payload_bytes: int | None
     keep_rejected: bool | None
+    by_customer: bool | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
@@ -833,6 +834,7 @@ class SourceShown(TypedDict):
     ordering_key_from: str | None
     max_payload_bytes: int | None
     keep_rejected: bool | None
+    by_customer: bool | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
@@ -885,6 +887,7 @@ class SourceChanged(TypedDict):
     ordering_key_from: str | None
     max_payload_bytes: int | None
     keep_rejected: bool | None
+    by_customer: bool | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
