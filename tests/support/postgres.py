@@ -2,6 +2,8 @@
 
 These servers trade durability for speed, because their data never outlives the test run. Relay itself has no such
 option.
+
+They run the bundled PostgreSQL. `RELAY_TEST_POSTGRES=15` selects Debian's programs of that major version instead.
 """
 
 from __future__ import annotations
@@ -12,17 +14,35 @@ import signal
 import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from functools import cache
 from pathlib import Path
+from unittest import mock
 
+import pytest
+
+from relay.tools.embedded.account import ProgramRunner
 from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.lock import FileLock
+from relay.tools.embedded.postgres import data_directory
 from relay.tools.embedded.postgres.postmaster import Postmaster
+from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
 from tests.support.installation import children, kill
+from tests.support.tools import unpacked_program
+
+SELECTED_MAJOR = os.environ.get("RELAY_TEST_POSTGRES")
 
 NON_DURABLE = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}
 """Commits survive anything but a power loss, and logins skip the deliberately slow password hashing."""
+
+_PLANNER_DEFAULTS = {
+    "random_page_cost": "4",
+    "effective_cache_size": "4GB",
+    "max_parallel_workers_per_gather": "2",
+    "default_statistics_target": "100",
+}
+"""Another version is always an external server, which lacks the embedded server's tuning."""
 
 _REPLICAS = ("r1", "r2", "r3")
 _PREFIX = "relay-test-servers-"
@@ -53,12 +73,52 @@ def throwaway_directory() -> Iterator[Path]:
 def throwaway_server(settings: Mapping[str, str] = NON_DURABLE) -> Iterator[EmbeddedServer]:
     """Run a server in a temporary directory, and remove both on exit."""
     with throwaway_directory() as directory:
-        server = EmbeddedServer(directory, settings=settings)
+        server = start_server(directory, settings=settings)
         try:
-            server.start()
             yield server
         finally:
             server.stop()
+
+
+def start_server(directory: Path, name: str = "r1", *, settings: Mapping[str, str]) -> EmbeddedServer:
+    """Start a server of the selected version."""
+    with ExitStack() as starting:
+        if SELECTED_MAJOR:
+            starting.enter_context(mock.patch.object(data_directory, "initialize", initialize_any_version))
+            settings = {**_PLANNER_DEFAULTS, **settings}
+            settings.pop("scram_iterations", None)  # It is new in PostgreSQL 16.
+        server = EmbeddedServer(directory, name, settings=settings, bin_dir=selected_bin_dir())
+        server.start()
+    return server
+
+
+@cache
+def selected_bin_dir() -> Path | None:
+    """Return the directory of the selected version's programs, or None for the bundled ones. Never skip the test."""
+    if not SELECTED_MAJOR:
+        return None
+    try:
+        directory, environment = debian_programs(SELECTED_MAJOR)
+    except pytest.skip.Exception as missing:
+        pytest.fail(f"RELAY_TEST_POSTGRES={SELECTED_MAJOR}: {missing}")
+    os.environ.update(environment)
+    assert find_programs(directory).major == SELECTED_MAJOR, f"{directory} has another version"
+    return directory
+
+
+def debian_programs(major: str) -> tuple[Path, dict[str, str]]:
+    """Return the directory of Debian's programs of a major version, and the environment that they need."""
+    if (installed := Path(f"/usr/lib/postgresql/{major}/bin/postgres")).exists():
+        return installed.parent, {}
+    program = unpacked_program(f"usr/lib/postgresql/{major}/bin/postgres")
+    return program.path.parent, program.environment
+
+
+def initialize_any_version(directory: Path, runner: ProgramRunner, timeout: float) -> None:
+    """Replace `data_directory.initialize`, whose locale provider is new in PostgreSQL 17."""
+    options = ("--username=postgres", "--auth=reject", "--encoding=UTF8", "--locale=C.UTF-8", "--wal-segsize=2")
+    runner.run("initdb", f"--pgdata={directory}", *options, "--no-sync", timeout=timeout)
+    data_directory.append(directory / "postgresql.conf", data_directory.INCLUDE)
 
 
 def remove_if_abandoned(directory: Path) -> None:

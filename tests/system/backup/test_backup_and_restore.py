@@ -34,8 +34,7 @@ from tests.released.database.restore import Recording
 from tests.support.certificates import issue
 from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation, add_endpoint, api, eventually, post
-from tests.support.postgres import throwaway_directory
-from tests.support.tools import unpacked_program
+from tests.support.postgres import debian_programs, initialize_any_version, throwaway_directory
 from tests.system.conftest import fresh_database
 
 EVENT = b'{"type": "invoice.paid"}'
@@ -400,23 +399,16 @@ async def test_large_rows_that_look_like_the_end_of_a_table_survive(installation
 @pytest.fixture
 def postgres_15(monkeypatch):
     """The directory of Debian's PostgreSQL 15 programs."""
-    if (installed := Path("/usr/lib/postgresql/15/bin")).is_dir():
-        return installed
-    program = unpacked_program("usr/lib/postgresql/15/bin/postgres")
-    monkeypatch.setenv("LD_LIBRARY_PATH", program.environment["LD_LIBRARY_PATH"])
-    return program.path.parent
+    directory, environment = debian_programs("15")
+    for name, value in environment.items():
+        monkeypatch.setenv(name, value)
+    return directory
 
 
 @pytest.fixture
 def old_data_dir(postgres_15, monkeypatch):
     """A data directory in which the first embedded server is created by PostgreSQL 15."""
-
-    def initialize(directory, runner, timeout):
-        options = ("--username=postgres", "--auth=reject", "--encoding=UTF8", "--locale=C", "--no-sync")
-        runner.run("initdb", f"--pgdata={directory}", *options, timeout=timeout)
-        data_directory.append(directory / "postgresql.conf", data_directory.INCLUDE)
-
-    monkeypatch.setattr(data_directory, "initialize", initialize)  # The real one uses options of PostgreSQL 17.
+    monkeypatch.setattr(data_directory, "initialize", initialize_any_version)
     with throwaway_directory() as directory:
         yield directory
 
