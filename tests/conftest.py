@@ -16,9 +16,11 @@ import pytest
 from hypothesis import settings
 
 from tests.support import network
+from tests.support.forking import launcher
 from tests.support.run import Run
 
 pytest_plugins = [
+    "tests.support.cpu_report",
     "tests.support.database",
     "tests.support.cluster",
     "tests.support.pgbouncer",
@@ -75,6 +77,7 @@ def pytest_collection_modifyitems(items):
 
 
 def pytest_runtest_setup(item):
+    launcher.may_fork = item.get_closest_marker("real_start") is None
     for marker in item.iter_markers("requires_tool"):
         for name in marker.args:
             if shutil.which(name) is None:
@@ -124,6 +127,7 @@ def pytest_sessionstart(session):
 
 @pytest.hookimpl(trylast=True)
 def pytest_sessionfinish(session, exitstatus):
+    launcher.close()
     if run := session.config.stash.get(_run, None):
         session.config.stash[_leftovers] = run.end()
         if session.config.stash[_leftovers] and exitstatus == pytest.ExitCode.OK:

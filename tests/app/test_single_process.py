@@ -76,6 +76,7 @@ async def notifications(installation):
         await listener.close()
 
 
+@pytest.mark.real_start
 async def test_one_process_accepts_and_delivers_without_notifications(external, receiver):
     """Polls are further apart than the deadline, so only wake-ups can deliver several events one after another."""
     service = external.up("--single-process", workers="64", poll_secs="60", log_level="info")

@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.installation import LOOPBACK, START_SECONDS, Installation, free_port
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_start]
 
 
 @pytest.fixture

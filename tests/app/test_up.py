@@ -91,6 +91,7 @@ async def test_demo_sends_event_and_shows_closed_receipt(running: Installation) 
 
 
 @pytest.mark.parametrize("starts", [1, pytest.param(2, marks=pytest.mark.slow)])
+@pytest.mark.real_start
 def test_sample_organization_has_a_working_portal_link(standalone: Installation, starts: int) -> None:
     for _ in range(starts):
         service = standalone.up("--dev", "--demo-portal")
@@ -106,6 +107,7 @@ def test_sample_organization_has_a_working_portal_link(standalone: Installation,
 
 
 @pytest.mark.slow
+@pytest.mark.real_start
 def test_ctrl_c_stops_every_process_and_the_database(standalone: Installation) -> None:
     service = standalone.up("--dev", "--demo")
     wait_for_demo(service)
@@ -233,6 +235,7 @@ async def test_crashed_database_is_restarted(running: Installation) -> None:
     await eventually(accepts_events, START_SECONDS, "an event is accepted")
 
 
+@pytest.mark.real_start
 async def test_interrupted_start_leaves_no_server_running(standalone: Installation) -> None:
     environment = {**standalone.environment, "RELAY_BIND": f"{LOOPBACK}:0", "RELAY_METRICS_BIND": f"{LOOPBACK}:0"}
     service = Service("up", ("up",), environment, standalone.directory / "up.log")

@@ -18,7 +18,6 @@ import signal
 import socket
 import ssl
 import subprocess
-import sysconfig
 import threading
 import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping
@@ -30,6 +29,7 @@ import asyncpg
 import httpx
 
 from relay.store.encryption.vault import new_key
+from tests.support.forking import RELAY, ForkedProcess, launcher
 
 START_SECONDS = 90.0
 """Far longer than a normal start, because other tests may load the machine."""
@@ -41,7 +41,6 @@ MAX_POLL_SECONDS = 0.25
 SCAN_INTERVAL_SECONDS = 0.2
 LOG_TAIL_BYTES = 6_000
 
-RELAY = Path(sysconfig.get_path("scripts")) / "relay"
 LOOPBACK = "127.0.0.1"
 
 UNRESOLVABLE_HOST = "nowhere.onion"
@@ -147,7 +146,7 @@ class Service:
         self.log = log
         self._command = [*wrapper, str(program), *args]
         self._environment = dict(environment)
-        self._process: subprocess.Popen[bytes] | None = None
+        self._process: subprocess.Popen[bytes] | ForkedProcess | None = None
         self._changed = threading.Condition()
         self._printed: list[dict[str, Any]] = []
         self._stdout_closed = False
@@ -184,19 +183,12 @@ class Service:
     def start(self) -> None:
         """Start or restart the command, without waiting for it."""
         assert self._process is None or self._process.poll() is not None, f"{self} is already running"
-        with self.log.open("ab") as log:
-            process = subprocess.Popen(
-                self._command,
-                stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE,
-                stderr=log,
-                env=self._environment,
-                cwd=self.log.parent,
-                start_new_session=True,
-            )
+        reader, writer = os.pipe()
+        with os.fdopen(writer, "wb") as stdout, self.log.open("ab") as log:
+            process = launcher.start(self._command, self._environment, self.log.parent, stdout, log)
         with self._changed:  # The previous process's reader thread must not mark this one's stdout as closed.
             self._process, self._printed, self._stdout_closed = process, [], False
-        threading.Thread(target=self._read, args=(process,), name=f"stdout reader for {self}", daemon=True).start()
+        threading.Thread(target=self._read, args=(process, reader), name=f"stdout of {self}", daemon=True).start()
 
     def wait_for(self, predicate: Callable[[dict[str, Any]], bool], timeout: float, description: str) -> dict[str, Any]:
         """Wait for a matching JSON line on stdout. Raises `AssertionError`."""
@@ -261,10 +253,9 @@ class Service:
             log.seek(max(0, log.seek(0, os.SEEK_END) - LOG_TAIL_BYTES))
             return f"--- log tail of {self} ---\n{log.read().decode(errors='replace')}"
 
-    def _read(self, process: subprocess.Popen[bytes]) -> None:
+    def _read(self, process: subprocess.Popen[bytes] | ForkedProcess, stdout: int) -> None:
         """Collect JSON lines until stdout closes."""
-        assert process.stdout is not None
-        with process.stdout as out:
+        with os.fdopen(stdout, "rb") as out:
             for line in out:
                 with self._changed, contextlib.suppress(ValueError):
                     self._printed.append(json.loads(line))
@@ -314,15 +305,7 @@ class Installation:
 
     def run(self, *args: str, timeout: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a command to completion, without checking its exit status."""
-        return subprocess.run(
-            [str(RELAY), *args],
-            env=self.environment,
-            cwd=self.directory,
-            capture_output=True,
-            text=True,
-            timeout=timeout,
-            check=False,
-        )
+        return launcher.run([RELAY, *args], self.environment, self.directory, timeout)
 
     def processes(self) -> list[int]:
         """Return the ids of all of this installation's live processes, including workers and orphans."""

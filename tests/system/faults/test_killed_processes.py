@@ -31,7 +31,6 @@ async def nothing_in_flight(installation: Installation) -> bool:
     return bool(await installation.value("select count(*) = 0 from deliveries where status = 'in_flight'"))
 
 
-@pytest.mark.slow
 async def test_killed_dispatcher_loses_no_delivery(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
     dispatcher = installation.dispatcher(**SHORT_LEASE)
@@ -60,6 +59,7 @@ async def test_killed_dispatcher_loses_no_delivery(installation: Installation, r
     ("count", "kills_at"),
     [pytest.param(150, [0.3], id="once"), pytest.param(EVENTS, [0.2, 0.6], id="twice", marks=pytest.mark.slow)],
 )
+@pytest.mark.real_start
 async def test_killed_gateway_loses_no_accepted_event(
     installation: Installation, receiver: Receiver, count, kills_at
 ) -> None:

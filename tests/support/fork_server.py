@@ -1,0 +1,116 @@
+"""A program that imports Relay once, and then forks a `relay` command for each request from `forking.py`.
+
+Its stdin is a socket. A request carries the command's arguments, environment and directory, and three descriptors: the
+command's stdout and stderr, and a socket that receives its process id and later its exit status. The server forks
+a monitor, which forks the command and waits for it.
+"""
+
+import atexit
+import ctypes
+import gc
+import json
+import logging
+import os
+import pkgutil
+import signal
+import socket
+import sys
+import tempfile
+from contextlib import suppress
+from importlib import import_module
+from pathlib import Path
+
+import relay
+from relay.api.lazy_route import built_routes
+from relay.api.v1 import ROUTERS
+from relay.cli.main import main
+from relay.portability.processes import set_command_line
+
+PRELOADED_PACKAGES = ("app", "api", "cli", "console", "portal", "svix")
+
+
+def preload():
+    gc.disable()
+    for package in PRELOADED_PACKAGES:
+        for module in pkgutil.walk_packages([f"{relay.__path__[0]}/{package}"], f"relay.{package}."):
+            import_module(module.name)
+    built_routes(route for router in ROUTERS for route in router.routes)
+    gc.freeze()
+    gc.enable()
+
+
+def serve():
+    """Handle requests, and exit when stdin closes. Only the forked commands return from this function."""
+    max_request_bytes = len(os.environ["PADDING"])
+    signal.signal(signal.SIGCHLD, reap_monitors)
+    with socket.socket(fileno=os.dup(0)) as requests:
+        while True:
+            request, descriptors, _, _ = socket.recv_fds(requests, max_request_bytes, 3)
+            if not request:
+                os._exit(0)
+            if os.fork() == 0:
+                break
+            for descriptor in descriptors:
+                os.close(descriptor)
+
+    signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+    stdout, stderr, report = descriptors
+    if command := os.fork():
+        try:
+            os.close(stdout)
+            os.close(stderr)
+            os.write(report, b"%d" % os.waitstatus_to_exitcode(os.waitpid(command, 0)[1]))
+        finally:
+            os._exit(0)
+    become_command(stdout, stderr, **json.loads(request))
+    os.write(report, b"pid %d" % os.getpid())
+    os.close(report)
+
+
+def reap_monitors(*_):
+    """Wait for the monitors that have exited. Ignoring SIGCHLD instead would hide their CPU time."""
+    with suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+
+
+def become_command(stdout, stderr, args, environment, directory):
+    """Give this process the state that a newly started program would have."""
+    os.setsid()
+    os.chdir(directory)
+    for target, descriptor in enumerate((os.open(os.devnull, os.O_RDONLY), stdout, stderr)):
+        os.dup2(descriptor, target)
+        os.close(descriptor)
+    # The old streams remember whether their files were seekable.
+    sys.stdout = sys.__stdout__ = os.fdopen(1, "w", closefd=False)
+    sys.stderr = sys.__stderr__ = os.fdopen(2, "w", buffering=1, errors="backslashreplace", closefd=False)
+    sys.argv = args
+    set_command_line([sys.executable, *args])
+    set_environment(environment)
+    tempfile.tempdir = None
+
+
+def set_environment(environment):
+    """Replace the environment, including the copy in /proc by which cleanup finds a test's processes."""
+    os.environ.clear()
+    os.environ.update(environment)
+    fields = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
+    start, end = map(int, fields[47:49])  # env_start and env_end
+    block = b"\0".join(name + b"=" + value for name, value in os.environb.items())
+    ctypes.memmove(start, block.ljust(end - start, b"\0"), end - start)
+
+
+def exit_without_teardown(status):
+    """Exit after the command's threads have ended. Freeing every preloaded module costs more than most commands."""
+    logging.shutdown()
+    sys.stdout.flush()
+    sys.stderr.flush()
+    os._exit(status)
+
+
+if __name__ == "__main__":
+    preload()
+    serve()
+    status = 1
+    atexit.register(lambda: exit_without_teardown(status))  # The command's own handlers run before this one.
+    status = main()
