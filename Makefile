@@ -23,9 +23,8 @@ echo "Install one (Debian, Ubuntu: apt-get install python3 python3-venv) or give
 exit 1
 endef
 PIP_INSTALL := -m pip --disable-pip-version-check install
-# The locks are complete, so pip resolves nothing. Python compiles each module on first use, which is much faster than
-# compiling every module at install time, but only if it may keep the bytecode.
-INSTALL_LOCK := $(PIP_INSTALL) --require-hashes --no-deps --no-compile
+INSTALL_LOCKS := -m scripts.install_locks
+# Modules are compiled on first use, so Python must be allowed to keep the bytecode.
 unexport PYTHONDONTWRITEBYTECODE
 
 RUNTIME := $(VENV)/.runtime
@@ -50,14 +49,14 @@ $(BIN)/python:
 $(RUNTIME): requirements.lock pyproject.toml | $(BIN)/python
 	@echo "Installing Relay and its dependencies into $(VENV)"
 	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements-dev.lock > $(VENV)/build.lock
-	@$(BIN)/python $(INSTALL_LOCK) -r requirements.lock -r $(VENV)/build.lock
+	@$(BIN)/python $(INSTALL_LOCKS) requirements.lock $(VENV)/build.lock
 	@rm -rf src/relay.egg-info $(VENV)/lib/*/site-packages/relay-0.1.0.dist-info
 	@$(BIN)/python $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
 	@touch $@
 
 $(DEV): requirements-dev.lock $(RUNTIME)
 	@echo "Installing the development tools into $(VENV)"
-	@$(BIN)/python $(INSTALL_LOCK) --quiet -r requirements-dev.lock
+	@$(BIN)/python $(INSTALL_LOCKS) requirements-dev.lock
 	@touch $@
 
 $(VENV)/.compiled: $(DEV)
@@ -82,25 +81,47 @@ test-tools: .tools/debian .tools/npm .tools/sqlalchemy .tools/svix .tools/typesc
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
-FAST_TESTS := $(addprefix tests/,domain settings transports web gateway)
+# `make test` runs tests/domain and these paths. They may need only Python packages: no root, Git history or test tools.
+CORE_TESTS := \
+	$(addprefix tests/store/,journal queue dead_letters endpoints erasure encryption) \
+	$(addprefix tests/gateway/,routes vendors) \
+	tests/dispatcher/test_delivery.py \
+	tests/system/test_end_to_end.py \
+	tests/system/delivery/test_ordering.py \
+	tests/system/faults/test_killed_processes.py \
+	tests/system/faults/test_killed_recovery.py \
+	tests/system/ingest/test_vendor_events.py
+CI_TESTS := tests $(addprefix --ignore=,tests/domain $(CORE_TESTS))
 
 .PHONY: test-fast
-test-fast: $(DEV)  ## Run the quickest tests (about a minute)
-	@$(PYTEST) -m "not slow" $(FAST_TESTS)
+test-fast: $(DEV)  ## Run the quickest directories while you edit (about a minute)
+	@$(PYTEST) -m "not slow" $(addprefix tests/,domain settings transports web gateway)
+
+.PHONY: test
+test: $(DEV)  ## Test the rules, the store and the main jobs end to end (about five minutes)
+	@echo "[1/2] Testing the rules"
+	@$(MAKE) --no-print-directory domain-coverage
+	@echo "[2/2] Testing the store and the main jobs on PostgreSQL"
+	@$(PYTEST) -q -m "not slow" $(CORE_TESTS)
+	@printf '%s\n' '' \
+		'Passed: the rules, the store on PostgreSQL, and the main jobs end to end' \
+		'(send, retry, recover, receive from a vendor, and kill -9 without loss).' \
+		'To run the rest:' \
+		'  make test-ci      lint, types, the release guards, the browser and every other feature' \
+		'  make test-full    everything, including the slow tests'
 
 # Compile the tests once. Otherwise every worker of the first run would compile all of them.
 $(VENV)/.collected: $(DEV)
-	@$(BIN)/python -m pytest --collect-only -q --ignore tests/domain > $@.log || { tail -n 50 $@.log; exit 1; }
+	@$(BIN)/python -m pytest --collect-only -q -m "not slow" $(CI_TESTS) > $@.log || { tail -n 50 $@.log; exit 1; }
 	@touch $@
 
-# domain-coverage runs tests/domain, so the main run leaves that directory out.
-.PHONY: test
-test:  ## Run every check and all tests except the slow ones (about 12 minutes)
-	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage $(VENV)/.collected
-	@$(PYTEST) -m "not slow" --ignore tests/domain
+.PHONY: test-ci
+test-ci:  ## Run what CI runs after `make test`: every check, and the other tests that are not slow (about 15 minutes)
+	@$(MAKE) --no-print-directory -j 3 test-tools check $(VENV)/.collected
+	@$(PYTEST) -m "not slow" --cpu 20 $(CI_TESTS)
 
 # Each part ignores the paths of the others, so a slow test belongs to the part with the longest path that contains it.
-SLOW_PARTS := faults database deployment destinations browser xss system components
+SLOW_PARTS := faults database deployment destinations browser xss system components postgres15
 SLOW_PATHS_faults := tests/system/faults tests/system/test_drills.py
 SLOW_PATHS_database := tests/system/quorum tests/system/harness tests/store tests/tools/embedded
 SLOW_PATHS_deployment := tests/system/deployment tests/system/backup tests/system/clients tests/app
@@ -110,6 +131,9 @@ SLOW_PATHS_xss := tests/console/browser/test_xss.py
 SLOW_PATHS_system := tests/system tests/ops
 SLOW_PATHS_components := tests
 OTHER_SLOW_PATHS = $(foreach part,$(filter-out $(PART),$(SLOW_PARTS)),$(SLOW_PATHS_$(part)))
+SLOW_RUN = $(PYTEST) -m slow $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
+# This part instead repeats all of the store's tests on the oldest supported PostgreSQL.
+SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
 
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver)
@@ -117,15 +141,15 @@ SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq ve
 SLOW_TOOLS_system := .tools/vendors
 .PHONY: test-slow
 test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)
-	$(if $(SLOW_PATHS_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))
+	$(if $(SLOW_PATHS_$(PART))$(SLOW_RUN_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))
 	@$(MAKE) --no-print-directory --silent -j 3 $(DEV) test-tools .tools/wheels .tools/kubernetes
 	@$(MAKE) --no-print-directory --silent $(DEV) $(SLOW_TOOLS_$(PART))
-	@$(PYTEST) -m slow --durations 10 $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER_SLOW_PATHS))
+	@$(or $(SLOW_RUN_$(PART)),$(SLOW_RUN)) --cpu 10
 
 .PHONY: test-full
-test-full:  ## Run `make test` and every slow part, then list the ones that failed (about 65 minutes)
+test-full:  ## Run `make test`, `make test-ci` and every slow part, then list the ones that failed (one to two hours)
 	@status=0; summary=; \
-	for target in test $(foreach part,$(SLOW_PARTS),'test-slow PART=$(part)'); do \
+	for target in test test-ci $(foreach part,$(SLOW_PARTS),'test-slow PART=$(part)'); do \
 		echo "make $$target"; \
 		started=$$(date +%s); \
 		if $(MAKE) --no-print-directory $$target; then result=passed; else result=FAILED; status=1; fi; \
@@ -137,7 +161,7 @@ test-full:  ## Run `make test` and every slow part, then list the ones that fail
 FUZZ_SECONDS ?= 600
 
 $(VENV)/.fuzz: requirements-fuzz.lock $(RUNTIME)
-	@$(BIN)/python $(INSTALL_LOCK) --quiet -r requirements-fuzz.lock
+	@$(BIN)/python $(INSTALL_LOCKS) requirements-fuzz.lock
 	@touch $@
 
 .PHONY: fuzz
@@ -238,7 +262,7 @@ load-test: setup
 
 $(DOCS_VENV)/.installed: requirements-docs.lock
 	$(call make_venv,$(DOCS_VENV))
-	$(DOCS_VENV)/bin/python $(INSTALL_LOCK) --quiet -r requirements-docs.lock
+	$(DOCS_VENV)/bin/python $(INSTALL_LOCKS) requirements-docs.lock
 	@touch $@
 
 .PHONY: docs

@@ -1,6 +1,6 @@
 """Download the programs and packages that the tests need into `.tools/`.
 
-Run it as `python -m scripts.install_test_tools KIND`; `make test` does. The tests themselves have no network access.
+Run it as `python -m scripts.install_test_tools KIND`; `make test-ci` does. The tests have no network access.
 Nothing is installed system-wide, so it needs no privileges. If a download fails, the command prints a warning and the
 tests that need the tool are skipped. With `CI=true` the command fails instead.
 

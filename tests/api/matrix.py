@@ -1,4 +1,4 @@
-"""Keep a covering sample of a two-dimensional test matrix in `make test`."""
+"""Keep a covering sample of a two-dimensional test matrix in CI."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Keep the first variants of an expensive test in `make test`, and leave the others to `make test-slow`."""
+"""Keep the first variants of an expensive test in CI, and leave the others to `make test-slow`."""
 
 import pytest
 

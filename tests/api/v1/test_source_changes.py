@@ -64,7 +64,7 @@ async def source_row(harness: Harness) -> Any:
     return row
 
 
-# The sample in `make test` adds, keeps and removes each method at least once.
+# The sample in CI adds, keeps and removes each method at least once.
 @pytest.mark.parametrize(
     ("before", "after"), diagonal(AUTH_COMBINATIONS, AUTH_COMBINATIONS[1:] + AUTH_COMBINATIONS[:1]), ids="+".join
 )

@@ -3,7 +3,7 @@
 The database has 100,000 deliveries for 2,000 endpoints, and half of them belong to one paused endpoint. The plans are
 generic and cached, as in a session that planned its statements while the tables were empty.
 
-The tests that need that database are slow. `make test` checks plans with a tenth of the deliveries.
+The tests that need that database are slow. CI checks plans with a tenth of the deliveries.
 """
 
 from __future__ import annotations

@@ -1,6 +1,5 @@
 """The store's tests run on the version that `RELAY_TEST_POSTGRES` names, even with `RELAY_TEST_DATABASE_URL`."""
 
-
 from tests.support.postgres import SELECTED_MAJOR
 
 

@@ -108,7 +108,7 @@ async def test_only_a_record_over_the_topics_own_limit_is_rejected(kafka, limit)
 
 
 async def test_key_selects_the_same_partition_as_other_clients(kafka):
-    from confluent_kafka import murmur2  # noqa: PLC0415 - `make test` also imports this module
+    from confluent_kafka import murmur2  # noqa: PLC0415 - CI also imports this module
 
     topic, keys = kafka.create_topic(partitions=5), [f"order {number}" for number in range(40)]
     async with producing(kafka.url(topic)) as producer:

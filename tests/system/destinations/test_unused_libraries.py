@@ -10,7 +10,7 @@ from tests.support.installation import add_endpoint, api, post
 LIBRARIES = {"boto3", "botocore", *(each.extra.module for each in DRIVERS.values() if each.extra)}
 
 
-# tests/app/test_imports.py checks a gateway's startup in `make test`.
+# tests/app/test_imports.py checks a gateway's startup in CI.
 @pytest.mark.slow
 async def test_http_installation_imports_no_destination_library(installation, receiver):
     installation.environment["PYTHONPROFILEIMPORTTIME"] = "1"

@@ -91,7 +91,7 @@ class RecordingClient:
         return self.call("POST", "/v1/endpoints", {**fields, **UNLIMITED, "transport": transport})
 
 
-# test_secret_redaction.py searches the same outputs for chat tokens in `make test`.
+# test_secret_redaction.py searches the same outputs for chat tokens in CI.
 @pytest.mark.slow
 @pytest.mark.parametrize("failure", PLATFORMS)
 async def test_chat_token_never_leaks_when_a_send_fails(installation: Installation, failure: str) -> None:

@@ -42,7 +42,7 @@ ONE_PER_PROFILE = (RELAY_DOCUMENTED, GITHUB_DOCUMENTED, STANDARD_PYPI, STRIPE_PY
 
 
 def parametrize(libraries, fast=ONE_PER_PROFILE):
-    """Parametrize a test by library. `make test` runs only the libraries in `fast`."""
+    """Parametrize a test by library. CI runs only the libraries in `fast`."""
     cases = [pytest.param(each, marks=() if each in fast else pytest.mark.slow) for each in libraries]
     return pytest.mark.parametrize("library", cases, ids=str)
 
