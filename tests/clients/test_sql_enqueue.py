@@ -4,6 +4,7 @@ import asyncio
 import json
 import re
 from datetime import UTC, datetime
+from uuid import uuid4
 
 import psycopg
 import pytest
@@ -40,6 +41,19 @@ def test_a_payload_keeps_its_bytes(db, argument, value):
     db.execute("create domain document as json")
     db.execute(f"select relay_enqueue('a', {argument.format(value)}, subject => 'b')", {"json": JSON})
     assert payloads(db) == [JSON]
+
+
+@pytest.mark.parametrize(
+    ("value", "count"),
+    [(JSON, 1), ("\n [1]", 1), ("[INFO] a", 0), ("42", 0), ("", 0), ("{\0", 0), ("{\ud800", 0), ({"a": "{}"}, 0)],
+    ids=ascii,
+)
+def test_json_that_is_encoded_twice_is_stored_with_a_warning(db, caplog, value, count):
+    notices, text = [], json.dumps(value)
+    db.add_notice_handler(lambda notice: notices.append(notice.sqlstate))
+    db.execute("select relay_enqueue('a', %s::json)", [text])
+    outbox.enqueue(db, uuid4().hex, text.encode())
+    assert (payloads(db), notices, len(caplog.records)) == ([text] * 2, ["01000"] * count, count)
 
 
 def test_jsonb_is_sent_as_postgresql_prints_it(db):

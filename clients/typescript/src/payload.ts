@@ -10,6 +10,9 @@ const OTHER_FORMAT =
   /^(multipart|image|audio|video)\/|^[^;]*\b(xml|html|csv|tab-separated-values|urlencoded|protobuf|msgpack|cbor|avro|pdf|g?zip)\s*(;|$)/i;
 const RAW_TAG = /^(Uint8(Clamped)?Array|(Shared)?ArrayBuffer|DataView|Blob|File)$/;
 const ISO_TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
+const MAX_WARNINGS = 1024;
+
+const warnedTypes = new Set<string>();
 
 /** Return the body of a single event. A mutable payload is read at once, so later changes to it have no effect. */
 export async function encodeEvent(
@@ -32,6 +35,7 @@ export async function encodeEvent(
   if (!isJson && OTHER_FORMAT.test(contentType)) {
     throw new TypeError(`The client cannot serialize a payload as ${contentType}. Pass text or bytes.`);
   }
+  warnIfEncoded(type, payload);
   return { body: utf8(wrap(type, timestamp, toJson(payload, "payload", encoder))), contentType, timestamp };
 }
 
@@ -48,10 +52,24 @@ export function encodeBatch(events: readonly Nullable<BatchEvent>[], encoder?: E
       schema: event.schema ?? undefined,
     });
     if (payload === undefined) return fields; // Relay reports the missing payload in this event's result.
+    warnIfEncoded(type, payload);
     const data = toJson(payload, `events[${index}].payload`, encoder);
     return `${fields.slice(0, -1)},"payload":${wrap(type, envelopeTime(event), data)}}`;
   });
   return utf8(`[${items.join(",")}]`);
+}
+
+/** Warn once for each type whose payload is already JSON text. A receiver may expect a string, so it is still sent. */
+function warnIfEncoded(type: string, payload: unknown): void {
+  if (typeof payload !== "string" || !/^\s*[[{]/.test(payload)) return;
+  if (warnedTypes.has(type) || warnedTypes.size >= MAX_WARNINGS) return;
+  try {
+    JSON.parse(payload);
+  } catch {
+    return; // The string is ordinary text.
+  }
+  warnedTypes.add(type);
+  console.warn(`relay-webhooks-client sends the payload of ${type} as a string. Pass it without JSON.stringify.`);
 }
 
 function defaultContentType(payload: unknown): string {

@@ -305,3 +305,12 @@ async def test_two_forwarders_keep_order_through_a_restart_of_pgbouncer(
         async with forwarding(pooler.dsn, relay), forwarding(pooler.dsn, relay):
             await until(lambda: not count_rows(db))
     assert list(dict.fromkeys(relay.accepted)) == list(range(60))
+
+
+@pytest.mark.parametrize("body", [b'"[1]"', b'{"type":"a","timestamp":"2027-01-01T00:00:00Z","data":"[1]"}'])
+def test_rows_that_are_encoded_twice_are_forwarded_with_one_warning(db, shared_dsn, relay, caplog, body):
+    event_type = uuid4().hex
+    for _ in range(2):
+        db.execute("insert into relay_outbox (type, payload) values (%s, %s)", [event_type, body])
+    outbox.forward(shared_dsn, relay, once=True)
+    assert (relay.accepted, caplog.text.count(event_type)) == ([json.loads(body)] * 2, 1)

@@ -14,6 +14,7 @@ tests/system/clients/test_enqueue_rules.py compares its rules with those of `enq
 
 # ruff: noqa: S608 - only constants are interpolated
 
+from relay_client._double_encoding import ENCODED_TWICE
 from relay_client._event_rules import FORMATS, MAX_PAYLOAD_BYTES, OTHER_SCHEMA, RESERVED_TYPE, TOO_LARGE
 from relay_client._outbox_rows import SCHEMA_SEPARATOR
 
@@ -98,7 +99,16 @@ begin
             backslash || backslash, backslash || '134'), backslash || '2', 'x'), backslash || '3', 'x'),
             backslash || '134', backslash);
     end if;
-    perform cast(document as json);
+    if json_typeof(cast(document as json)) = 'string' then
+        begin
+            if json_typeof(cast(cast(document as json) #>> '{{}}' as json)) in ('object', 'array') then
+                raise warning using message = 'The payload of ' || type || ' {ENCODED_TWICE}',
+                    hint = 'If you pass JSON text, remove its cast to json or jsonb.';
+            end if;
+        exception when data_exception or feature_not_supported or program_limit_exceeded then
+            null; /* The string is ordinary text. */
+        end;
+    end if;
 
     if octet_length(document) - octet_length(replace(replace(document, '[', ''), '{{', '')) > {_MAX_DEPTH} then
         /* Keep only the brackets outside strings, then remove the innermost pairs once for each allowed level. */

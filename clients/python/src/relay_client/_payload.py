@@ -7,6 +7,7 @@ import re
 from datetime import UTC, datetime
 from typing import NoReturn
 
+from relay_client._double_encoding import warn_if_encoded_twice
 from relay_client._json import Encoder, dumps
 
 _BYTES = bytes | bytearray | memoryview
@@ -50,6 +51,7 @@ def encode_payload(
     body = encode(payload, encoder)
     if isinstance(payload, _BYTES) and (envelope or content_type is None):
         _check_json(body)
+    warn_if_encoded_twice(event_type, body)
     if occurred_at is None:
         return body
     time = occurred_at.isoformat().replace("+00:00", "Z")

@@ -176,3 +176,11 @@ test("only the typed calls that manage customers ignore a default uid", async (t
   const tenants = mock.calls.map((call) => call.arguments[0].headers.get("Relay-Tenant"));
   assert.deepEqual(tenants, [null, null, null, null, null, "a", "a"]);
 });
+
+test("JSON text is sent as a string, with one warning for its type", async (t) => {
+  const { mock } = t.mock.method(console, "warn", () => {});
+  await relay.send("text", "[INFO] started");
+  for (const text of ["{}", "[1]"]) assert.equal(await stored(await relay.send("twice", text)), `"${text}"`);
+  await relay.sendBatch([{ type: "twice.batch", payload: "{}" }]);
+  assert.equal(mock.callCount(), 2);
+});
