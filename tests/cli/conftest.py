@@ -31,24 +31,29 @@ class Shell:
     def __init__(self, **settings: str) -> None:
         self.environment = {"PATH": os.environ["PATH"], "RELAY_URL": f"http://{LOOPBACK}:1", **settings}
 
-    def run(self, *args, stdin=b"", stdout=None, environment=None):
+    def run(self, *args, stdin=None, stdout=None, environment=None):
         """Run a command in this process. `stdin` is bytes or an open file; `stdout` is an open file, if given."""
-        with tempfile.TemporaryFile() as stdin_file, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
+        with (
+            Path(os.devnull).open("rb") if stdin is None else tempfile.TemporaryFile() as stdin_file,
+            tempfile.TemporaryFile() as out,
+            tempfile.TemporaryFile() as err,
+        ):
             if isinstance(stdin, bytes):
                 stdin_file.write(stdin)
                 stdin_file.seek(0)
                 stdin = stdin_file
-            descriptors = [each.fileno() for each in (stdin, stdout or out, err)]
+            descriptors = [each.fileno() for each in (stdin or stdin_file, stdout or out, err)]
             code = run_in_process(args, {**self.environment, **(environment or {})}, *descriptors)
             out.seek(0)
             err.seek(0)
             return subprocess.CompletedProcess(args, code, out.read(), err.read())
 
-    def spawn(self, *args, stdin=b"", stdout=subprocess.PIPE, environment=None):
+    def spawn(self, *args, stdin=None, stdout=subprocess.PIPE, environment=None):
         """Run a command as a subprocess. Use this for services, locales and imports, which belong to a process."""
         return subprocess.run(
             [str(RELAY), *args],
             input=stdin,
+            stdin=subprocess.DEVNULL if stdin is None else None,
             stdout=stdout,
             stderr=subprocess.PIPE,
             env={**self.environment, **(environment or {})},
@@ -56,7 +61,7 @@ class Shell:
             check=False,
         )
 
-    def run_json(self, *args: str, stdin: bytes = b"") -> Any:
+    def run_json(self, *args: str, stdin: bytes | None = None) -> Any:
         """Run a command that must succeed and return its JSON output."""
         done = self.run(*args, stdin=stdin)
         assert done.returncode == 0, done.stderr

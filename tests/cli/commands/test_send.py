@@ -56,6 +56,51 @@ def test_stdin_is_ignored_for_device_or_named_file(relay: Service, shell: Shell,
     assert payload_of(relay, accepted) == PAYLOAD
 
 
+@pytest.mark.parametrize(
+    ("args", "stdin", "warnings"),
+    [
+        *(((), data, 1) for data in (b"", b"\n", b"cus_2\ncus_3\n", b"2\n", b"null\n", b"{}\n{}\n", b'"{}"')),
+        *(((), data, 0) for data in (None, PAYLOAD, b"[]", b"[1]")),
+        (("-",), b"", 1),
+        (("-",), b"cus_2\n", 0),
+        (("-",), b'"[1]"', 1),
+        (("-",), b'"[INFO] started"', 0),
+        (("--content-type", "text/csv"), b"", 1),
+        (("--content-type", "text/csv"), b"a,b", 0),
+        (("--content-type", "application/json"), b"cus_2\n", 1),
+    ],
+)
+def test_unintended_input_is_sent_with_a_warning(shell, args, stdin, warnings):
+    done = shell.run("send", "stray.in", *args, stdin=stdin)
+    assert done.stderr.count(b"Warning") == warnings
+    assert done.returncode == 0 or "application/json" in args
+
+
+def test_rest_of_a_loops_file_gets_a_warning(shell, tmp_path):
+    (tmp_path / "lines").write_bytes(b"{}\n{}\n")
+    with (tmp_path / "lines").open("rb", buffering=0) as stdin:
+        stdin.readline()
+        done = shell.run("send", "stray.in", stdin=stdin)
+    assert (done.returncode, done.stderr.count(b"Warning")) == (0, 1)
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "send --batch -",
+        "apply -",
+        "endpoints add http://127.0.0.1:1/ --name empty --transformation-file -",
+        "endpoints add http://127.0.0.1:1/ --name empty --variables-file -",
+        "endpoints add http://127.0.0.1:1/ --name empty --filter-file -",
+        "endpoints add http://127.0.0.1:1/ --name empty --secret-file -",
+    ],
+)
+def test_no_command_takes_an_empty_pipe_silently(shell, command):
+    done = shell.run(*command.split(), stdin=b"")
+    assert done.returncode or b"Warning" in done.stderr
+    assert b"No such" not in done.stderr
+
+
 def test_terminal_stdin_is_not_waited_for(shell: Shell) -> None:
     assert re.search(r"rcp_[0-9a-f]{32}", run_on_terminal(shell, "send", "typed.in"))
 

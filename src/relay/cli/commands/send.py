@@ -36,9 +36,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 @click.argument("event_type", metavar="TYPE", required=False)
 @click.argument("file", metavar="[FILE|-]", required=False, type=click.Path(allow_dash=True))
 @click.option("--key", metavar="KEY", help="Idempotency key. A second event with the same key is not stored again.")
-@click.option(
-    "--content-type", metavar="TYPE", help="Send the exact bytes with this content type, without checking them."
-)
+@click.option("--content-type", metavar="TYPE", help="Send the exact bytes with this content type.")
 @click.option(
     "--schema",
     metavar="NAME",
@@ -74,7 +72,8 @@ def command(  # noqa: PLR0913 - one parameter per option
     """Send an event of TYPE with the contents of FILE as its payload.
 
     Reads stdin if FILE is `-` or if input is piped or redirected. Without any input, the payload is an empty JSON
-    object.
+    object. In a `while read` loop, add `</dev/null`, or the command reads the remaining lines. Empty input gets a
+    warning. So does stdin that is not a JSON object or array, unless FILE is `-`.
 
     JSON is sent as application/json, in UTF-8 without a byte order mark. Other input is sent unchanged as
     application/octet-stream. Broken JSON is an error in a .json file, and a warning elsewhere.

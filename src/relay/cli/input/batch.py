@@ -23,6 +23,8 @@ _MAX_ERRORS_SHOWN = 20
 
 def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> None:
     """Send the events in order. Raise `CommandFailed` if an event is not accepted."""
+    if not batch:
+        streams.warn("The input has no events, so nothing was sent.")
     requests = list(_requests(batch))
     total = sum(len(events) for events in requests)
     results: list[dict[str, Any]] = []

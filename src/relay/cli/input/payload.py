@@ -7,15 +7,19 @@ from typing import NamedTuple
 import click
 
 from relay.cli.input.files import display_name, read_bytes
-from relay.cli.input.stdin import is_redirected
+from relay.cli.input.stdin import is_partly_read, is_redirected
 from relay.cli.output.streams import Streams
-from relay.domain.files.json_text import decode_json, looks_like_json
+from relay.domain.files.json_text import decode_json, is_encoded_twice, looks_like_json
 from relay.domain.files.text import InvalidFile, has_byte_order_mark
 
 EMPTY_PAYLOAD = b"{}"
 
 JSON = "application/json"
 BINARY = "application/octet-stream"
+
+_NO_INPUT = "To send {} on purpose, add </dev/null."
+_EMPTY_STDIN = f"stdin is empty, so the payload is {{}}. Check the command or file that feeds it. {_NO_INPUT}"
+_STRAY_STDIN = f"Sending it as the payload. If you meant that, pass - as FILE. {_NO_INPUT}"
 
 
 class Payload(NamedTuple):
@@ -28,18 +32,37 @@ class Payload(NamedTuple):
 def read_payload(file: str | None, content_type: str | None, streams: Streams) -> Payload:
     """Read the payload from `file`, or from redirected stdin if it is None. May raise `click.UsageError`.
 
-    With a `content_type`, the bytes are not inspected. Otherwise JSON is converted to UTF-8, and other input is
-    unchanged. Broken JSON is an error in a `.json` file, and a warning elsewhere because it may be another format.
+    Input that looks unintended gets a warning, and is still sent.
     """
-    if file is None:
-        data = (read_bytes("-", streams) if is_redirected() else b"") or EMPTY_PAYLOAD
-    else:
-        data = read_bytes(file, streams)
-    if content_type:
-        return Payload(data, content_type)
+    if file is None and not is_redirected():
+        return Payload(EMPTY_PAYLOAD, content_type or JSON)
+    is_leftover = file is None and is_partly_read()
+    source = "-" if file is None else file
+    name, data = display_name(source), read_bytes(source, streams)
     if not data:
-        return Payload(data, BINARY)
-    name = display_name(file or "-")
+        streams.warn(_EMPTY_STDIN if file is None else f"{name} is empty, so the event has no payload.")
+        return Payload(EMPTY_PAYLOAD, content_type or JSON) if file is None else Payload(data, content_type or BINARY)
+    payload = Payload(data, content_type) if content_type else _detect_type(data, name, streams)
+    if is_leftover:
+        streams.warn(f"stdin is the rest of a file that another command is reading. {_STRAY_STDIN}")
+    elif payload.content_type == JSON and is_encoded_twice(payload.body):
+        streams.warn(f"{name} is a JSON string that contains JSON, so endpoints get a string. Encode it only once.")
+    elif file is None and content_type in (None, JSON) and not _is_structured(payload):
+        streams.warn(f"stdin is not a JSON object or array. {_STRAY_STDIN}")
+    return payload
+
+
+def _is_structured(payload: Payload) -> bool:
+    """Return whether a payload is meant as a JSON object or array. If it is broken, `_detect_type` has warned."""
+    is_json = payload.content_type == JSON
+    return looks_like_json(payload.body) or (is_json and payload.body.lstrip().startswith((b"{", b"[")))
+
+
+def _detect_type(data: bytes, name: str, streams: Streams) -> Payload:
+    """Convert JSON to UTF-8, and leave other input unchanged.
+
+    Broken JSON is an error in a `.json` file, and a warning elsewhere because it may be another format.
+    """
     is_json_file = name.lower().endswith(".json")
     if b"\0" in data and not (is_json_file or has_byte_order_mark(data) or looks_like_json(data)):
         return Payload(data, BINARY)  # A few binary bytes can also be read as a digit in UTF-16.

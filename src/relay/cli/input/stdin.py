@@ -31,6 +31,11 @@ def is_redirected() -> bool:
     return stat.S_ISREG(mode) or stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
+def is_partly_read() -> bool:
+    """Return whether another program has read from stdin, as a shell loop does. Only a file shows that."""
+    return stat.S_ISREG(os.fstat(STDIN).st_mode) and os.lseek(STDIN, 0, os.SEEK_CUR) > 0
+
+
 def is_interactive() -> bool:
     return sys.stdin is not None and sys.stdin.isatty()
 

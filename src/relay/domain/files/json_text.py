@@ -11,6 +11,8 @@ import unicodedata
 from collections.abc import Iterator
 from typing import NoReturn
 
+import msgspec
+
 from relay.domain.files.text import InvalidFile, decode_lossy, decode_text, position
 
 _WHITESPACE = re.compile(r"[ \t\r\n]*")
@@ -29,6 +31,7 @@ _JSON_START = re.compile(
     re.VERBOSE | re.DOTALL,
 )
 _START_BYTES = 4096
+_QUOTED_JSON_START = re.compile(rb'\s*+"(?: |\\[nrt])*+[\[{]')
 
 _MISTAKES = (
     (re.compile(r"NaN|-?Infinity"), "JSON does not allow {}. Use null or a string."),
@@ -101,6 +104,17 @@ def decode_batch(data: bytes) -> list[bytes]:
 def looks_like_json(data: bytes) -> bool:
     """Return whether the data starts like a JSON object or array, unlike text such as `[INFO] started`."""
     return _JSON_START.match(decode_lossy(data[:_START_BYTES])) is not None
+
+
+def is_encoded_twice(data: bytes) -> bool:
+    """Return whether the data is a JSON string whose text is a JSON object or array."""
+    if not _QUOTED_JSON_START.match(data):
+        return False
+    try:
+        msgspec.json.decode(msgspec.json.decode(data, type=str), type=msgspec.Raw)
+    except (msgspec.DecodeError, UnicodeError, RecursionError):
+        return False
+    return True
 
 
 def _skip(pattern: re.Pattern[str], text: str, start: int) -> int:
