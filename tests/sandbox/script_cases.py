@@ -116,6 +116,25 @@ SAME = [
     "btoa(String.fromCharCode(...new TextEncoder().encode(p.customer.name)))",
     "new TextDecoder().decode(Uint8Array.from(atob('77u/Wm/DqyDwn5iA'), (c) => c.charCodeAt(0)))",
     "new TextDecoder().decode(Uint8Array.of(65, 0xf0, 0x9f, 66, 0xed, 0xa0, 0xff).buffer)",
+    "['latin1', 'UTF-16', 'koi8-r', 'shift_jis'].map((l) => new TextDecoder(l).decode(Uint8Array.of(0, 65, 200, 66)))",
+    "try { return new URL('https://Bücher.example').host } catch { return null }",
+    "['faß.de', '例え。jp', 'i❤.ws', 'مثال.com', 'b%C3%BC.de', '\\u200d.de'].map((h) => URL.parse('http://' + h))",
+    "['12345', '0x7f.1', '010.0.0.1', '1.2.3.256', 'a.1', '[::ffff:1.2.3.4]'].map((h) => URL.parse('https://' + h))",
+    "['file:///a b', 'file://localhost/C|/../a', 'blob:https://a.example/1'].map((u) => [u = new URL(u), u.origin])",
+    (
+        "['s3://a/b', 'mailto:a@b', 'file:///a'].map((u) =>"
+        "Object.assign(new URL(u), {host: 'c:1', pathname: 'd', protocol: 'https'}))"
+    ),
+    # An event's data as an argument.
+    "['SGD', 'KWD', 'CLP'].map((currency) => p.total.toLocaleString('en-US', {style: 'currency', currency}))",
+    "new Date('1965-07-01T02:00Z').toLocaleString('en-US', {timeZone: 'America/New_York'})",
+    "new Date(0).toLocaleString(String('en'), JSON.parse(atob('eyJ0aW1lWm9uZSI6IkFzaWEvVG9reW8ifQ==')))",
+    "try { return new Date(0).toLocaleString('en', {timeZone: p.status}) } catch (error) { return error.name }",
+    "return ['en_US', '', null].map((tag) => { try { p.id.toLocaleString(tag) } catch (error) { return error.name } })",
+    "try { return p.id.toLocaleString('en', {style: 'currency', currency: 'USDT'}) } catch (e) { return e.name }",
+    "try { return new TextDecoder(p.status) } catch (error) { return error.name }",
+    "['Zoe', 'Đức', 'Dung', 'Eve'].sort((a, b) => a.localeCompare(b))",
+    "['a-b'.localeCompare('ab', 'en', {ignorePunctuation: true}), 'a'.localeCompare('A', 'en', {caseFirst: 'upper'})]",
     "typeof structuredClone == 'function' && typeof globalThis['U' + 'RL']",
 ]
 
@@ -203,33 +222,56 @@ FAILING = {
     "['BigQuery', 600000000000000011, +p.text]": "BigInt(value)",
     "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id]": "BigInts",
     "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id, String(1n)]": "BigInts",
-    "try { return p.nanos / 1e6 } catch { return 0 }": "BigInts",
     "p.id / p.wei": "BigInts",
     "p.id/p.wei": "BigInts",
     "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id === p.id]": "BigInts",
     "typeof p.nanos === 'number' ? p.nanos / 1e6 : null": "BigInts",
-    "new Date(0).toLocaleString('de-DE', {timezone: 'Europe/Berlin'})": "timeZone",
     "p.id + 1": "BigInts",
     "[p.next, p.id].sort((a, b) => a - b)": "BigInts",
-    "new Date(0).toLocaleDateString('ar-EG')": "ar-EG",
-    "new Date(0).toLocaleDateString('en-US-u-ca-buddhist')": "locale",
-    "new Date(0).toLocaleDateString('fr-FR', {month: 'long'})": "fr-FR",
-    "new Date(0).toLocaleString('en-US', {timeZone: 'Asia/Tokyo', timeZoneName: 'short'})": "timeZoneName",
-    "new Date(-1e12).toLocaleString('en-US', {timeZone: 'Europe/Amsterdam'})": "1970",
-    "try { return new Date(0).toLocaleDateString('th') } catch { return 'unknown' }": "locale th",
-    "(1500).toLocaleString('en-US', {notation: 'compact'})": "notation",
-    "(15).toLocaleString('en-US', {style: 'currency', currency: 'KWD'})": "currency",
-    "[15].toLocaleString('ar-EG')": "ar-EG",
-    "'ä'.localeCompare('z', 'sv')": "sv",
-    "'ά'.toLocaleUpperCase('el')": "toUpperCase",
     "new Intl.NumberFormat('en-US').format(1)": "toLocaleString",
     "Buffer.from('a').toString('base64')": "Buffer",
-    "try { return new URL('https://bücher.example').host } catch { return null }": "hostname",
     "new URLSearchParams('a=1')": "Content-Type",
     "({form: new URLSearchParams('a=1')})": "toString",
-    "new TextDecoder('latin1').decode(Uint8Array.of(233))": "UTF-8",
+    "new TextDecoder('macintosh').decode(Uint8Array.of(233))": "charset",
 }
 """Scripts on `IDS` that work in Node.js and fail in Relay, with the cause or remedy that the error must name."""
+
+_DATE = "new Date('2027-02-03T23:30:00Z')"
+FALLBACKS = {
+    f"{_DATE}.toLocaleString('en-AU', {{timeZone: 'Australia/Sydney'}})": "2027-02-04 10:30:00",
+    f"{_DATE}.toLocaleDateString('en-IN')": "2027-02-03",
+    f"{_DATE}.toLocaleTimeString('ko-KR', {{timeStyle: 'short'}})": "23:30",
+    f"{_DATE}.toLocaleDateString('en-US-u-ca-buddhist')": "2027-02-03",
+    f"{_DATE}.toLocaleDateString('de', {{month: 'numeric', day: 'numeric'}})": "2027-02-03",
+    f"{_DATE}.toLocaleDateString('fr', {{dateStyle: 'full'}})": "Wednesday 2027-02-03",
+    f"{_DATE}.toLocaleDateString('fr', {{month: 'long'}})": "February",
+    f"{_DATE}.toLocaleString('en-GB', {{hour: 'numeric'}})": "23",
+    f"{_DATE}.toLocaleTimeString('en', {{timeZone: 'Asia/Kolkata', timeZoneName: 'short'}})": "05:00:00 UTC+05:30",
+    f"{_DATE}.toLocaleDateString('en', {{timeZone: 'Pacific Time'}})": "2027-02-03 23:30:00 UTC",
+    f"{_DATE}.toLocaleTimeString('en', {{timeZone: null}})": "2027-02-03 23:30:00 UTC",
+    f"{_DATE}.toLocaleString('de', {{timezone: 'Europe/Berlin'}})": "2027-02-03 23:30:00 UTC",
+    f"{_DATE}.toLocaleDateString('de_DE')": "3.2.2027",
+    f"{_DATE}.toLocaleDateString(null)": "2027-02-03",
+    "new Date('0001-01-01T00:00Z').toLocaleDateString('en', {timeZone: 'Asia/Tokyo'})": "0001-01-01",
+    "(1234.5).toLocaleString('sv-SE')": "1234.5",
+    "(1.234).toLocaleString('de-AT')": "1.2340",
+    "(0.25).toLocaleString('de', {style: 'percent'})": "25%",
+    "(5).toLocaleString('en', {style: 'unit', unit: 'liter'})": "5 liter",
+    "(0.00001234).toLocaleString('en', {maximumSignificantDigits: 2})": "0.00001234",
+    "(1500).toLocaleString('en', {notation: 'compact'})": "1,500",
+    "(1.5).toLocaleString('en', {maximumFractionDigits: -1})": "1.5",
+    "(-49.99).toLocaleString('es-ES', {style: 'currency', currency: 'EUR'})": "-EUR\xa049.99",
+    "(49.99).toLocaleString('en-AU', {style: 'currency', currency: 'USD'})": "USD\xa049.99",
+    "(5000).toLocaleString('en', {style: 'currency', currency: 'krw'})": "KRW\xa05,000",
+    "(0.0001).toLocaleString('en', {style: 'currency', currency: 'USDT'})": "USDT\xa00.0001",
+    "(5).toLocaleString('en', {style: 'currency', currency: p.missing})": "5.00",
+    "'ä'.localeCompare('z', 'sv')": -1,
+    "'가'.localeCompare('나')": -1,
+    "'ά'.toLocaleUpperCase('el')": "Ά",
+    "try { return p.nanos / 1e6 } catch { return 'caught' }": "caught",
+    "try { return new TextDecoder('macintosh') } catch { return 'caught' }": "caught",
+}
+"""Scripts on `IDS` that get a warning, with the new payload."""
 
 _LOCALES = "en-US en-GB en-CA en-AU de fr es it nl pt-BR sv ru ja zh"
 _DATE_OPTIONS = (
@@ -257,4 +299,4 @@ FORMATS = [
         for currency in _CURRENCIES.split()
     ),
 ]
-"""Every supported locale with common options. Relay rejects some combinations."""
+"""Every supported locale with common options. Some combinations get a fallback."""

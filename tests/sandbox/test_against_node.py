@@ -1,4 +1,4 @@
-"""A script gives the result that Node.js gives, a more exact one, or an error that says what to do."""
+"""A script gives the result that Node.js gives, a more exact one, a plainer one with a warning, or a clear error."""
 
 import json
 import subprocess
@@ -9,7 +9,7 @@ import pytest_asyncio
 
 from relay.domain.transformations.script import Script, ScriptFailure
 from relay.sandbox.scripts import DEFAULT_LIMITS, script_pool
-from tests.sandbox.script_cases import EXACT, FAILING, FORMATS, ID, IDS, ORDER, SAME, SAME_WITH_IDS
+from tests.sandbox.script_cases import EXACT, FAILING, FALLBACKS, FORMATS, ID, IDS, ORDER, SAME, SAME_WITH_IDS
 from tests.support import tools
 from tests.support.scripts import URL, handler, script_input
 
@@ -40,16 +40,25 @@ def node():
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def relay():
-    """A function that returns a script's body or its failure."""
+async def preview():
     async with script_pool(replace(DEFAULT_LIMITS, waiting_seconds=120, answering_seconds=120)) as pool:
 
         async def run(code, payload):
             given = script_input(payload=payload.encode())
-            outcome = (await pool.run("acme", Script(code), given, max_body_bytes=100_000)).outcome
-            return outcome if isinstance(outcome, ScriptFailure) else outcome.body.decode()
+            return await pool.run("acme", Script(code), given, max_body_bytes=100_000, is_preview=True)
 
         yield run
+
+
+@pytest.fixture(scope="module")
+def relay(preview):
+    """A function that returns a script's body or its failure."""
+
+    async def run(code, payload):
+        outcome = (await preview(code, payload)).outcome
+        return outcome if isinstance(outcome, ScriptFailure) else outcome.body.decode()
+
+    return run
 
 
 @pytest.mark.parametrize("case", [*SAME, *SAME_WITH_IDS])
@@ -70,11 +79,18 @@ async def test_clear_error(relay, node, case, remedy):
     assert remedy in (await relay(code_of(case), IDS)).message
 
 
-async def test_formats_are_right_or_rejected(relay, node):
-    results = {case: await relay(code_of(case), ORDER) for case in FORMATS}
-    bodies = {case: result for case, result in results.items() if isinstance(result, str)}
-    assert bodies == {case: node[case] for case in bodies}
-    assert len(bodies) == 195
+@pytest.mark.parametrize(("case", "payload"), FALLBACKS.items())
+async def test_fallback_with_a_warning(preview, case, payload):
+    result = await preview(code_of(case), IDS)
+    assert json.loads(result.outcome.body) == payload
+    assert result.warnings
+
+
+async def test_formats_are_right_or_get_a_warning(preview, node):
+    results = {case: await preview(code_of(case), ORDER) for case in FORMATS}
+    different = [case for case, result in results.items() if result.outcome.text != node[case]]
+    assert [case for case in different if not results[case].warnings] == []
+    assert len(results) - len(different) >= 201
 
 
 async def test_dates_without_arguments_keep_their_released_text(relay):
@@ -104,5 +120,5 @@ async def test_script_may_declare_the_name_of_a_web_api(relay, declaration):
 
 
 async def test_error_from_a_module_has_the_line_of_the_script(relay):
-    for case in ("\n(1).toLocaleString('ar')", "try {\nreturn new URL('file:///a') } catch { return 1 }"):
+    for case in ("\nnew URL('a')", "try {\nreturn new URL('a') } finally {}"):
         assert (await relay(code_of(case), "{}")).line == 3

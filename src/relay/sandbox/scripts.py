@@ -72,8 +72,10 @@ class ScriptPool:
         response = await self._submit(tenant, Script(code, by_customer=by_customer), None)
         return _failure(response)
 
-    async def run(self, tenant: str, script: Script, given: ScriptInput, *, max_body_bytes: int) -> ScriptResult:
-        """Call a script's handler, and validate its output."""
+    async def run(
+        self, tenant: str, script: Script, given: ScriptInput, *, max_body_bytes: int, is_preview: bool = False
+    ) -> ScriptResult:
+        """Call a script's handler, and validate its output. Only a preview gets all warnings."""
         params = params_for(script, given.params)
         if isinstance(params, ScriptFailure):
             return ScriptResult(params)
@@ -88,12 +90,13 @@ class ScriptPool:
             "event": describe_event(given),
         }
         now = int(given.now.replace(microsecond=0).timestamp()) * 1000 + given.now.microsecond // 1000
-        call = Call(msgspec.json.encode(webhook), given.payload.removeprefix(BOM_UTF8), now, given.seed, max_body_bytes)
+        payload = given.payload.removeprefix(BOM_UTF8)
+        call = Call(msgspec.json.encode(webhook), payload, now, given.seed, max_body_bytes, is_preview)
         response = await self._submit(tenant, script, call)
         outcome = _failure(response) or check_output(
             given, response.properties, response.body, max_body_bytes=max_body_bytes
         )
-        return ScriptResult(outcome, tuple(map(clean_message, response.logs[:MAX_LOG_LINES])))
+        return ScriptResult(outcome, _clean_lines(response.logs), _clean_lines(response.warnings))
 
     def free_places(self, tenant: str) -> int:
         """Return how many more of the tenant's calls can wait, whichever worker they need."""
@@ -192,6 +195,10 @@ async def _call(worker: Worker[Response], request: Request, seconds: float) -> R
         return await worker.call(msgspec.structs.replace(request, seconds=seconds))
     except LimitExceeded as error:
         return Response(failure=OUT_OF_MEMORY if error.is_crash else OUT_OF_TIME)
+
+
+def _clean_lines(lines: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(map(clean_message, lines[:MAX_LOG_LINES]))
 
 
 def _failure(response: Response) -> ScriptFailure | None:

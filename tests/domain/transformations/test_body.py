@@ -52,7 +52,6 @@ def test_body_is_encoded_for_its_type(content_type, value, body):
         *((each, {"a": 1}) for each in ("text/xml", "image/svg+xml", "text/csv", "multipart/form-data; boundary=a")),
         ("text/plain; charset=iso-8859-1", "€"),
         ("text/plain; charset=punycode", "é"),
-        ("text/plain", "\ud83d"),
     ],
 )
 def test_body_that_cannot_match_its_type_fails(content_type, value):
@@ -80,3 +79,8 @@ def test_scripts_type_replaces_the_endpoints():
 def test_unchanged_payload_is_encoded_unless_it_is_plain_text(of_event, of_endpoint, payload, body):
     given = script_input(payload=payload, content_type=of_event, endpoint_content_type=of_endpoint)
     assert check_output(given, b"{}", None, max_body_bytes=100).body == body
+
+
+def test_half_a_character_is_replaced():
+    assert encode_body(rb'"a\ud83d"', "text/plain")[0].decode() == "a\ufffd"
+    assert encode_body(rb'{"a": "\ud83d"}', "application/x-www-form-urlencoded")[0] == b"a=%EF%BF%BD"

@@ -58,13 +58,19 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
     charset = label if _KNOWN_CHARSET.fullmatch(label) else "ascii"
     try:
         if kind == _FORM and type(value) is not str:
-            return urlencode(_form_fields(value), encoding=charset).encode(), "ascii"
-        return text.encode(charset), charset
+            fields = [(_well_formed(name), _well_formed(each)) for name, each in _form_fields(value)]
+            return urlencode(fields, encoding=charset).encode(), "ascii"
+        return _well_formed(text).encode(charset), charset
     except UnicodeEncodeError as error:
         character = f"U+{ord(error.object[error.start]):04X}"
         raise InvalidBody(
             f"Relay cannot encode the character {character} of `payload` as {label}; remove it, or use another charset"
         ) from None
+
+
+def _well_formed(text: str) -> str:
+    """Replace half of a character, which cutting a string in JavaScript can leave."""
+    return re.sub(r"[\ud800-\udfff]", "\N{REPLACEMENT CHARACTER}", text)
 
 
 class _Number(str):

@@ -68,6 +68,8 @@ class Transformed:
     charset: str = "utf-8"
     message: Mapping[str, object] | None = None
     """The chat message to send, without its recipient, if `body` is in the platform's own format."""
+    omitted: tuple[str, ...] = ()
+    """The fields of `body` that `message` lacks."""
 
     @property
     def text(self) -> str:
@@ -117,7 +119,8 @@ ScriptOutcome = Transformed | Canceled | ScriptFailure
 
 @dataclass(frozen=True, slots=True)
 class ScriptResult:
-    """A run's outcome and its `console.log` lines."""
+    """A run's outcome, its `console.log` lines, and the warnings for a preview."""
 
     outcome: ScriptOutcome
     logs: tuple[str, ...] = field(default=(), repr=False)
+    warnings: tuple[str, ...] = field(default=(), repr=False)

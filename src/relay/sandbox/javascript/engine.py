@@ -10,6 +10,7 @@ from contextlib import suppress
 import _quickjs  # The `quickjs` wrapper would start a thread, which the seccomp filter would not cover.
 import msgspec
 
+from relay.domain.transformations.mistakes import BODY_FOR_PAYLOAD, only_writes_body, property_warnings
 from relay.domain.transformations.script import (
     MAX_LOG_LINES,
     MAX_MEMORY_BYTES,
@@ -19,7 +20,7 @@ from relay.domain.transformations.script import (
     FailureKind,
     ScriptFailure,
 )
-from relay.sandbox.javascript.features import SOURCES, exact_prelude, needs_time_zones, prepare, used_features
+from relay.sandbox.javascript.features import SOURCES, exact_prelude, needs_python, prepare, used_features
 from relay.sandbox.javascript.long_numbers import (
     differ_only_by_rounding,
     has_rounded_integer,
@@ -31,6 +32,7 @@ from relay.sandbox.javascript.long_numbers import (
 from relay.sandbox.javascript.messages import Call, Request, Response
 
 _NO_CALL = Call(b"{}", b"{}", 0, "", 0)
+_CANCELED = b'{"cancel":true}'
 _MAX_PROPERTIES_LENGTH = 256 * 1024
 
 # A frame above `JSON.parse` is a position in the parsed text.
@@ -54,6 +56,9 @@ _ROUNDED = ScriptFailure(
 _BIGINT_ERRORS = ("TypeError: cannot convert BigInt to number", "TypeError: bigint argument with unary +")
 _BIGINT_REMEDY = ". Large integers are BigInts. Compare them with < and >, and write 1n for 1, or use Number(value)."
 _NEEDS_DOUBLE = re.compile(r"TypeError: (not a function|.*bigint)", re.IGNORECASE)
+_CAUGHT_BIGINT = f"The script caught an error from calculating with a large integer{_BIGINT_REMEDY}"
+_INVALID_FORMAT = re.compile(r"(Range|Type)Error: Invalid [\w ]+ for formatting: ")
+_NEEDS_PYTHON = ScriptFailure(FailureKind.EXCEPTION, "The script changed a global that starts with two underscores.")
 _ENGINE_LIMITS = {
     "InternalError: interrupted": OUT_OF_TIME,
     "InternalError: out of memory": OUT_OF_MEMORY,
@@ -63,7 +68,7 @@ _ENGINE_LIMITS = {
 
 
 def run_script(request: Request) -> Response:
-    """Run a script with exact integers. If it calculates with one as a double, run it again with more doubles."""
+    """Run a script. If it fails for lack of a feature that its code did not reveal, add that and run it again."""
     call = request.call or _NO_CALL
     # The engine takes C strings, which end at a NUL.
     if b"\0" in request.code:
@@ -71,23 +76,43 @@ def run_script(request: Request) -> Response:
     if b"\0" in call.payload:
         return Response(failure=_NOT_JSON)
     deadline = time.process_time() + request.seconds
+    added: frozenset[str] = frozenset()
+    while True:
+        response = _run_exactly(request, added, deadline)
+        feature = response.failure and _missing_feature(response.failure)
+        if not feature or feature in added:
+            return response
+        added |= {feature}
+
+
+def _missing_feature(failure: ScriptFailure) -> str | None:
+    if failure is _NEEDS_PYTHON:
+        return "python"
+    return "lenient" if _INVALID_FORMAT.match(failure.message) else None
+
+
+def _run_exactly(request: Request, added: frozenset[str], deadline: float) -> Response:
+    """Run a script with exact integers. If it calculates with one as a double, run it again with more doubles."""
 
     def remaining() -> Request:
         return msgspec.structs.replace(request, seconds=max(deadline - time.process_time(), 0.001))
 
-    exact = _run(request, prefers_doubles=False)
-    if not (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message)):
+    exact = _run(remaining(), added, prefers_doubles=False)
+    if not (_CAUGHT_BIGINT in exact.warnings or (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message))):
         return exact
-    mixed = _run(remaining(), prefers_doubles=True)
+    mixed = _run(remaining(), added, prefers_doubles=True)
     if mixed.failure or knows_bigints(request.code):
         return exact if mixed.failure is _ROUNDED else mixed
     # A double never equals a BigInt, so mixing them can change the script's decisions.
-    return mixed if _agrees_with_doubles(remaining(), mixed) else exact
+    if _agrees_with_doubles(remaining(), added, mixed):
+        return mixed
+    # A retry must give the same result, so an interrupted comparison decides nothing.
+    return exact if time.process_time() < deadline else Response(failure=OUT_OF_TIME)
 
 
-def _agrees_with_doubles(request: Request, response: Response) -> bool:
+def _agrees_with_doubles(request: Request, added: frozenset[str], response: Response) -> bool:
     """Return whether a run without any BigInts, as in Node.js, gives `response` apart from rounding."""
-    call, used = request.call or _NO_CALL, used_features(request.code)
+    call, used = request.call or _NO_CALL, used_features(request.code) | added
     context = _new_context(used, request.seconds)
     try:
         call_handler = _set_up(context, call, prepare(context, used, call), None)
@@ -100,11 +125,11 @@ def _agrees_with_doubles(request: Request, response: Response) -> bool:
     return all(differ_only_by_rounding(*pair) for pair in pairs)
 
 
-def _run(request: Request, *, prefers_doubles: bool) -> Response:
+def _run(request: Request, added: frozenset[str], *, prefers_doubles: bool) -> Response:
     call = request.call or _NO_CALL
     data = call.properties + b" " + call.payload
     code, literals = with_exact_literals(request.code, data, only_in_data=prefers_doubles)
-    used = used_features(code)
+    used = used_features(code) | added
     given = data + b" " + code
     exact = exact_prelude(given, used, literals, prefers_doubles=prefers_doubles)
     expects_doubles = exact is not None and not knows_bigints(request.code)
@@ -124,25 +149,55 @@ def _run(request: Request, *, prefers_doubles: bool) -> Response:
             context.eval(SOURCES["check"])
             return Response()
         response = _read_output(call_handler(), call.max_body_bytes)
-        if failure := _hidden_failure(context, used, deadline, raises_mixed=expects_doubles or not prefers_doubles):
+        if failure := _hidden_failure(context, used, deadline):
             response = Response(failure=failure)
         elif may_round and has_rounded_integer(given, response.properties + b" " + (response.body or b"")):
             response = Response(failure=_ROUNDED)
         elif response.body and _is_unchanged(call, response.body):
             response.body = None
+        _find_mistakes(context, request, response)
+        if (expects_doubles or not prefers_doubles) and _is_set(context, "__mixed"):
+            response.warnings += (_CAUGHT_BIGINT,)
     except (_quickjs.JSException, TypeError, ValueError) as error:
         is_late = time.process_time() >= deadline
         response = Response(failure=OUT_OF_TIME if is_late else _describe(str(error), request.code))
-    if "console" in used:
-        response.logs = _read_logs(context)
+    return _with_reports(context, response, has_logs="console" in used, has_warnings=call.is_preview)
+
+
+def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bool, has_warnings: bool) -> Response:
+    """Add the logs and warnings that the prelude recorded. Discard a response that lacked the worker's functions."""
+    if _is_set(context, "__needsPython"):
+        return Response(failure=_NEEDS_PYTHON)
+    if has_logs:
+        response.logs = _read_lines(context, "__logs")
+    if has_warnings:
+        response.warnings += _read_lines(context, "__warnings")
     return response
+
+
+def _find_mistakes(context: _quickjs.Context, request: Request, response: Response) -> None:
+    """Add warnings about ignored properties to `response`. Fail it if `body` was meant to replace the payload."""
+    if response.failure or response.properties == _CANCELED:
+        return
+    if not response.body and only_writes_body(request.code) and context.eval(SOURCES["has_other_body"]):
+        response.failure = BODY_FOR_PAYLOAD
+    elif response.body != b"" and request.call and request.call.is_preview:
+        context.eval(SOURCES["changed_properties"])(request.call.properties.decode())
+        response.warnings += tuple(property_warnings(_read_lines(context, "__changed")))
+
+
+def _is_set(context: _quickjs.Context, flag: str) -> bool:
+    try:
+        return context.get(flag) is True
+    except (_quickjs.JSException, TypeError, ValueError):  # The script replaced it with an unreadable value.
+        return False
 
 
 def _new_context(used: frozenset[str], seconds: float) -> _quickjs.Context:
     context = _quickjs.Context()
     context.set_memory_limit(MAX_MEMORY_BYTES)
     # The engine cannot call Python while it has a time limit. The kernel's timer still stops such a script.
-    if not needs_time_zones(used):
+    if not needs_python(used):
         context.set_time_limit(seconds)
     return context
 
@@ -158,19 +213,12 @@ def _define_handler(context: _quickjs.Context, code: bytes) -> None:
         context.eval(f"\n{code.decode()}")
 
 
-def _hidden_failure(
-    context: _quickjs.Context, used: frozenset[str], deadline: float, *, raises_mixed: bool
-) -> ScriptFailure | None:
-    """Return a limit that the script exceeded although its handler returned. Raise an error that it hid."""
+def _hidden_failure(context: _quickjs.Context, used: frozenset[str], deadline: float) -> ScriptFailure | None:
+    """Return a limit that the script exceeded although its handler returned."""
     # A promise swallows the engine's interrupt, and the handler then returns with its work half done.
     if time.process_time() >= deadline:
         return OUT_OF_TIME
-    if "catch" not in used:
-        return None
-    for name in ("__rejected", "__mixed") if raises_mixed else ("__rejected",):
-        if context.get(name) is not None:
-            context.eval(f"throw {name}")
-    return OUT_OF_MEMORY if context.get("__outOfMemory") else None
+    return OUT_OF_MEMORY if "catch" in used and context.get("__outOfMemory") else None
 
 
 def _is_unchanged(call: Call, body: bytes) -> bool:
@@ -215,13 +263,13 @@ def _read_output(output: object, max_body_bytes: int) -> Response:
     return Response(properties, body[: max_body_bytes + 1])
 
 
-def _read_logs(context: _quickjs.Context) -> tuple[str, ...]:
+def _read_lines(context: _quickjs.Context, name: str) -> tuple[str, ...]:
     context.set_memory_limit(2 * MAX_MEMORY_BYTES)
     try:
-        logs = context.get("__logs")
-        lines = msgspec.json.decode(logs.json(), type=list[str]) if isinstance(logs, _quickjs.Object) else []
+        array = context.get(name)
+        lines = msgspec.json.decode(array.json(), type=list[str]) if isinstance(array, _quickjs.Object) else []
     except (_quickjs.JSException, ValueError, TypeError):
-        return ("The logs are unreadable, because the script changed them.",)
+        return (f"{name} is unreadable, because the script changed it.",)
     return tuple(line[:MAX_MESSAGE_LENGTH] for line in lines[:MAX_LOG_LINES])
 
 

@@ -14,6 +14,8 @@ import _quickjs
 import msgspec
 
 from relay.domain.transformations.script import MAX_LOG_LINES, MAX_MESSAGE_LENGTH
+from relay.sandbox.javascript.charsets import decode, find_charset
+from relay.sandbox.javascript.hostnames import ascii_hostname
 from relay.sandbox.javascript.long_numbers import may_round, may_round_decimal
 from relay.sandbox.javascript.messages import Call
 from relay.sandbox.javascript.time_zones import utc_offset
@@ -73,6 +75,7 @@ _STATEMENTS = {
     "locale": "locale",
     "RegExp": "regexp_statics",
 }
+_PYTHON = {"__utcOffset": utc_offset, "__asciiHostname": ascii_hostname, "__charset": find_charset, "__decode": decode}
 
 
 @lru_cache(maxsize=64)
@@ -91,20 +94,23 @@ def prepare(context: _quickjs.Context, used: frozenset[str], call: Call) -> str:
     for feature in used.intersection(_MODULES):
         for name in _MODULES[feature]:
             context.set(f"__source_{name}", SOURCES[name])
-    if needs_time_zones(used):
-        context.add_callable("__utcOffset", utc_offset)
+    if needs_python(used):
+        for name, function in _PYTHON.items():
+            context.add_callable(name, function)
     date = f"({SOURCES['date']})(Date, {call.epoch_milliseconds})" if "Date" in used else "null"
     random = f"({SOURCES['random']})({msgspec.json.encode(call.seed).decode()})" if "random" in used else "null"
     return f"Date = {date}; Math.random = {random}; delete performance;{_constant_prelude(used)}"
 
 
-def needs_time_zones(used: frozenset[str]) -> bool:
-    return used >= {"Date", "locale", "timeZone"}
+def needs_python(used: frozenset[str]) -> bool:
+    return "python" in used or used >= {"Date", "locale", "timeZone"}
 
 
 @lru_cache(maxsize=64)
 def _constant_prelude(used: frozenset[str]) -> str:
     source = SOURCES["modules"] if used.intersection(_MODULES) else ""
+    if "lenient" in used:
+        source += "__isLenient = true;"
     if "console" in used:
         source += f"console = ({SOURCES['console']})({MAX_LOG_LINES}, {MAX_MESSAGE_LENGTH});"
     if names := "".join(names for feature, names in _LAZY_GLOBALS.items() if feature in used):

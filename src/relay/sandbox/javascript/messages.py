@@ -15,6 +15,7 @@ class Call(msgspec.Struct, array_like=True):
     epoch_milliseconds: int
     seed: str
     max_body_bytes: int
+    is_preview: bool = False
 
 
 class Request(msgspec.Struct, array_like=True):
@@ -27,10 +28,11 @@ class Request(msgspec.Struct, array_like=True):
 
 
 class Response(msgspec.Struct, array_like=True):
-    """A failure or the arguments for `check_output`, with the script's logs and CPU time."""
+    """A failure or the arguments for `check_output`, with the script's logs, CPU time and warnings."""
 
     properties: bytes = b""
     body: bytes | None = None
     failure: ScriptFailure | None = None
     logs: tuple[str, ...] = ()
     seconds: float = 0.0
+    warnings: tuple[str, ...] = ()

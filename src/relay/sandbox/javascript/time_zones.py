@@ -12,6 +12,7 @@ from zoneinfo import ZoneInfo
 import tzdata  # type: ignore[import-untyped]  # Only its path is used.
 
 _NOT_ZONES = {"__pycache__", "Factory"}
+_YEAR_2 = -62_104_060_800_000
 _YEAR_9999 = 253_370_764_800_000
 
 
@@ -34,9 +35,9 @@ _FILES = dict(_read_directory(str(Path(tzdata.__file__).with_name("zoneinfo")), 
 
 
 def utc_offset(name: str, epoch_milliseconds: float) -> int | None:
-    """Return a zone's offset in milliseconds, or None if it is unknown. The database is reliable only from 1970."""
-    zone = _zone(name.lower()) if 0 <= epoch_milliseconds < _YEAR_9999 else None
-    offset = datetime.fromtimestamp(epoch_milliseconds // 1000, zone).utcoffset() if zone else None
+    """Return a zone's offset in milliseconds, or None if it is unknown."""
+    zone, seconds = _zone(name.lower()), min(max(epoch_milliseconds, _YEAR_2), _YEAR_9999) // 1000
+    offset = datetime.fromtimestamp(seconds, zone).utcoffset() if zone else None
     return None if offset is None else int(offset.total_seconds()) * 1000
 
 

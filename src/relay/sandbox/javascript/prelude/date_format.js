@@ -1,4 +1,4 @@
-// Format a date for a locale and a time zone, or reject the call.
+// Format a date for a locale and a time zone, as Node.js does. If the format is unknown, use the order of ISO 8601.
 (() => {
   const MONTHS = "January February March April May June July August September October November December".split(" ");
   const WEEKDAYS = "Sunday Monday Tuesday Wednesday Thursday Friday Saturday".split(" ");
@@ -24,19 +24,21 @@
     hourCycle: ["h12", "h23"], calendar: ["gregory"], numberingSystem: ["latn"],
     era: [], dayPeriod: [], fractionalSecondDigits: [],
   };
-  const reject = (what) =>
-    __reject(`Dates cannot be formatted with ${what}. Try fewer options or en-US, or use toISOString for UTC.`);
+  class UnknownFormat { constructor(what) { this.what = what; } }
+  const giveUp = (what) => { throw new UnknownFormat(what); };
   const pad = (number, isPadded = true) => String(number).padStart(isPadded ? 2 : 1, "0");
   const hasDate = (fields) => fields.weekday || fields.year || fields.month || fields.day;
   const hasTime = (fields) => fields.hour || fields.minute || fields.second;
 
-  function offset(zone, time) {
+  // Return the offset in milliseconds, or nothing if the time zone is unknown.
+  function findOffset({ timeZone, timezone }, time) {
+    if (timezone && !timeZone) return __warn("The option is spelled timeZone. Relay showed the time in UTC.");
+    const zone = timeZone === undefined ? "UTC" : `${timeZone}`;
     if (/^(Etc\/)?(UTC|GMT)$/i.test(zone)) return 0;
     const [, sign, hours, minutes] = /^([+-])([01]\d|2[0-3]):?([0-5]\d)?$/.exec(zone) ?? [];
     if (sign) return (sign + (hours * 60 + +(minutes ?? 0))) * 60000;
-    const found = /^[\w/+-]{1,64}$/.test(zone) ? globalThis.__utcOffset?.(zone, time) : null;
-    return found
-      ?? __reject("The timeZone is unknown, or the date is before 1970. Use a name such as Asia/Tokyo, or +09:00.");
+    const found = /^[\w/+-]{1,64}$/.test(zone) ? __python("__utcOffset")(zone, time) : null;
+    return found ?? __invalid("timeZone", zone);
   }
 
   function resolveFields(options, method, locale) {
@@ -44,11 +46,11 @@
     if (dateStyle || timeStyle) {
       const isWrongMethod = kind == "Date" && timeStyle || kind == "Time" && dateStyle;
       if (isWrongMethod || hasDate(options) || hasTime(options) || options.timeZoneName) {
-        throw TypeError("dateStyle and timeStyle cannot be combined with this method or these options.");
+        __invalid("combination of options", `${method} with ${Object.keys(options)}`, TypeError);
       }
-      if (locale != "en-US" && locale != "en-GB") reject(`dateStyle or timeStyle in ${locale}`);
       const year = dateStyle && locale == "en-GB" ? { year: N } : {};
-      return { ...options, ...DATE_STYLES[dateStyle], ...TIME_STYLES[timeStyle], ...year };
+      const date = dateStyle && (DATE_STYLES[dateStyle] ?? LONG_DATE);
+      return { ...options, ...date, ...timeStyle && (TIME_STYLES[timeStyle] ?? TIME_STYLES.long), ...year };
     }
     const isEmpty = !hasDate(options) && !hasTime(options);
     const needsDate = kind ? kind == "Date" && !hasDate(options) : isEmpty;
@@ -73,7 +75,7 @@
     }
     const isNumeric = NUMBER.includes(month)
       && (isEnglish ? day && (year || !isBritish || !weekday) : !weekday && year == N && month == day);
-    if (!isNumeric || isBritish && month != day) reject(`these fields in ${locale}`);
+    if (!isNumeric || isBritish && month != day) giveUp(`these fields in ${locale}`);
     const values = { y, m: pad(m, month != N), mm: pad(m), d, dd: pad(d) };
     const pattern = year ? PATTERNS[locale][0] : PATTERNS[locale][0].replace("/y", "");
     return (weekday ? dayName + ", " : "") + pattern.replace(/\w+/g, (key) => values[key]);
@@ -84,37 +86,67 @@
     const usual = PATTERNS[locale][2], hours = date.getUTCHours();
     const hour12 = fields.hour12 ?? (hourCycle ? hourCycle == "h12" : usual == "h");
     const isEnglish = locale == "en-US" || locale == "en-GB";
-    if (!usual || !hour || second && !minute || !isEnglish && (hour12 || !minute)) reject(`these fields in ${locale}`);
-    if (timeStyle && hour12 != (usual == "h")) reject("both timeStyle and this hour cycle");
+    if (!usual || !hour || second && !minute || !isEnglish && (hour12 || !minute)) giveUp(`these fields in ${locale}`);
+    if (timeStyle && hour12 != (usual == "h")) giveUp("both timeStyle and this hour cycle");
     const rest = (minute ? ":" + pad(date.getUTCMinutes()) : "") + (second ? ":" + pad(date.getUTCSeconds()) : "");
     if (!hour12) return pad(hours, usual != "H" || hour == PADDED) + rest;
     const period = hours < 12 ? " AM" : " PM";
     return pad(hours % 12 || 12, hour == PADDED) + rest + (locale == "en-GB" ? period.toLowerCase() : period);
   }
 
-  return (time, tag, options, method) => {
-    if (time != time) return "Invalid Date";
-    const locale = Object.keys(PATTERNS).find((each) => each == tag || each.startsWith(tag + "-"))
-      ?? reject(`the locale ${tag}`);
+  function formatInLocale(date, locale, options, fields) {
+    const { timeZone = "UTC", dateStyle, timeStyle } = options;
+    if (!PATTERNS[locale]) giveUp(`the locale ${locale}`);
+    if ((dateStyle || timeStyle) && !/^en-(US|GB)$/.test(locale)) giveUp(`dateStyle or timeStyle in ${locale}`);
     for (const name in ALLOWED) {
-      if (options[name] !== undefined && !ALLOWED[name].includes(options[name])) reject(`this ${name}`);
+      if (options[name] !== undefined && !ALLOWED[name].includes(options[name])) giveUp(`this ${name}`);
     }
-    if (options.timezone && !options.timeZone) __reject("The option is spelled timeZone.");
-    const fields = resolveFields(options, method, locale), { timeZone = "UTC" } = options;
     if (fields.timeZoneName && !(/^(Etc\/)?UTC$/i.test(timeZone) && locale == "en-US")) {
-      reject("timeZoneName, except for UTC in en-US");
+      giveUp("this timeZoneName");
     }
-    const date = new Date(time + offset(`${timeZone}`, time));
-    if (!(date.getUTCFullYear() >= 1000 && date.getUTCFullYear() <= 9999)) reject("a year before 1000 or after 9999");
-    if (fields.timeZoneName && !hasTime(fields)) reject("timeZoneName but no time");
+    if (!(date.getUTCFullYear() >= 1000 && date.getUTCFullYear() <= 9999)) giveUp("a year before 1000 or after 9999");
+    if (fields.timeZoneName && !hasTime(fields)) giveUp("timeZoneName but no time");
     if (!hasTime(fields)) return formatDate(date, locale, fields);
     // Whether a locale pads a numeric hour depends on the other fields in irregular ways.
     if (locale != "en-US" && (options.hour == N || !options.hour && hasDate(options)) && !options.hour12) {
-      reject(`these fields in ${locale}, unless hour is "2-digit"`);
+      giveUp(`an hour other than "2-digit" in ${locale}`);
     }
     const clock = formatTime(date, locale, fields) + (fields.timeZoneName ? " UTC" : "");
     if (!hasDate(fields)) return clock;
-    if (!fields.month || !fields.day) reject("a time and only part of a date");
+    if (!fields.month || !fields.day) giveUp("a time and only part of a date");
     return formatDate(date, locale, fields) + (fields.month == "long" ? " at " : PATTERNS[locale][1]) + clock;
+  }
+
+  function formatIso(date, offset, fields) {
+    const { weekday, year, month, day, hour, minute, second, fractionalSecondDigits: digits, timeZoneName } = fields;
+    const [isoDate, isoTime] = date.toISOString().split("T");
+    // A single field stays single, because scripts compare it, or build their own text from it.
+    if ([weekday, year, month, day, hour, minute, second, digits, timeZoneName].filter(Boolean).length == 1) {
+      if (hasTime(fields)) return isoTime.substr(hour ? 0 : minute ? 3 : 6, 2);
+      return formatDate(date, "en-US", { weekday, year: year && N, month: month == "narrow" ? "short" : month, day });
+    }
+    const distance = new Date(Math.abs(offset)).toISOString().slice(11, 19).replace(/:00$/, "");
+    return [
+      weekday && WEEKDAYS[date.getUTCDay()],
+      day ? isoDate : (year || month) && `${MONTHS[date.getUTCMonth()]} ${date.getUTCFullYear()}`,
+      hasTime(fields) && isoTime.slice(0, digits ? 12 : second ? 8 : 5),
+      timeZoneName && (offset ? `UTC${offset < 0 ? "-" : "+"}${distance}` : "UTC"),
+    ].filter(Boolean).join(" ");
+  }
+
+  return (time, tag, options, method) => {
+    if (time != time) return "Invalid Date";
+    const locale = Object.keys(PATTERNS).find((each) => each.startsWith(tag + "-")) ?? tag;
+    const fields = resolveFields(options, method, locale), offset = findOffset(options, time);
+    const date = new Date(time + offset);
+    // Without the offset, even the day is uncertain, so show the whole instant.
+    if (isNaN(date)) return formatIso(new Date(time), 0, { ...LONG_DATE, ...TIME_STYLES.long });
+    try {
+      return formatInLocale(date, locale, options, fields);
+    } catch (error) {
+      if (!(error instanceof UnknownFormat)) throw error;
+      __warn(`Relay has no date format for ${error.what}. It used ISO dates, 24-hour times and English names.`);
+      return formatIso(date, offset, fields);
+    }
   };
 })()

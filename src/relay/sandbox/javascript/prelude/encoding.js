@@ -1,4 +1,4 @@
-// `TextEncoder` and `TextDecoder`, for UTF-8.
+// `TextEncoder` and `TextDecoder`. The worker decodes charsets other than UTF-8.
 (() => {
   // Match a valid sequence of bytes, or else the bytes that one replacement character stands for.
   // An underscore is any continuation byte.
@@ -26,19 +26,24 @@
   }
 
   class TextDecoder {
+    #encoding;
     #options;
     constructor(label = "utf-8", options) {
-      if (!/^\s*utf-?8\s*$/i.test(label)) __reject("TextDecoder supports only UTF-8. Remove the label.");
+      label = `${label}`.trim().toLowerCase();
+      this.#encoding = /^utf-?8$/.test(label) ? "utf-8" : /^[\w-]{1,32}$/.test(label) && __python("__charset")(label);
+      if (!this.#encoding) __reject("TextDecoder does not know this charset. Use a name such as windows-1252.");
       this.#options = { ...options };
     }
-    get encoding() { return "utf-8"; }
+    get encoding() { return this.#encoding; }
     get fatal() { return !!this.#options.fatal; }
     get ignoreBOM() { return !!this.#options.ignoreBOM; }
     decode(data = new ArrayBuffer(0), options) {
       if (options?.stream) __reject("TextDecoder does not support stream. Decode all the bytes in one call.");
       if (!ArrayBuffer.isView(data) && !(data instanceof ArrayBuffer)) throw TypeError("decode needs a Uint8Array.");
       const bytes = new Uint8Array(data.buffer ?? data, data.byteOffset, data.byteLength);
-      const text = decodeBytes(atob(bytes.toBase64()), this.fatal);
+      const text = this.#encoding == "utf-8" ? decodeBytes(atob(bytes.toBase64()), this.fatal)
+        : JSON.parse(__python("__decode")(bytes.toBase64(), this.#encoding, this.fatal));
+      if (text === null) throw TypeError(`The data is not valid ${this.#encoding}.`);
       return this.ignoreBOM ? text : text.replace(/^\ufeff/, "");
     }
   }

@@ -6,6 +6,6 @@
   }
   const hasOwnRule = language == "el" && isUpper && /\p{Script=Greek}\p{M}/u.test(text.normalize("NFD"))
     || language == "lt" && /[ij]\p{M}*[\u0300-\u0314]/iu.test(text.normalize("NFD"));
-  if (hasOwnRule) __reject(`${method} does not support these accents in ${language}. Use toUpperCase or toLowerCase.`);
+  if (hasOwnRule) __warn(`${method} lacks the rules for these accents in ${language}, so it kept them.`);
   return isUpper ? text.toUpperCase() : text.toLowerCase();
 }

@@ -1,4 +1,4 @@
-// The engine ignores locales and options. Pass calls that have them to modules that honor or reject them.
+// The engine ignores locales and options. Pass calls that have them to modules that honor them or warn.
 (() => {
   const wrap = (type, method, module) => {
     const native = type.prototype[method];

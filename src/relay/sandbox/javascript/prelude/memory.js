@@ -3,7 +3,7 @@
 var __outOfMemory = false, __mixed;
 Error.prepareStackTrace = (error, frames) => {
   __outOfMemory ||= error instanceof InternalError && error.message.startsWith("out of memory");
-  if (error instanceof TypeError && /^(cannot convert BigInt to n|bigint arg)/.test(error.message)) __mixed ??= error;
+  if (error instanceof TypeError && /^(cannot convert BigInt to n|bigint arg)/.test(error.message)) __mixed = true;
   return frames.map((frame) => {
     const place = frame.isNative() ? "native" : `<input>:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
     return `    at ${frame.getFunctionName() ?? "<anonymous>"} (${place})\n`;

@@ -8,7 +8,7 @@
 
   // The output is a line of properties and a line of payload. `+` would make a rope, which Python cannot read.
   return function () {
-    var result = handler(webhook);
+    var result = globalThis.__result = handler(webhook);
     if (!result || result.then) return;
     if (result.cancel) return '{"cancel":true}';
     // JSON would drop the entries of a Map, and inherited properties.

@@ -1,18 +1,30 @@
-// `URL`, as in the WHATWG URL Standard. It rejects file URLs, and hosts that would need more than lowercasing.
+// `URL`, as in the WHATWG URL Standard.
 (() => {
-  const PORTS = { "http:": "80", "https:": "443", "ws:": "80", "wss:": "443", "ftp:": "21" };
+  const PORTS = { "http:": "80", "https:": "443", "ws:": "80", "wss:": "443", "ftp:": "21", "file:": null };
   const PARTS = /^(?:\/\/([^/?#]*))?([^?#]*)(\?[^#]*)?(#.*)?$/s;
   const USERINFO = /[^!-~]|["#<>?`{}/:;=@[-^|]/gu, PATH = /[^!-~]|["#<>?^`{}]/gu, FRAGMENT = /[^!-~]|["<>`]/gu;
   const IPV4 = /^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?!$)|$)){4}$/;
+  const DRIVE = /^\/?[a-z][:|](?=\/|$)/i, NOT_IN_DOMAIN = /[\0- #%/:<>?@[-^|\x7f]/;
   const encode = (text, unsafe) => text.replace(unsafe, (each) => each == "'" ? "%27" : encodeURIComponent(each));
   const clean = (value) => `${value}`.toWellFormed().replace(/[\t\n\r]/g, "");
   const isSpecial = (url) => url.protocol in PORTS;
   const encodeQuery = (url, query) => encode(query, isSpecial(url) ? /[^!-~]|["#<>']/gu : /[^!-~]|["#<>]/gu);
-  const reject = (what) => __reject(`URL does not support ${what}. Handle this address as a string.`);
+  const isFile = (url) => url.protocol == "file:";
+  const mayHaveLogin = (url) => url.hostname && !isFile(url);
 
   // These functions return null for invalid text.
+  function parseIpv4(host) {
+    const parts = host.replace(/\.$/, "").split(".");
+    if (parts.length > 4 || !parts.every((part) => /^(0x[\da-f]*|0[0-7]*|[1-9]\d*)$/.test(part))) return null;
+    const bytes = parts.map((part) => +part.replace(/^0(?=\d)/, "0o") || 0), last = bytes.pop();
+    if (bytes.some((byte) => byte > 255) || last >= 256 ** (4 - bytes.length)) return null;
+    while (bytes.length < 4) bytes.push(last >>> 8 * (3 - bytes.length) & 255);
+    return bytes.join(".");
+  }
+
   function parseIpv6(host) {
-    if (host.includes(".")) reject("an IPv4 address inside an IPv6 address");
+    host = host.replace(/(?<=:)(\d+)\.(\d+)\.(\d+)\.(\d+)(?=]$)/, (address, a, b, c, d) =>
+      IPV4.test(address) ? `${(a << 8 | b).toString(16)}:${(c << 8 | d).toString(16)}` : address);
     const [head, tail, extra] = host.slice(1, -1).split("::").map((half) => half ? half.split(":") : []);
     const missing = 8 - head.length - (tail?.length ?? 0);
     if (extra || (tail ? missing < 1 : missing)) return null;
@@ -27,19 +39,23 @@
     if (/^\[.*]$/.test(host)) return parseIpv6(host);
     if (/[\0 #/:<>?@[-^|]/.test(host)) return null;
     if (!isSpecial(url)) return encode(host, /[^ -~]/gu);
-    if (/[^\0-\x7f]|%/.test(host)) reject("an international or escaped hostname");
-    if (/(^|\.)(\d+|0x[\da-f]*)\.?$/i.test(host) && !IPV4.test(host)) reject("this form of IPv4 address");
-    return /^[!-~]+$/.test(host) ? host.toLowerCase() : null;
+    if (host.includes("%")) host = __require("encoding").decodeBytes(unescape(encode(host, /[^ -~]/gu)));
+    if (NOT_IN_DOMAIN.test(host)) return null;
+    host = /[^ -~]/.test(host) ? __python("__asciiHostname")(encodeURIComponent(host)) : host.toLowerCase();
+    if (host == null || NOT_IN_DOMAIN.test(host)) return null;
+    if (/(^|\.)(\d+|0x[\da-f]*)\.?$/.test(host)) return parseIpv4(host);
+    return isFile(url) ? host.replace(/^localhost$/, "") : host || null;
   }
 
   const parsePort = (url, port) => port > 65535 ? null : !port || +port == PORTS[url.protocol] ? "" : String(+port);
   const splitHost = (host) => /^(\[.*]|[^:]*)(?::(.*))?$/s.exec(host).slice(1);
 
-  function parsePath(path) {
+  function parsePath(url, path) {
     const segments = [], given = path.split("/").slice(1);
     given.forEach((segment, index) => {
       const dots = segment.replace(/%2e/gi, ".");
-      if (dots == "..") segments.pop();
+      if (isFile(url) && !segments.length && DRIVE.test(segment)) segment = segment[0] + ":";
+      if (dots == ".." && !(isFile(url) && segments.length == 1 && DRIVE.test(segments[0]))) segments.pop();
       if (dots != "." && dots != "..") segments.push(encode(segment, PATH));
       else if (index == given.length - 1) segments.push("");
     });
@@ -47,6 +63,7 @@
   }
 
   function parseAuthority(url, authority) {
+    if (isFile(url)) return (url.hostname = parseHost(url, authority)) == null ? null : url;
     const at = authority.lastIndexOf("@"), [username, ...password] = authority.slice(0, Math.max(at, 0)).split(":");
     const [host, port = ""] = splitHost(authority.slice(at + 1));
     if (/\D/.test(port) || !host && authority) return null;
@@ -60,24 +77,29 @@
     const protocol = scheme?.toLowerCase() ?? base?.protocol;
     const url = { protocol, username: "", password: "", hostname: null, port: "" };
     if (!protocol) return null;
-    if (protocol == "file:") reject("file URLs");
+    if (isFile(url) && base?.protocol != protocol) base = { ...url, hostname: "", pathname: "/" };
     const isRelative = !scheme || isSpecial(url) && protocol == base?.protocol;
     if (isSpecial(url)) {
       rest = rest.replace(/^[^?#]*/, (start) => start.replaceAll("\\", "/"));
-      rest = rest.replace(isRelative ? /^\/\/+/ : /^\/*/, "//");
+      if (!isFile(url)) rest = rest.replace(isRelative ? /^\/\/+/ : /^\/*/, "//");
     }
     if (isRelative && base.isOpaque && rest[0] != "#") return null;
     let [, authority, path, search, hash = ""] = PARTS.exec(rest);
+    if (isFile(url) && DRIVE.test(authority ?? "")) [authority, path] = ["", "/" + authority + path];
     if (authority !== undefined) {
       if (!parseAuthority(url, authority)) return null;
     } else if (isRelative) {
       Object.assign(url, base);
       if (!path) search ??= base.search;
-      if (path[0] != "/") path = path ? base.pathname.replace(/[^/]*$/, "").padEnd(1, "/") + path : base.pathname;
+      const drive = isFile(url) && DRIVE.exec(base.pathname)?.[0] || "";
+      if (isFile(url) && DRIVE.test(path)) path = path.replace(/^\/?/, "/");
+      else if (path[0] == "/") path = drive + path;
+      else if (path && drive && drive == base.pathname) path = drive + "/" + path;
+      else path = path ? base.pathname.replace(/[^/]*$/, "").padEnd(1, "/") + path : base.pathname;
     }
     url.isOpaque = url.hostname == null && path[0] != "/";
     if (url.isOpaque) url.pathname = encode(path, /[^ -~]| $/gu);
-    else url.pathname = parsePath(path || (isSpecial(url) ? "/" : ""));
+    else url.pathname = parsePath(url, path || (isSpecial(url) ? "/" : ""));
     return Object.assign(url, { search: encodeQuery(url, search ?? ""), hash: encode(hash, FRAGMENT) });
   }
 
@@ -103,8 +125,9 @@
     }
     #setHost(value, mayHavePort) {
       const url = this.#url, [host, port] = splitHost(clean(value).split(isSpecial(url) ? /[/?#\\]/ : /[/?#]/)[0]);
-      if (!isSpecial(url)) reject("changing the host of this scheme");
-      const hostname = mayHavePort || port === undefined ? parseHost(url, host) : null;
+      if (url.isOpaque || port !== undefined && (!mayHavePort || !host || isFile(url))) return;
+      if (!host && (url.username || url.password || url.port)) return;
+      const hostname = parseHost(url, host);
       if (hostname == null) return;
       url.hostname = hostname;
       if (port) this.port = port;
@@ -117,20 +140,22 @@
     }
     set href(value) { this.#url = parse(value) ?? invalid(); this.#link(); }
     get origin() {
-      if (this.protocol == "blob:") reject("the origin of a blob URL");
-      return isSpecial(this.#url) ? this.protocol + "//" + this.host : "null";
+      const inner = this.protocol == "blob:" && URL.parse(this.pathname);
+      if (inner && /^https?:$/.test(inner.protocol)) return inner.origin;
+      return isSpecial(this.#url) && !isFile(this.#url) ? this.protocol + "//" + this.host : "null";
     }
     get protocol() { return this.#url.protocol; }
     set protocol(value) {
       const url = this.#url, protocol = clean(value).split(":")[0].toLowerCase() + ":";
-      if (!isSpecial(url) || !(protocol in PORTS)) reject("this change of scheme");
+      if (!/^[a-z][a-z\d+.-]*:$/.test(protocol) || isSpecial(url) != protocol in PORTS) return;
+      if (protocol == "file:" ? url.username || url.password || url.port : isFile(url) && !url.hostname) return;
       url.protocol = protocol;
       url.port = parsePort(url, url.port);
     }
     get username() { return this.#url.username; }
-    set username(value) { if (this.hostname) this.#url.username = encode(`${value}`.toWellFormed(), USERINFO); }
+    set username(value) { if (mayHaveLogin(this)) this.#url.username = encode(`${value}`.toWellFormed(), USERINFO); }
     get password() { return this.#url.password; }
-    set password(value) { if (this.hostname) this.#url.password = encode(`${value}`.toWellFormed(), USERINFO); }
+    set password(value) { if (mayHaveLogin(this)) this.#url.password = encode(`${value}`.toWellFormed(), USERINFO); }
     get host() { return this.hostname + (this.port && ":" + this.port); }
     set host(value) { this.#setHost(value, true); }
     get hostname() { return this.#url.hostname ?? ""; }
@@ -138,12 +163,13 @@
     get port() { return this.#url.port; }
     set port(value) {
       const [digits] = /^\d*/.exec(clean(value));
-      if (this.hostname && (digits || `${value}` == "")) this.#url.port = parsePort(this.#url, digits) ?? this.port;
+      if (mayHaveLogin(this) && (digits || !`${value}`)) this.#url.port = parsePort(this.#url, digits) ?? this.port;
     }
     get pathname() { return this.#url.pathname; }
     set pathname(value) {
-      if (!isSpecial(this.#url)) reject("changing the path of this scheme");
-      this.#url.pathname = parsePath(clean(value).replaceAll("\\", "/").replace(/^\/?/, "/"));
+      const url = this.#url, path = isSpecial(url) ? clean(value).replaceAll("\\", "/") : clean(value);
+      const staysEmpty = !path && !isSpecial(url) && url.hostname != null;
+      if (!url.isOpaque) url.pathname = staysEmpty ? "" : parsePath(url, path.replace(/^\/?/, "/"));
     }
     get search() { return this.#url.search.length > 1 ? this.#url.search : ""; }
     set search(value) {
