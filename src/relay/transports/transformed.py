@@ -9,7 +9,9 @@ from relay.domain.delivery.headers import ENCODING_HEADER, SIGNATURE_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import RequestOptions, SendResult
 from relay.domain.endpoints.config import Destination, EndpointConfig, HttpMethod
+from relay.domain.files.json_text import is_encoded_twice
 from relay.domain.transformations.body import find_content_type
+from relay.domain.transformations.mistakes import ENCODED_TWICE
 from relay.domain.transformations.params import find_params
 from relay.domain.transformations.script import (
     FailureKind,
@@ -59,14 +61,26 @@ async def with_chat_message(
         return outcome
     authorship, fields = Authorship(script, given), driver.message_fields
     try:
-        message = read_message(outcome.body, fields, authorship, is_changed=outcome.body != given.payload)
-        if message and fields.mentions:
-            await authorship.confirm_mentions(message, fields.mentions, run)
-        return replace(outcome, message=message and driver.finish_message(message, authorship))
+        written = read_message(outcome.body, fields, authorship, is_changed=outcome.body != given.payload)
+        if written is None:
+            return outcome
+        if fields.mentions:
+            await authorship.confirm_mentions(written.message, fields.mentions, run)
+        return replace(outcome, message=driver.finish_message(written.message, authorship), omitted=written.omitted)
     except MessageTooLarge as error:
         return ScriptFailure(FailureKind.INVALID_OUTPUT, str(error))
     except (ValueError, RecursionError):  # The engine accepts larger numbers and deeper nesting than any platform.
         return outcome
+
+
+def output_warnings(transport: str, given: ScriptInput, output: Transformed) -> list[str]:
+    """Return the likely mistakes in a script's output, for a preview."""
+    warnings = [f"Relay does not send the message's `{name}`." for name in output.omitted]
+    if output.message:
+        warnings += CHAT_TRANSPORTS[transport].message_warnings(output.message)
+    if output.body != given.payload and is_encoded_twice(output.body):
+        warnings.append(ENCODED_TWICE)
+    return warnings
 
 
 def message_redactor(script: Script, given: ScriptInput) -> MessageRedactor:

@@ -129,6 +129,14 @@ class ChatDriver(TransportDriver):
     def interpret(self, result: SendResult, base_url: str) -> SendResult:
         """Add the error details, retry delay and status from the platform's response body to the result."""
 
+    def message_query(self, message: Mapping[str, object]) -> str:
+        """Return the text that a script's message needs at the end of the request URL."""
+        return ""
+
+    def message_warnings(self, message: Mapping[str, object]) -> list[str]:
+        """Describe the parts of a script's message that the platform may drop without an error."""
+        return []
+
     def base_url(self, platforms: Platforms) -> str:
         """Return the URL that request paths are appended to."""
         url: str = getattr(platforms, self.name)
@@ -241,9 +249,10 @@ class ChatDestination:
     """A script's message for one delivery."""
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
+        query = self.driver.message_query(self.written) if self.written else ""
         return OutboundRequest(
-            url=self.url,
-            display_url=self.display_url,
+            url=self.url + query,
+            display_url=self.display_url + query,
             headers=self.headers,
             body=msgspec.json.encode(self.driver.address(self.chat, self.written or self.driver.message(claimed))),
             timeout_seconds=self.timeout_seconds,

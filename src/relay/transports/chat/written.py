@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import Any
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
 
 from relay.transports.chat.authorship import Authorship
 
@@ -36,6 +36,15 @@ class MessageFields:
     """The fields that are never sent, because they select the recipient or cost money."""
     mentions: re.Pattern[str] | None = None
     """The mentions in text, unless the platform has an option that disables them."""
+    standalone: Mapping[str, Callable[[object], bool]] = field(default_factory=dict)
+    """The options that need no other content, each with a test that tells its value from data of the same name."""
+
+
+class Written(NamedTuple):
+    """A script's message, and the names of its fields that are not sent."""
+
+    message: dict[str, Any]
+    omitted: tuple[str, ...]
 
 
 class MessageTooLarge(Exception):
@@ -53,9 +62,7 @@ def count_items(part: object, name: str) -> int:
     return len(items) if isinstance(items, list) else 0
 
 
-def read_message(
-    body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool
-) -> dict[str, Any] | None:
+def read_message(body: bytes, fields: MessageFields, authorship: Authorship, *, is_changed: bool) -> Written | None:
     """Return the fields to send, or None if the output is data. A string is the message's text."""
     if body.count(b"{") + body.count(b"[") > _MAX_PARTS or body.count(b",") > _MAX_COMMAS:
         return None
@@ -72,15 +79,19 @@ def read_message(
         return None
     output = {name: value for name, value in output.items() if value is not None}
     content = [name for name in types if name in output]
-    if not any(output[name] for name in content) or not all(isinstance(output[name], types[name]) for name in content):
+    if not all(isinstance(output[name], types[name]) for name in content):
+        return None
+    content += [name for name, test in fields.standalone.items() if authorship.names(name) and test(output.get(name))]
+    if not any(output[name] for name in content):
         return None
     if not is_changed and not any(map(authorship.names, content)):
         return None  # The payload only happens to look like a message.
-    return {
+    message = {
         name: value
         for name, value in output.items()
         if name in types or (name in fields.options and authorship.names(name))
     }
+    return Written(message, tuple(name for name in output if name not in message))
 
 
 def _cut(value: object) -> object:

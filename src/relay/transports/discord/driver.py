@@ -11,6 +11,7 @@ from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import MAX_RETRY_AFTER_SECONDS, json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
+from relay.transports.discord.components import are_components, is_interactive
 from relay.transports.discord.message import FIELDS, MAX_CONTENT_LENGTH, finish_message
 from relay.transports.interface import Platforms
 
@@ -28,6 +29,11 @@ _SNOWFLAKE = re.compile(r"[1-9][0-9]{0,19}")
 _TOKEN_PATH = re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<id>[^/]+)/+[^/]+", re.IGNORECASE)
 _FENCE = "```"
 _FENCES = re.compile("`{3,}")
+
+_INTERACTIVE = (
+    "A component has a `custom_id`, so Discord drops all components unless an application owns the webhook. "
+    "For a channel's webhook, use only link buttons."
+)
 
 _BLOCKED_CODE = 40333
 _BLOCKED_SECONDS = 600
@@ -155,6 +161,15 @@ class DiscordDriver(ChatDriver):
         thread = "" if chat.thread_id is None else f"&thread_id={chat.thread_id}"
         # Without `wait=true`, Discord returns 204 even for a message that it drops.
         return f"/webhooks/{chat.id}/{token}?wait=true{thread}"
+
+    def message_query(self, message: Mapping[str, object]) -> str:
+        # A channel's webhook ignores components without this parameter, and cannot send interactive ones with it.
+        # An application's webhook never needs it.
+        components = message.get("components")
+        return "&with_components=true" if are_components(components) and not is_interactive(components) else ""
+
+    def message_warnings(self, message: Mapping[str, object]) -> list[str]:
+        return [_INTERACTIVE] if is_interactive(message.get("components")) else []
 
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
         # An empty `allowed_mentions` prevents an event's text from pinging anyone.

@@ -8,11 +8,17 @@ from typing import Any
 from relay.transports.chat.authorship import Authorship
 from relay.transports.chat.text import LengthUnit, truncate
 from relay.transports.chat.written import MessageFields, check_limit, count_items
+from relay.transports.discord.components import are_components, shorten_components
 
 MAX_CONTENT_LENGTH = 2000
 _MAX_EMBEDS = 10
 _MAX_FIELDS = 25
 _MAX_EMBEDS_LENGTH = 6000
+
+
+def _is_poll(value: object) -> bool:
+    return isinstance(value, dict) and isinstance(value.get("question"), dict) and "answers" in value
+
 
 FIELDS = MessageFields(
     text="content",
@@ -22,6 +28,7 @@ FIELDS = MessageFields(
         "tts", "username",
     }),
     ignored=frozenset({"channel_id", "thread_id"}),
+    standalone={"components": are_components, "poll": _is_poll},
 )  # fmt: skip
 
 _MAX_LENGTHS: Mapping[str, object] = {
@@ -39,6 +46,8 @@ _MAX_LENGTHS: Mapping[str, object] = {
 
 def finish_message(message: dict[str, Any], authorship: Authorship) -> dict[str, Any]:
     finished = {name: _shorten(value, _MAX_LENGTHS.get(name)) for name, value in message.items()}
+    if "components" in message:
+        finished["components"] = shorten_components(message["components"])
     check_limit(count_items(message, "embeds"), _MAX_EMBEDS, "embeds")
     for embed in message.get("embeds", ()):
         check_limit(count_items(embed, "fields"), _MAX_FIELDS, "fields in one embed")

@@ -67,6 +67,7 @@ class WebhookCall:
     token: str = field(repr=False)
     wait: bool
     thread_id: str | None
+    with_components: bool
 
 
 def make_service() -> FakeChatService:
@@ -82,8 +83,8 @@ def parse_call(segments: tuple[str, ...], options: Mapping[str, str]) -> Webhook
         version, segments = int(segments[0][1:]), segments[1:]
     if len(segments) != 3 or segments[0] != "webhooks":
         return None
-    wait = options.get("wait", "").lower() in ("true", "1")
-    return WebhookCall(version, segments[1], segments[2], wait, options.get("thread_id"))
+    wait, with_components = (options.get(name, "").lower() in ("true", "1") for name in ("wait", "with_components"))
+    return WebhookCall(version, segments[1], segments[2], wait, options.get("thread_id"), with_components)
 
 
 def respond(service: FakeChatService, call: WebhookCall, *, body: bytes, now: float) -> PlainResponse:
@@ -100,6 +101,8 @@ def respond(service: FakeChatService, call: WebhookCall, *, body: bytes, now: fl
         payload = msgspec.json.decode(body, type=dict[str, object])
     except msgspec.DecodeError:
         return json_response(400, {"message": "The request body contains invalid JSON.", "code": 50109})
+    if not call.with_components:
+        payload.pop("components", None)
     return _validate(payload) or _store(service, call, payload, body, now)
 
 
@@ -125,7 +128,7 @@ def _validate(payload: Mapping[str, object]) -> PlainResponse | None:
         return _invalid("username", "BASE_TYPE_BAD_LENGTH", f"Must be between 1 and {MAX_USERNAME_LENGTH} in length.")
     if isinstance(username, str) and re.search("clyde|discord", username.lower()):
         return _invalid("username", "USERNAME_INVALID_CONTAINS", "Username cannot contain that.")
-    if not (content or "").strip() and not embeds:
+    if not (content or "").strip() and not any(map(payload.get, ("embeds", "components", "poll"))):
         return json_response(400, {"message": "Cannot send an empty message", "code": 50006})
     return None
 
