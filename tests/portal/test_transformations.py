@@ -61,3 +61,12 @@ async def test_customer_removes_only_its_own_script_without_the_editor(harness, 
     organization.act_in("ada")
     await harness.send("PATCH", ada.path("/v1/endpoints/{id}"), {"transformation": {"code": CODE}})
     assert (await ada.open("POST", REMOVE)).status == 403
+
+
+async def test_a_customer_sees_warnings_only_about_its_own_script(harness, organization):
+    ada, code = await customer(organization, "ada"), "function handler(w) { w.stray = 1; return w; }"
+    tried = await ada.open("POST", EDITOR, code=code, type="a", payload="{}")
+    assert "stray" in " ".join(tried.texts("data-warning"))
+    saved = await harness.send("PATCH", ada.path("/v1/endpoints/{id}"), {"transformation": {"code": code}})
+    assert len(saved.json()["warnings"]) == 1
+    assert "stray" not in (await ada.open("GET", ENDPOINT)).markup

@@ -305,6 +305,7 @@ def test_transformation(
     tested = relay.call("POST", f"{endpoint_path(relay, endpoint)}/transformation/test", body=body)
     for line in tested["logs"]:
         streams.note(printable(line))
+    streams.warn(*tested.get("warnings", ()))
     if streams.json:
         streams.document(tested)
     elif tested["canceled"]:

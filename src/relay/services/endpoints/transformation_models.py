@@ -111,4 +111,9 @@ class TransformationTested(ResponseModel):
     body: str | None = Field(examples=['{"id":1042}'])
     canceled: bool
     logs: list[str] = Field(description="The output of `console.log`.", examples=[[]])
+    warnings: list[str] = Field(
+        default_factory=list,
+        description="Likely mistakes, and formats that Relay replaced with plainer ones.",
+        examples=[[]],
+    )
     error: TransformationError | None

@@ -99,7 +99,8 @@ async def preview_request(
         timestamp=int(ctx.deps.runtime.now().timestamp()),
         entropy=b"1" * TRACE_ENTROPY_BYTES,
     )
-    url = mask(output.url) if given.is_http else prepared.display_url
+    display_url = prepared.display_url if isinstance(request, Message) or not output.message else request.display_url
+    url = mask(output.url) if given.is_http else display_url
     secrets = [value for name, value in script.variables.items() if is_credential(name, value)]
     if given.is_http:
         without_tokens = mask_tokens(given.url)

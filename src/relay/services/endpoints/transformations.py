@@ -18,6 +18,7 @@ from relay.domain.events.routing import Rule
 from relay.domain.events.size_limit import size_limit
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import check_filter
+from relay.domain.transformations.mistakes import code_warnings
 from relay.domain.transformations.output import chooses_url, restrict_to_public
 from relay.domain.transformations.script import Canceled, Script, ScriptFailure, Transformed
 from relay.services.context import Context, query
@@ -34,7 +35,7 @@ from relay.services.endpoints.transformation_preview import first_attempt, previ
 from relay.services.parsing import invalid_field, parse_id
 from relay.services.receipts.service import get_payload
 from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
-from relay.transports.transformed import message_redactor, script_input, with_chat_message
+from relay.transports.transformed import message_redactor, output_warnings, script_input, with_chat_message
 from relay.web.auth.caller import require_permission
 
 MAX_RECENT = 100
@@ -57,6 +58,7 @@ class RecentResults:
     examined: int = 0
     canceled: int = 0
     failures: list[FailedEvent] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
     is_complete: bool = True
 
     @property
@@ -128,6 +130,7 @@ async def try_on_recent_events(
             result = await _run(ctx, draft, first_attempt(endpoint_id, event, receipt), with_request=False)
             results.examined += 1
             results.canceled += result.canceled
+            results.warnings += result.warnings
             if result.error is not None:
                 label = event_label(event.type, event.event_id)
                 results.failures.append(FailedEvent(ids.write(ids.RECEIPT, receipt), label, result.error))
@@ -174,7 +177,7 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
     limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
     run_script = partial(ctx.deps.scripts.run, ctx.tenant, script, max_body_bytes=limit)
     with rules.worker_errors():
-        result = await run_script(given)
+        result = await run_script(given, is_preview=True)
         outcome = await with_chat_message(config.transport, script, given, result.outcome, run_script)
     if draft.has_restricted_author and chooses_url(outcome, given):
         outcome = restrict_to_public(outcome, ctx.deps.egress)
@@ -182,6 +185,9 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
     failure = outcome if isinstance(outcome, ScriptFailure) else None
     redactor = message_redactor(script, given)
     mask = redactor.whole.redact_text
+    warnings = [*result.warnings, *(output_warnings(config.transport, given, output) if output else ())]
+    if with_request:
+        warnings += code_warnings(script.code)
     return TransformationTested(
         request=await preview_request(ctx, config, claimed, script, given, output) if output and with_request else None,
         method=output.method if output else None,
@@ -190,6 +196,7 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
         body=output.text if output else None,
         canceled=isinstance(outcome, Canceled),
         logs=list(map(redactor.redact, result.logs)),
+        warnings=list(map(redactor.redact, dict.fromkeys(warnings))),
         error=failure
         and TransformationError(kind=failure.kind, message=redactor.redact(failure.message), line=failure.line),
     )

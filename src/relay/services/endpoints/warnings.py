@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from relay.domain.endpoints.config import EndpointConfig, Ordering
 from relay.domain.filters.warnings import filter_warnings
+from relay.domain.transformations.mistakes import code_warnings
 from relay.transports.registry import DRIVERS
 
 UNORDERED = (
@@ -16,4 +17,6 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     warnings = filter_warnings(config.filter, config.event_types)
     if config.ordering is Ordering.NONE and DRIVERS[config.transport].keeps_order(config.url):
         warnings.append(UNORDERED)
+    if config.transformation and config.transformation.enabled:
+        warnings += code_warnings(config.transformation.script.code)
     return warnings
