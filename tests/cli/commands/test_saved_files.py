@@ -58,7 +58,8 @@ def test_json_extension_requires_json(offline, save, data):
 
 def test_empty_json_file_is_sent_unchanged(relay, shell, save):
     done = shell.run("send", "saved.event", save(b""))
-    assert (done.stderr, stored(relay, json.loads(done.stdout))) == (b"", (b"", "application/octet-stream"))
+    assert b"Warning" in done.stderr
+    assert stored(relay, json.loads(done.stdout)) == (b"", "application/octet-stream")
 
 
 @pytest.mark.parametrize("cause", BROKEN)

@@ -429,6 +429,7 @@ class TransformationTested(TypedDict):
     body: str | None
     canceled: bool
     logs: list[str]
+    warnings: NotRequired[list[str]]
     error: TransformationError | None
 
 
