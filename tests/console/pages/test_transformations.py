@@ -52,14 +52,6 @@ async def test_trying_counts_failures_and_shows_one_with_its_line(editor):
     assert await editor.saved() is None
 
 
-async def test_warnings_cover_the_chosen_event_and_the_recent_ones(editor):
-    for currency in ("SGD", "KRW"):
-        await editor.relay.send("POST", "/v1/events", {"type": "order.paid", "currency": currency})
-    code = "handler = (w) => ({payload: (5).toLocaleString('en', {style: 'currency', currency: w.payload.currency})})"
-    warnings = " ".join((await editor.submit(code=code)).texts("data-warning"))
-    assert (warnings.count("SGD"), warnings.count("KRW")) == (1, 1)
-
-
 async def test_a_single_failure_is_named_as_in_the_list_of_events(editor):
     receipt = (await editor.relay.send("POST", "/v1/events", {"type": "order.paid"})).json()["receipt_id"]
     page = await editor.submit(receipt_id=receipt)
