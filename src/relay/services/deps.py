@@ -137,6 +137,7 @@ class ServiceDeps:
     ready_check_seconds: float = CHECK_SECONDS
     credential_turn_seconds: float = 5.0
     rejection_retry_seconds: float = 10.0
+    prune_wait_seconds: float = 15.0
 
     @cached_property
     def readiness(self) -> Readiness:

@@ -1,6 +1,7 @@
 """Tests for exporting and applying a configuration, and for withdrawing schemas."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -21,8 +22,8 @@ ENDPOINTS = {
         "oauth2": {"token_url": URL, "client_id": "relay", "client_secret": "hunter", "params": {"a": "hunter"}},
     },
     "path": {
-        "url": f"{URL}/hunter/events?a=b",
-        "oauth2": {"token_url": "https://example.com/hunter/token", "client_id": "relay", "client_secret": "hunter"},
+        "url": f"{URL}/hunter/4f9a1c77e2?a=b",
+        "oauth2": {"token_url": "https://example.com/key/hunter", "client_id": "relay", "client_secret": "hunter"},
     },
     "tuned": {
         "url": URL,
@@ -68,6 +69,12 @@ async def test_url_that_is_masked_only_at_its_tokens_still_applies(harness):
     await harness.create(name="a", url=f"{URL}/billing/4f9a1c77e2?a=b")
     assert await apply(harness, {"endpoints": {"a": {"url": f"{URL}/billing/***?a=***"}}}) == []
     assert await apply(harness, {"endpoints": {"a": {"url": f"{URL}/events/***"}}}) == ["/config/endpoints/a/url"]
+
+
+async def test_ordinary_path_is_exported_and_its_masked_form_still_applies(harness):
+    await harness.create(name="a", url=f"{URL}/stripe")
+    assert (await export(harness))["endpoints"]["a"]["url"] == f"{URL}/stripe"
+    assert await apply(harness, {"endpoints": {"a": {"url": f"{URL}/***"}}}) == []
 
 
 async def test_export_has_every_field_that_the_api_can_set(harness):
@@ -149,6 +156,7 @@ async def test_prune_touches_only_given_sections(harness):
 
 
 async def test_prune_refuses_undelivered_events(harness):
+    harness.api.state.deps = replace(harness.api.state.deps, prune_wait_seconds=0)
     await harness.create(name="a")
     await harness.post_event()
     assert await apply(harness, {"endpoints": {}}, prune=True) == ["/config/endpoints/a"]
@@ -160,28 +168,45 @@ async def test_prune_refuses_undelivered_events(harness):
     assert await apply(harness, {"endpoints": {}}, prune=True) == ["remove endpoints a"]
 
 
+async def test_prune_waits_for_earlier_events_of_an_endpoint_that_is_never_idle(harness):
+    await harness.create(name="a")
+    await harness.post_event()
+    deps = harness.api.state.deps
+
+    async def deliver_and_post(seconds):
+        if seconds:
+            await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+            await harness.post_event()
+
+    harness.api.state.deps = replace(deps, runtime=replace(deps.runtime, sleep=deliver_and_post))
+    reply = await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {}}, "prune": True})
+    assert (reply.status, len(reply.json()["warnings"])) == (200, 1)
+    assert await harness.sql("select from deliveries where status = 'delivered'")
+
+
 async def wait_until_blocked(task, holder):
     blocked = "select from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
     while not await holder.fetch(blocked):
         assert not task.done()
 
 
-async def prune_while_an_event_arrives(harness, locked="endpoints", config=None):
+async def prune_while_an_event_arrives(harness, locked="endpoints"):
     """Prune endpoints, and post an event while the apply waits for the rows of a locked table."""
     async with asyncio.timeout(30), harness.database.transaction() as holder:
         await holder.execute(f"select from {locked} for no key update")
-        body = {"config": config or {"endpoints": {}}, "prune": True}
+        body = {"config": {"endpoints": {}}, "prune": True}
         pruning = asyncio.create_task(harness.send("POST", "/v1/config/apply", body))
         await wait_until_blocked(pruning, holder)
         await harness.post_event()
     return await pruning
 
 
-async def test_prune_keeps_an_endpoint_that_gets_an_event_after_planning(harness):
+async def test_prune_removes_and_names_an_endpoint_that_gets_an_event_after_planning(harness):
     await harness.create(name="a", event_types=["unused"])
     await harness.create(name="b")
-    assert (await prune_while_an_event_arrives(harness)).status == 422
-    assert list((await export(harness))["endpoints"]) == ["a", "b"]
+    reply = await prune_while_an_event_arrives(harness)
+    assert [each.split()[0] for each in reply.json()["warnings"]] == ["b"]
+    assert (await export(harness))["endpoints"] == {}
 
 
 async def test_apply_that_fails_at_a_removal_changes_nothing(harness):
@@ -194,9 +219,14 @@ async def test_apply_that_fails_at_a_removal_changes_nothing(harness):
         "schemas": {"a/v1": {}},
         "endpoints": {"b": {"ordering": "key", "secret": SECRET}, "c": {"url": URL}},
     }
-    assert (await prune_while_an_event_arrives(harness, config=config)).status == 422
+    async with asyncio.timeout(30), harness.database.transaction() as holder:
+        await holder.execute("update endpoints set removed_at = now() where name = 'a'")
+        applying = asyncio.create_task(harness.send("POST", "/v1/config/apply", {"config": config, "prune": True}))
+        await wait_until_blocked(applying, holder)
+    assert (await applying).status == 404
+    del before["endpoints"]["a"]
     assert (await export(harness), await harness.count("audit")) == (before, audited)
-    assert await harness.count("receipts") == 1
+    assert await harness.count("receipts") == 0
 
 
 async def test_slow_apply_does_not_block_other_tenants_changes(harness):
@@ -207,6 +237,7 @@ async def test_slow_apply_does_not_block_other_tenants_changes(harness):
         await holder.execute("update endpoints set name = 'c' where name = 'other'")  # The apply's last insert waits.
         applying = asyncio.create_task(harness.send("POST", "/v1/config/apply", {"config": config}))
         await wait_until_blocked(applying, holder)
+        assert await holder.fetchval("select locked_by_apply(array_agg(id)) from endpoints") == []
         before = await holder.fetchrow("select rules, schemas from versions for no key update nowait")
         await holder.execute("update endpoints set name = 'other' where name = 'c'")
     assert (await applying).status == 200

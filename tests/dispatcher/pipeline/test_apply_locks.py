@@ -1,6 +1,7 @@
 """The dispatcher keeps serving other endpoints while an apply has locked one."""
 
 import asyncio
+from contextlib import asynccontextmanager
 from dataclasses import replace
 
 import pytest
@@ -22,6 +23,13 @@ from tests.support.runtime import fast_runtime, real_runtime
 OTHER = "acct_other"
 
 
+@asynccontextmanager
+async def applying_to(harness, endpoint_id):
+    async with harness.endpoints.shared_transaction(TENANT):
+        await harness.endpoints.lock_for_changes(TENANT, [endpoint_id])
+        yield
+
+
 @pytest.mark.parametrize("status", [400, 410])
 async def test_failure_at_a_locked_endpoint_does_not_delay_other_tenants(harness, receiver, monkeypatch, status):
     await TenantStore(harness.database).create(OTHER, TenantConfig(OTHER))
@@ -38,7 +46,7 @@ async def test_failure_at_a_locked_endpoint_does_not_delay_other_tenants(harness
     receipt = await harness.event(locked)
     async with harness.dispatching():
         await has_failed.wait()
-        async with harness.endpoints.shared_transaction(TENANT, [locked]):
+        async with applying_to(harness, locked):
             is_locked.set()
             await asyncio.create_task(harness.events(3, other, tenant=OTHER))  # A new task is outside the transaction.
             await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 3)
@@ -58,7 +66,7 @@ async def test_lease_of_a_locked_endpoint_is_released_after_the_apply(harness, r
     )
     async with asyncio.TaskGroup() as tasks:
         running = tasks.create_task(recorder.run())
-        async with harness.endpoints.shared_transaction(TENANT, [locked]):
+        async with applying_to(harness, locked):
             recorder.release([(each.id, each.lease_token) for each in claimed], HandBackReason.GATE, 0.0)
             await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
             assert (await harness.delivery(receipt)).status is DeliveryStatus.IN_FLIGHT
@@ -76,7 +84,7 @@ async def test_other_pull_leases_expire_while_an_endpoint_is_locked(harness):
     expire = """update deliveries set status = 'in_flight', lease_token = id, lease_until = now(), claimed_at = now(),
                 attempts = 1, generation_attempts = 1, generation_started_at = now()"""
     async with harness.dispatching(runtime=fast_runtime(0.1)):
-        async with harness.endpoints.shared_transaction(TENANT, [locked]):
+        async with applying_to(harness, locked):
             await asyncio.create_task(harness.execute(expire))
             await harness.until(lambda: bool(harness.emitted(DeadLettered)))
         await harness.until(lambda: len(harness.emitted(DeadLettered)) > 1)
@@ -89,7 +97,7 @@ async def test_global_chat_limit_does_not_wait_for_a_locked_endpoint(harness, re
     configure_chat(receiver, "/discord/4711?error=global_limit&retry_after=600&times=1")
     async with (
         harness.dispatching(platforms=platforms(receiver)),
-        harness.endpoints.shared_transaction(TENANT, [locked]),
+        applying_to(harness, locked),
     ):
         await asyncio.create_task(harness.event(limited))
         await harness.until(lambda: bool(harness.emitted(EndpointThrottled)))
@@ -105,7 +113,7 @@ async def test_ordered_backlogs_move_while_an_ordered_endpoint_is_locked(harness
     is_locked, may_commit = asyncio.Event(), asyncio.Event()
 
     async def apply():
-        async with harness.endpoints.shared_transaction(TENANT, [locked]):
+        async with applying_to(harness, locked):
             await harness.endpoints.update(TENANT, locked, lambda old: replace(old, ordering=Ordering.NONE))
             is_locked.set()
             await may_commit.wait()

@@ -3,12 +3,12 @@ import string
 
 import pytest
 
+from relay.domain.egress.export_masking import mask_for_export, mask_path
 from relay.domain.egress.masking import (
     looks_random,
     mask_echoes,
     mask_endpoint_url,
     mask_error,
-    mask_for_export,
     mask_tokens,
     mask_url,
     url_credentials,
@@ -110,5 +110,43 @@ def test_masking_only_tokens_keeps_ordinary_query_values():
         ("/api//v123456", "/api//***"),
     ],
 )
-def test_export_keeps_only_the_conventional_start_of_a_path(path, exported):
-    assert mask_for_export(f"https://example.com{path}") == f"https://example.com{exported}"
+def test_masked_path_keeps_only_its_conventional_start(path, exported):
+    assert mask_path(f"https://example.com{path}") == f"https://example.com{exported}"
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        "example.com",
+        "example.com/webhooks/stripe",
+        "example.com/api/webhook/clerk",
+        "example.com/api/v2/integrations/github-app/events/",
+        "example.com/.netlify/functions/orderCreated",
+        "example.com/wp-json/wc/v3/hook.php",
+        "example.com/realms/acme/protocol/openid-connect/token",
+        "example.com/monkey/2026-01-01/42",
+        "remake.com/slack.com",
+        "[::1]:3000/billing",
+    ],
+)
+def test_export_keeps_an_ordinary_path(address):
+    assert mask_for_export(f"https://{address}?a=b") == f"https://{address}?a=***"
+
+
+@pytest.mark.parametrize(
+    ("start", "rest"),
+    [
+        ("example.com/hooks", f"billing/{GUID}/in?a=b"),
+        ("example.com/hooks", "secret/sesame"),
+        ("example.com", "hooks;access_token=sesame"),
+        ("proxy.example.com/services", "T1/B2/sesame"),
+        ("hooks.slack.com", "triggers/T1/2/sesame"),
+        ("hooks.zapier.com/hooks", "standard/1/abc"),
+        ("NTFY.sh.:443", "my-alerts"),
+        ("hook.eu1.make.com", "sesame"),
+        ("n8n.example.com/webhook", "orders"),
+        ("example.com:8123/api/webhook", "open-garage"),
+    ],
+)
+def test_export_masks_a_path_with_a_token(start, rest):
+    assert mask_for_export(f"https://{start}/{rest}") == f"https://{start}/***"

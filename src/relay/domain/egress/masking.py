@@ -34,11 +34,6 @@ _WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|[0-9]+")
 _VOWEL = re.compile(r"[aeiouy]", re.IGNORECASE)
 _UNPRONOUNCEABLE = re.compile(r"[^aeiouy0-9]{6}|[jqxz].*[jqxz]", re.IGNORECASE)
 
-_CONVENTIONAL_PATH = re.compile(
-    r"(?:/(?:api|auth|callbacks?|connect|events?|hooks?|in|inbound|incoming|ingest|notifications|notify|oauth2?|relay"
-    r"|services|token|v[0-9](?:\.[0-9])?|webhooks?|)(?![^/]))*"
-)
-
 _MIN_GROUPS = 3
 _MAX_ID_DIGITS = 11
 _MAX_WORD_LENGTH = 23
@@ -62,17 +57,6 @@ def mask_url(url: str) -> str:
 def mask_endpoint_url(url: str) -> str:
     """Like `mask_url`, for a URL that its transport has validated. Only an HTTP one can contain a credential."""
     return url if _OTHER_SCHEME.match(url) else mask_url(url)
-
-
-def mask_for_export(url: str) -> str:
-    """Mask an HTTP URL from the first path segment that is not a conventional one, such as `hooks` or `v1`.
-
-    An export is meant to be committed, and a secret that is made of words looks like any other path.
-    """
-    origin, path = _split(url).group("origin", "path")
-    shown = _CONVENTIONAL_PATH.match(path)
-    assert shown is not None, "the pattern can match no segments"
-    return mask_url(url) if shown[0] == path else f"{origin}{shown[0]}/{MASK}"
 
 
 def mask_tokens(url: str) -> str:

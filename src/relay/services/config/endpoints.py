@@ -9,8 +9,8 @@ from pydantic_core import to_jsonable_python
 
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
-from relay.domain.delivery.lifecycle import DeliveryStatus
-from relay.domain.egress.masking import MASK, mask_for_export
+from relay.domain.egress.export_masking import mask_for_export
+from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.portal import SECRET_SOURCE
@@ -18,9 +18,8 @@ from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
 from relay.services.config.models import MAX_ENTRIES, FieldDiff, Fields
 from relay.services.config.plan import Plan, diff, differing, with_floats
-from relay.services.context import Client, Context
-from relay.services.dead_letters.models import DeadLetterQuery
-from relay.services.dead_letters.service import list_dead_letters
+from relay.services.config.removals import plan_removals
+from relay.services.context import Context
 from relay.services.endpoints import access, portal, service, transformation_rules, validation
 from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
@@ -28,7 +27,7 @@ from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretG
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
 from relay.services.endpoints.verification import verify_credentials
 from relay.services.endpoints.warnings import endpoint_warnings
-from relay.services.parsing import invalid_field, parse_body, parse_filter
+from relay.services.parsing import invalid_field, parse_body
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
 
@@ -111,11 +110,7 @@ async def plan_endpoints(
     total = len(existing.keys() | given.keys())
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
-    for name in pruned:
-        async with plan.checking("endpoints", name):
-            await _require_drained(ctx.client, existing[name])
-            plan.add("remove", ("endpoints", name), partial(_remove, endpoint=existing[name]))
-            plan.final_checks.append(partial(_report_late_events, plan=plan, endpoint=existing[name]))
+    await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
 
 
 def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> Fields:
@@ -254,28 +249,3 @@ async def _read_destination(ctx: Context, endpoint: Endpoint) -> Destination:
     if not isinstance(found, Destination):
         raise invalid_field(None, "The endpoint's stored secrets cannot be read. Run `relay doctor`.")
     return found
-
-
-async def _has_undelivered(client: Client, endpoint: Endpoint) -> bool:
-    for status in (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT):
-        if (await client.deps.history.deliveries(endpoint.tenant, endpoint.id, status=status, limit=1)).items:
-            return True
-    params = parse_filter(DeadLetterQuery, {"consumer": endpoint.config.name, "limit": 1})
-    return bool((await list_dead_letters(client, params)).data)
-
-
-async def _require_drained(client: Client, endpoint: Endpoint) -> None:
-    if await _has_undelivered(client, endpoint):
-        detail = "The endpoint has undelivered events. Wait for its backlog, and resend or discard its dead letters."
-        raise invalid_field(None, detail)
-
-
-async def _remove(client: Client, endpoint: Endpoint) -> None:
-    await _require_drained(client, endpoint)
-    await service.remove_endpoint(client, endpoint.id)
-
-
-async def _report_late_events(client: Client, plan: Plan, endpoint: Endpoint) -> None:
-    """Check again, because events arrive until the removal commits. A dispatcher dead-letters the late ones."""
-    if await _has_undelivered(client, endpoint):
-        plan.warnings.append(f"{endpoint.config.name} got events during its removal. Check the dead-letter queue.")

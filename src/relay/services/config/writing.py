@@ -26,7 +26,10 @@ async def write_plan(client: Client, plan: Plan) -> None:
         except ProblemError as error:
             if not done:
                 raise
-            raise _prefixed(error, f"The first {done:,} of {len(plan.steps):,} changes were made.") from None
+            progress = f"The first {done:,} of {len(plan.steps):,} changes were made."
+            if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in plan.steps[:done]):
+                progress += " Check the dead-letter queue for the last events of the removed endpoints."
+            raise _prefixed(error, progress) from None
     for check in plan.final_checks:
         await check(client)
 
@@ -38,20 +41,31 @@ async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[Config
     client = replace(ctx.client, is_planned=True)
 
     async def write_all(credentials_version: int | None) -> None:
-        async with ctx.endpoints.shared_transaction(ctx.tenant, endpoint_ids):
+        async with ctx.endpoints.shared_transaction(ctx.tenant):
             if credentials_version is not None:
                 await ctx.credentials.require_unchanged(credentials_version, _watched_tenants(ctx))
-            for change, write in steps:
-                try:
-                    await write(client)
-                except ProblemError as error:
-                    raise _prefixed(error, f"Rolled back at {' '.join(change.path)}.") from None
+            # Endpoints are locked late, because the events that wait for a removed one become dead letters.
+            await _write_each(client, [step for step in steps if not _needs_endpoint_locks(step[0])])
+            await ctx.endpoints.lock_for_changes(ctx.tenant, endpoint_ids)
+            await _write_each(client, [step for step in steps if _needs_endpoint_locks(step[0])])
 
     if any(path[0] in ("settings", "sources") for path in paths):
         await apply_change(ctx, write_all, takes_turn=False)
     else:
         await write_all(None)
     ctx.deps.wake()
+
+
+async def _write_each(client: Client, steps: Sequence[tuple[ConfigDiff, Write]]) -> None:
+    for change, write in steps:
+        try:
+            await write(client)
+        except ProblemError as error:
+            raise _prefixed(error, f"Rolled back at {' '.join(change.path)}.") from None
+
+
+def _needs_endpoint_locks(change: ConfigDiff) -> bool:
+    return change.path[0] == "sources" or (change.path[0] == "endpoints" and change.action != "create")
 
 
 def _watched_tenants(ctx: Context) -> list[str] | None:

@@ -11,7 +11,8 @@ from typing import Any
 from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
-from relay.domain.egress.masking import MASK, mask_for_export, mask_url
+from relay.domain.egress.export_masking import mask_path
+from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import CredentialValues, EndpointConfig, OAuth2Options, TlsOptions
@@ -27,7 +28,7 @@ TOKEN_URL_PREFIX = "oauth2.token_url: "  # noqa: S105 - the start of an error me
 
 def restore_url(given: str, stored: str | None, *field: str) -> str:
     """Return the stored URL if `given` is its masked form. A masked URL that was edited is rejected."""
-    if stored is None or given not in (stored, mask_url(stored), mask_for_export(stored)):
+    if stored is None or given not in (stored, mask_url(stored), mask_path(stored)):
         raise _error(field, f"The URL contains {MASK} but is not the stored URL in masked form. Send it in full.")
     return stored
 

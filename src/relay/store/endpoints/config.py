@@ -104,19 +104,23 @@ class EndpointStore:
         return EndpointStore(self._database, self._vault, author)
 
     @asynccontextmanager
-    async def shared_transaction(self, tenant: str, endpoint_ids: Collection[UUID]) -> AsyncIterator[None]:
-        """Commit all of the block's changes together. `endpoint_ids` are the endpoints that it changes or removes.
-
-        Other writers lock these rows before the versions row, so they are locked before the first change.
-        """
+    async def shared_transaction(self, tenant: str) -> AsyncIterator[None]:
+        """Commit all of the block's changes together."""
         async with self._database.shared_transaction() as connection:
             for statement in ("lock_for_apply", "lock_tenant"):
                 await on(connection).execute(statement, tenant)
+            yield
+
+    async def lock_for_changes(self, tenant: str, endpoint_ids: Collection[UUID]) -> None:
+        """Lock all the endpoints that a shared transaction changes or removes. Their deliveries wait until it ends.
+
+        Call this once, before the first of those changes, so that the rows are locked in key order.
+        """
+        async with self._database.connection() as connection:
             await on(connection).execute("lock_endpoints_for_apply", tenant, endpoint_ids)
             for statement in ("lock_endpoint_state", "lock_endpoint"):
                 for endpoint_id in sorted(endpoint_ids):
                     await on(connection).execute(statement, tenant, endpoint_id)
-            yield
 
     async def create(
         self,
