@@ -1,9 +1,11 @@
 """A process without a parent exits if its event loop is blocked, and says where."""
 
 import json
+import os
 import signal
 import subprocess
 import sys
+import time
 
 import pytest
 
@@ -37,10 +39,29 @@ def test_blocked_loop_is_logged_with_its_traceback():
     assert "in culprit" in line["traceback"]
 
 
+def test_paused_process_continues_and_is_still_guarded():
+    """SIGCONT is blocked, because a container resumes without it."""
+    inside = "await asyncio.sleep(0.2); os.kill(os.getpid(), signal.SIGSTOP); await asyncio.sleep(1.5)"
+    script = "import signal; signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCONT])"
+    script += SCRIPT.format(inside=f"{inside}; os.write(1, b'resumed'); time.sleep(60)", after="pass")
+    with subprocess.Popen([sys.executable, "-c", script], stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        os.waitpid(process.pid, os.WUNTRACED)
+        time.sleep(3.5)
+        process.send_signal(signal.SIGCONT)
+        output, log = process.communicate(timeout=90)
+    assert (output, process.returncode, json.loads(log)["event"]) == (b"resumed", EXIT_CRASHED, "process_frozen")
+
+
+def test_fallback_timer_ends_busy_c_code():
+    script = "from relay.portability.kill_timer import cpu_timer\nwith cpu_timer(0.05) as start: start(); 9**9**9"
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, timeout=60, check=False)
+    assert done.returncode == -signal.SIGVTALRM
+
+
 @pytest.mark.slow
 def test_process_exits_even_if_c_code_holds_the_gil():
     done = run("await asyncio.sleep(0.1); ctypes.PyDLL(None).sleep(600)")
-    assert done.returncode == 1
+    assert done.returncode == -signal.SIGALRM
     assert "in culprit" in done.stderr
 
 
