@@ -79,7 +79,7 @@ async def test_erasure_changes_only_the_declared_tables(harness, receipt):
     await harness.sql("update deliveries set last_error = 'secret' where receipt_id = $1", receipt)
     await harness.sql("update delivery_attempts set snippet = 'secret'")
     request = KeptRequest("", "/in/a", [], b"{}")
-    rejection = NewRejection(new_id(), datetime.now(UTC), Rejection.SECRET_MISSING, ADA, request)
+    rejection = NewRejection(new_id(), datetime.now(UTC), Rejection.SECRET_MISSING, ADA, request, b"", 0)
     await RejectionStore(harness.database, OLD_VAULT).keep(TENANT, new_id(), [rejection])
     await harness.sql(
         "insert into request_keys (tenant, key, fingerprint, status, answer, expires_at)"

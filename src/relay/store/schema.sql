@@ -995,7 +995,10 @@ CREATE TABLE public.rejections (
     body_bytes integer NOT NULL,
     subject_hash bytea,
     request bytea NOT NULL,
-    retried_at timestamp with time zone
+    retried_at timestamp with time zone,
+    fingerprint bytea,
+    repeats bytea,
+    repeated_at timestamp with time zone
 );
 ALTER TABLE ONLY public.rejections ALTER COLUMN request SET STORAGE EXTERNAL;
 

@@ -5,10 +5,12 @@ import gzip
 import json
 import time
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 
 from relay.domain import ids
+from relay.domain.auth.vendor_sources import NotKept
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.vendors.rejections import MAX_COUNT, MAX_DAYS
@@ -117,7 +119,7 @@ async def test_redeliveries_and_handshakes_add_no_event(harness):
         assert await send(harness, source, body, event_id=event_id) == 401
     await fix(harness, source)
     assert await send(harness, source, event_id="b") == 200
-    assert await retry(harness, source) == {"accepted": 1, "duplicates": 2, "handshakes": 1}
+    assert await retry(harness, source) == {"accepted": 1, "duplicates": 1, "handshakes": 1}
     assert await send(harness, source, event_id="a") == 200
     assert len(await payloads(harness)) == 2
 
@@ -139,6 +141,73 @@ async def test_events_without_ids_arrive_once_and_in_order_despite_a_crash_and_c
     results = await asyncio.gather(retry(harness, source), retry(harness, source))
     assert [sum(each.get(name, 0) for each in results) for name in NO_RESULTS] == [7, 1, 0, 0]
     assert await payloads(harness) == bodies
+
+
+@pytest.mark.parametrize("authentic", range(3))
+async def test_repeats_are_stored_once_and_forged_copies_hide_nothing(harness, authentic):
+    source, body = await mistyped(harness, "stripe"), b'{"id": "1"}'
+    await send(harness, source, body, secret="whsec_early")
+    await sql(harness, "update rejections set received_at = received_at - interval '8 days'")
+    for copy in range(3):
+        secret = None if copy == authentic else "whsec_forged"
+        assert await send(harness, source, body, secret=secret, timestamp=time.time() - copy) == 401
+    assert await Retention(harness.database).prune_rejections(MAX_DAYS, batch=10) == 0
+    assert [each["cause"] for each in (await listed(harness, source))["data"]] == ["signature_mismatch"]
+    assert await retry(harness, source) == {"rejected": 1}
+    await fix(harness, source)
+    assert await retry(harness, source) == {"accepted": 1}
+    assert (await payloads(harness), await stored(harness)) == ([body], 0)
+
+
+async def test_forged_copies_that_fill_a_rejection_leave_room_for_the_authentic_one(harness):
+    source = await mistyped(harness, "stripe", max_payload_bytes=25 * 2**20)
+    for secret in ("whsec_a", "whsec_b", "whsec_c", None):
+        await send(harness, source, gzip.compress(b"[]", mtime=0), secret=secret, headers={"content-encoding": "gzip"})
+    await fix(harness, source)
+    assert await retry(harness, source) == {"accepted": 1, "rejected": 1}
+
+
+async def send_as_postmark(harness, source, query="", serial="1"):
+    """Send a message that has no ID, with the credentials `a:b`."""
+    path = source["ingest_url"][source["ingest_url"].index("/in/") :] + query
+    await call(harness.app, "POST", path, headers=[("authorization", "Basic YTpi"), ("x-serial", serial)], body=b"{}")
+
+
+async def test_copies_without_an_id_become_one_event_even_if_an_older_release_stored_some(harness):
+    source = await create_source(harness, provider="postmark", secret="a:wrong")
+    for _ in range(2):
+        await send_as_postmark(harness, source)
+        await sql(harness, "update rejections set fingerprint = null")
+    await asyncio.gather(*[send_as_postmark(harness, source) for _ in range(4)])
+    await patch(harness, source, secret="a:b")
+    assert await retry(harness, source) == {"accepted": 1, "duplicates": 2}
+
+
+async def test_events_with_the_same_body_stay_apart(harness):
+    source = await create_source(harness, provider="postmark", secret="a:wrong")
+    for query, serial in (("", "1"), ("", "2"), ("", "1"), ("?a", "3")):
+        await send_as_postmark(harness, source, query, serial)
+    assert await stored(harness) == 2
+    await patch(harness, source, id_from="header:x-serial")
+    await patch(harness, source, secret="a:b")
+    assert await retry(harness, source) == {"accepted": 3}
+
+
+async def test_an_erasure_finds_the_repeats_of_a_request_that_had_no_subject(harness):
+    source, body = await mistyped(harness, "stripe"), b'{"user": "ada"}'
+    await send(harness, source, body, secret="whsec_forged")
+    await patch(harness, source, subject_from="body:user")
+    for _ in range(2):
+        await send(harness, source, body)
+    await harness.send("POST", "/v1/erasures", {"subject": "ada"})
+    await fix(harness, source)
+    assert await retry(harness, source) == {"rejected": 1}
+
+
+async def test_a_retry_reports_the_requests_that_were_not_kept(harness):
+    source, now = await mistyped(harness), datetime.now(UTC)
+    await harness.credentials.issuer.record_activity([(ids.parse(ids.SOURCE, source["id"]), NotKept(38, now, now))])
+    assert (await harness.send("POST", f"{SOURCES}/{source['id']}/rejections/retry")).json()["not_kept"]["count"] == 38
 
 
 async def test_a_retry_that_runs_out_of_time_continues_at_its_cursor(harness):

@@ -29,9 +29,9 @@ def sources(shell, arguments, stdin=b""):
     return shell.run_json("sources", *arguments.split(), stdin=stdin)
 
 
-def post(source, secret):
-    headers = {"x-hub-signature-256": "sha256=" + hmac.digest(secret, b"{}", "sha256").hex()}
-    return httpx.post(source["ingest_url"], content=b"{}", headers=headers, trust_env=False, timeout=60).status_code
+def post(source, secret, body=b"{}"):
+    headers = {"x-hub-signature-256": "sha256=" + hmac.digest(secret, body, "sha256").hex()}
+    return httpx.post(source["ingest_url"], content=body, headers=headers, trust_env=False, timeout=60).status_code
 
 
 def test_rotate_keeps_the_old_secret_and_change_revokes_it(shell):
@@ -143,11 +143,12 @@ def test_an_error_names_the_option_or_file(shell, arguments, stdin, named):
 
 def test_rejections_are_listed_retried_and_discarded(shell):
     source = sources(shell, "create typo --provider github --secret-file -", b"wrong")
-    assert [post(source, each) for each in (b"right", b"forged")] == [401, 401]
+    assert [post(source, each, body=each) for each in (b"right", b"forged")] == [401, 401]
     assert shell.run("sources", "rejections", "typo").stdout.count(b"signature_mismatch") == 2
     sources(shell, "rotate typo --secret-file -", b"right")
     retried = sources(shell, "rejections typo --retry")
     assert (retried["accepted"], retried["rejected"], len(sources(shell, "rejections typo")["data"])) == (1, 1, 1)
+    assert retried["not_kept"] is None
     assert "rejections typo --discard" in run_on_terminal(shell, "sources", "rejections", "typo", "--retry")
     sources(shell, "rejections typo --discard --yes")
     assert sources(shell, "rejections typo") == {"data": [], "not_kept": None}

@@ -182,6 +182,7 @@ RESPONSES = {
         "accepted": 1,
         "duplicates": 0,
         "handshakes": 0,
+        "not_kept": {"count": 3, "since": AT, "until": AT},
         "rejected": 1,
         "next_cursor": None,
     },

@@ -65,7 +65,7 @@ async def test_a_stray_request_warns_only_until_the_next_event(relay, browser):
     assert await warned(relay, browser) == []
     await forge(relay, source)
     assert await warned(relay, browser) == [source["id"]]
-    await relay.sql("update rejections set received_at = received_at - interval '8 days'")
+    await relay.sql("update rejections set received_at = received_at - interval '8 days', repeated_at = null")
     assert await warned(relay, browser) == []
 
 

@@ -5,13 +5,16 @@ from dataclasses import replace
 from types import SimpleNamespace
 from uuid import uuid4
 
+from relay.domain.vendors.options import parse_options
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_COUNT, KeptRequest, Usage
+from relay.domain.vendors.repeats import stored_fingerprint
 from relay.gateway.vendors.rejections import MAX_WAITING_BYTES, RECHECK_SECONDS, RejectionKeeper
 from relay.store.db.errors import StoreUnavailable
 from tests.store.timeouts import DEADLINE
 from tests.support.runtime import real_runtime
 
+OPTIONS = parse_options("github", {})
 MEBIBYTE = b"x" * 2**20
 
 
@@ -25,7 +28,7 @@ class Keeper:
         self.keeper = RejectionKeeper(SimpleNamespace(keep=write), activity, self.runtime)
 
     async def keep(self, source_id, body=b""):
-        source, request = SimpleNamespace(id=source_id, tenant="t", options=None), KeptRequest("", "", [], body)
+        source, request = SimpleNamespace(id=source_id, tenant="t", options=OPTIONS), KeptRequest("", "", [], body)
         await self.keeper.keep(source, Rejection.SIGNATURE_MISMATCH, request, self.runtime.now(), len(body))
 
 
@@ -42,6 +45,18 @@ async def test_a_full_source_costs_one_query_per_interval():
         await asyncio.gather(*[keeper.keep(source) for _ in range(100)])
         keeper.now += RECHECK_SECONDS
     assert (writes, len(keeper.not_kept)) == ([1, 1], 201)
+
+
+async def test_a_full_source_still_takes_repeats():
+    source, known = uuid4(), stored_fingerprint(OPTIONS, KeptRequest("", "", [], b"kept"), Rejection.SECRET_MISSING)
+
+    async def write(_tenant, _source_id, batch):
+        return {each.id for each in batch if each.fingerprint == known}, Usage(MAX_COUNT, 0, frozenset([known]))
+
+    keeper = Keeper(write)
+    for body in (b"new", b"kept"):
+        await keeper.keep(source, body)
+    assert keeper.not_kept == [source]
 
 
 async def test_a_source_that_was_full_long_ago_keeps_a_whole_burst():

@@ -42,7 +42,7 @@ async def test_twenty_events_survive_a_wrong_secret_and_a_flood(running, client,
     forged = signed_request("github", source["ingest_url"], b"x" * MIB, secret="guess")
     async with httpx.AsyncClient(trust_env=False, timeout=DEADLINE, limits=httpx.Limits(max_connections=8)) as flooder:
         flood = asyncio.gather(
-            *[flooder.post(forged.url, headers=forged.headers, content=forged.body) for _ in range(80)]
+            *[flooder.post(f"{forged.url}?{n}", headers=forged.headers, content=forged.body) for n in range(80)]
         )
         while not flood.done():
             assert await asyncio.to_thread(send, client, healthy, b"{}") == 200

@@ -56,7 +56,9 @@ def _retry(streams: Streams, relay: ApiClient, source: str, path: str) -> None:
         if step["next_cursor"] is None:
             break
         query = f"?cursor={step['next_cursor']}"
+    # A 0.4.0 server reports this only in the list.
+    not_kept = (step if "not_kept" in step else relay.call("GET", f"{path}?limit=1"))["not_kept"]
     if streams.json:
-        streams.document({"id": step["id"], **totals})
+        streams.document({"id": step["id"], **totals, "not_kept": not_kept})
     else:
-        print_retried(streams, source, totals)
+        print_retried(streams, source, totals, not_kept)

@@ -50,6 +50,10 @@ def print_rejections(streams: Streams, source: str, kept: Sequence[Document], no
         streams.line(f"\n{_rejection_remedies(source)}")
     else:
         streams.line("The source has no kept rejections.")
+    _print_not_kept(streams, not_kept)
+
+
+def _print_not_kept(streams: Streams, not_kept: Document | None) -> None:
     if not_kept:
         streams.line(
             "\nNot kept: {count}, from {since} to {until}. The source was full, or Relay was overloaded. "
@@ -57,8 +61,9 @@ def print_rejections(streams: Streams, source: str, kept: Sequence[Document], no
         )
 
 
-def print_retried(streams: Streams, source: str, counts: Mapping[str, int]) -> None:
+def print_retried(streams: Streams, source: str, counts: Mapping[str, int], not_kept: Document | None) -> None:
     show(streams, key_values((name, str(count)) for name, count in counts.items()))
+    _print_not_kept(streams, not_kept)
     if counts["rejected"]:
         streams.line(f"\nThe rejected ones are still kept.\n{_rejection_remedies(source)}")
 

@@ -73,22 +73,25 @@ class NewRejection(Struct, frozen=True):
     cause: Rejection
     subject_digest: bytes | None
     request: KeptRequest
+    fingerprint: bytes
+    max_repeats: int
 
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """The number and the total size of a source's rejections."""
+    """The number, the total size and the fingerprints of a source's rejections."""
 
     count: int = 0
     size: int = 0
+    fingerprints: frozenset[bytes] = frozenset()
 
-    def plus(self, size: int) -> Usage:
-        return Usage(self.count + 1, self.size + size)
+    def plus(self, size: int, *, is_repeat: bool = False) -> Usage:
+        return Usage(self.count + (not is_repeat), self.size + size, self.fingerprints)
 
-    def admits(self, cause: Rejection, size: int) -> bool:
+    def admits(self, cause: Rejection, size: int, *, is_repeat: bool = False) -> bool:
         """Return whether one more fits. Unsigned and stale requests leave half for those that met a wrong secret."""
         share = 0.5 if cause in _UNLIKELY_TO_PASS else 1
-        return self.count < MAX_COUNT * share and self.size + size <= MAX_BYTES * share
+        return (is_repeat or self.count < MAX_COUNT * share) and self.size + size <= MAX_BYTES * share
 
 
 class Retried(StrEnum):

@@ -54,14 +54,14 @@ MAX_TRIES = 4
 class Arrival(Struct):
     """A request's context, with the credentials that it was last checked against. `arrived` is monotonic time.
 
-    `rejection_id` identifies a retried request, in case its event has no ID.
+    `retry_key` identifies a retried request, in case its event has no ID.
     """
 
     headers: Headers
     arrived: float
     trace: RequestTracer | None
     credentials: CredentialSet
-    rejection_id: UUID | None = None
+    retry_key: bytes | None = None
 
 
 class VendorEvents:
@@ -165,4 +165,4 @@ class VendorEvents:
 def _keys(arrival: Arrival, source: VendorSource, event: VendorEvent) -> list[tuple[str | None, bytes | None]]:
     if event.key is not None:
         return [*vendor_keys(source.id, source.revision.overrides.get("id_from", ""), event.key, event.hook)]
-    return [(None, None) if arrival.rejection_id is None else (f"rejection {arrival.rejection_id.hex}", ANY_CONTENT)]
+    return [(None, None) if arrival.retry_key is None else (f"rejection {arrival.retry_key.hex()}", ANY_CONTENT)]

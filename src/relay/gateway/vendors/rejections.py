@@ -1,7 +1,7 @@
 """Keep rejected requests, at a cost that anonymous senders cannot raise.
 
 One task writes them on one API connection, and sources take turns. The requests that wait for it share a bounded
-buffer. Once a source is full, its requests are only counted, and one of them checks the database again each second.
+buffer. Once a source is full, new requests are only counted, and one of them checks the database again each second.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from relay.domain.runtime import Runtime
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.receive import read_subject
 from relay.domain.vendors.rejections import KeptRequest, NewRejection, Usage
+from relay.domain.vendors.repeats import max_repeats, stored_fingerprint
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.vendors.activity import ActivityRecorder
 from relay.store.auth.rejections import RejectionStore
@@ -64,13 +65,15 @@ class RejectionKeeper:
         self, source: VendorSource, cause: Rejection, request: KeptRequest, at: datetime, limit: int
     ) -> None:
         """Store the request, or count it as not kept. `limit` is the source's size limit."""
-        cost = request.size + _OVERHEAD_BYTES
+        assert source.options is not None, "only a supported source verifies requests"
+        cost, digest = request.size + _OVERHEAD_BYTES, stored_fingerprint(source.options, request, cause)
         has_memory = fair_share.fits(cost, held=self._held[source.id], total=self._total, limit=MAX_WAITING_BYTES)
-        if not (has_memory and self._may_fit(source.id, cause, request.size)):
+        if not (has_memory and self._may_fit(source.id, cause, request, digest)):
             self._activity.record(source.id, NotKept(1, at, at))
             return
         rejection_id = ids.uuid7(int(at.timestamp() * 1000), self._runtime.entropy(ids.ENTROPY_BYTES))
-        waiting = _Waiting(NewRejection(rejection_id, at, cause, _subject(source, request, limit), request), cost)
+        subject, repeats = _subject(source, request, limit), max_repeats(request, limit)
+        waiting = _Waiting(NewRejection(rejection_id, at, cause, subject, request, digest, repeats), cost)
         self._queues.setdefault((source.tenant, source.id), []).append(waiting)
         self._held[source.id] += cost
         self._total += cost
@@ -88,10 +91,12 @@ class RejectionKeeper:
             await asyncio.wait([self._writing], timeout=timeout)
             await cancel_and_wait(self._writing)
 
-    def _may_fit(self, source_id: UUID, cause: Rejection, size: int) -> bool:
+    def _may_fit(self, source_id: UUID, cause: Rejection, request: KeptRequest, digest: bytes) -> bool:
         usage, until = self._usage.get(source_id) or (Usage(), 0.0)
         now = self._runtime.monotonic()
-        if usage.admits(cause, size) or until + RECHECK_SECONDS < now:
+        is_repeat = digest in usage.fingerprints
+        size = request.size - len(request.body) if is_repeat else request.size
+        if usage.admits(cause, size, is_repeat=is_repeat) or until + RECHECK_SECONDS < now:
             return True
         return now >= until and not self._held[source_id]
 

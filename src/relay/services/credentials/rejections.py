@@ -10,7 +10,6 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.vendor_sources import NotKept
 from relay.domain.vendors.rejections import MAX_DAYS, Retried
 from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Timestamp, id_schema
@@ -38,7 +37,7 @@ class RejectionShown(ResponseModel):
 class RejectionsNotKept(ResponseModel):
     """The rejected requests that Relay could not keep, usually because the source was full."""
 
-    count: int = Field(examples=[250])
+    count: int = Field(description="Each repeat of such a request counts.", examples=[250])
     since: Timestamp
     until: Timestamp
 
@@ -66,6 +65,9 @@ class RejectionsRetried(ResponseModel):
     duplicates: int = Field(description="How many repeated an event that Relay already has.", examples=[0])
     handshakes: int = Field(description="How many were tests of the URL, which hold no event.", examples=[0])
     rejected: int = Field(description="How many failed verification again.", examples=[1])
+    not_kept: RejectionsNotKept | None = Field(
+        description="The source's requests that no retry can recover, as in the list. Do not add it up across calls."
+    )
     next_cursor: str | None = Field(
         description="Set if the call ran out of time. Pass it to continue.", examples=[None]
     )
@@ -77,7 +79,7 @@ async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> R
     after = START if params.cursor is None else pages.read_cursor(params.cursor)
     rows, total = await ctx.deps.rejections.page(source, after, params.limit + 1)
     listed, cursor = pages.page(rows, params.limit, lambda row: row.position)
-    not_kept = _show_not_kept(ctx, source.vendor.not_kept if source.vendor else None)
+    not_kept = _show_not_kept(ctx, source)
     return RejectionPage(data=[*map(_show, listed)], next_cursor=cursor, total=total, not_kept=not_kept)
 
 
@@ -91,8 +93,8 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
     deadline = deps.runtime.monotonic() + deps.rejection_retry_seconds
     results: Counter[str] = Counter()
     while step := await deps.rejections.retry_next(source, after, verify):
-        after, result = step
-        results[result if isinstance(result, Retried) else "rejected"] += 1
+        after, outcomes = step
+        results.update(each if isinstance(each, Retried) else "rejected" for each in outcomes)
         if deps.runtime.monotonic() >= deadline:
             break
     return RejectionsRetried(
@@ -101,6 +103,7 @@ async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, ba
         duplicates=results[Retried.DUPLICATE],
         handshakes=results[Retried.HANDSHAKE],
         rejected=results["rejected"],
+        not_kept=_show_not_kept(ctx, source),
         next_cursor=pages.write_cursor(after) if step else None,
     )
 
@@ -130,7 +133,8 @@ def _show(row: RejectionRow) -> RejectionShown:
     )
 
 
-def _show_not_kept(ctx: Context, missed: NotKept | None) -> RejectionsNotKept | None:
+def _show_not_kept(ctx: Context, source: SourceRow) -> RejectionsNotKept | None:
+    missed = source.vendor.not_kept if source.vendor else None
     if missed is None or missed.until < ctx.deps.runtime.now() - timedelta(days=MAX_DAYS):
         return None
     since, until = timestamps.write(missed.since), timestamps.write(missed.until)

@@ -16,6 +16,7 @@ from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.auth.secret import Secret
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import MAX_DAYS, KeptRequest, NewRejection, Retried, Usage
+from relay.domain.vendors.repeats import Copy, add_repeat, shown_cause, size_of
 from relay.store.auth import audit
 from relay.store.auth.source_rows import SourceRow, readable_secret
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
@@ -25,7 +26,7 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
 _NONCE = bytes(12)
-"""A constant nonce is safe, because each key encrypts one message."""
+"""A constant nonce is safe, because each key encrypts one request. Its repeats get random nonces."""
 
 
 class Position(NamedTuple):
@@ -37,8 +38,10 @@ class Position(NamedTuple):
 
 START = Position(ids.EPOCH, UUID(int=0))
 
-Verify = Callable[[Position, KeptRequest], Awaitable[Retried | str]]
-"""A function that turns a request into an event, or returns the cause for which it is still rejected."""
+Results = Sequence[Retried | str]
+"""For each event among a request's copies, what became of it, or the cause for which it is still rejected."""
+
+Verify = Callable[[Sequence[Copy]], Awaitable[Results]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,20 +65,62 @@ class RejectionStore:
         kept = set()
         async with self._database.transaction() as connection:
             await on(connection).execute("lock_rejections", source_id)
-            (usage,) = await on(connection).fetch("measure_rejections", source_id, into=Usage)
+            ((count, size, stored),) = await on(connection).fetch("measure_rejections", source_id)
+            usage, fingerprints = Usage(count, size), set(stored)
             for each in rejections:
-                if not usage.admits(each.cause, each.request.size):
+                is_known = each.fingerprint in fingerprints
+                if is_known and (grown := await self._repeat(connection, tenant, source_id, each, usage)):
+                    usage = grown
+                elif usage.admits(each.cause, each.request.size):
+                    usage = usage.plus(await self._insert(connection, tenant, source_id, each))
+                    fingerprints.add(each.fingerprint)
+                else:
                     continue
-                key = AESGCM.generate_key(256)
-                request = AESGCM(key).encrypt(_NONCE, msgspec.msgpack.encode(each.request), None)
-                await store_secret(connection, self._vault, each.id, Secret(key.hex()))
-                shown = (each.received_at, each.cause.value, len(each.request.body))
-                await on(connection).execute(
-                    "insert_rejection", each.id, tenant, source_id, *shown, each.subject_digest, request
-                )
                 kept.add(each.id)
-                usage = usage.plus(len(request))
-        return kept, usage
+        return kept, Usage(usage.count, usage.size, frozenset(fingerprints))
+
+    async def _insert(self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection) -> int:
+        """Store a rejection, and return its size."""
+        key = AESGCM.generate_key(256)
+        request = AESGCM(key).encrypt(_NONCE, msgspec.msgpack.encode(new.request), None)
+        await store_secret(connection, self._vault, new.id, Secret(key.hex()))
+        await on(connection).execute(
+            "insert_rejection",
+            id=new.id,
+            tenant=tenant,
+            source_id=source_id,
+            received_at=new.received_at,
+            cause=new.cause.value,
+            body_bytes=len(new.request.body),
+            subject_digest=new.subject_digest,
+            request=request,
+            fingerprint=new.fingerprint,
+        )
+        return len(request)
+
+    async def _repeat(
+        self, connection: Connection, tenant: str, source_id: UUID, new: NewRejection, usage: Usage
+    ) -> Usage | None:
+        """Add a request to the rejection that it repeats. Return the new usage, or None if none can take it."""
+        row = await on(connection).fetch_one(
+            "find_repeated_rejection", source_id, new.fingerprint, tenant, new.subject_digest
+        )
+        if row is None or (cipher := self._cipher(row["ciphertext"])) is None:
+            return None
+        stored = _decrypt_repeats(cipher, row["repeats"])
+        if (repeats := add_repeat(stored, new)) is None:
+            return None
+        growth = size_of(repeats) - size_of(stored)
+        if not usage.admits(new.cause, growth, is_repeat=True):
+            return None
+        cause = shown_cause([new.cause.value, row["cause"]])
+        encrypted = _encrypt_repeats(cipher, repeats, new.id) if growth else None
+        await on(connection).execute("repeat_rejection", row["id"], new.received_at, cause, encrypted)
+        return usage.plus(growth, is_repeat=True)
+
+    def _cipher(self, encrypted_key: bytes) -> AESGCM | None:
+        key = readable_secret(self._vault, encrypted_key)
+        return None if key is None else AESGCM(bytes.fromhex(key.expose()))
 
     async def page(self, source: SourceRow, after: Position, limit: int) -> tuple[list[RejectionRow], int]:
         """Return a source's rejections after a position, oldest first, and the number of all of them."""
@@ -96,13 +141,12 @@ class RejectionStore:
     async def discard(self, source: SourceRow, author: AuditActor) -> None:
         """Delete a source's rejections, and reset its count of those that were not kept."""
         async with self._database.transaction() as connection:
+            await on(connection).execute("lock_rejections", source.id)
             deleted = await on(connection).fetch("delete_rejections_of_source", source.id)
             await on(connection).execute("reset_not_kept", source.id)
             await _audit(connection, author, source, AuditAction.SOURCE_DISCARD_REJECTIONS, len(deleted))
 
-    async def retry_next(
-        self, source: SourceRow, after: Position, verify: Verify
-    ) -> tuple[Position, Retried | str] | None:
+    async def retry_next(self, source: SourceRow, after: Position, verify: Verify) -> tuple[Position, Results] | None:
         """Pass the next rejection to `verify`, and delete it unless it is still rejected. Return None at the end.
 
         The row stays locked meanwhile. After a crash it is still there, so `verify` must be idempotent.
@@ -112,16 +156,27 @@ class RejectionStore:
             if row is None:
                 return None
             position = Position(row["received_at"], row["id"])
-            key = readable_secret(self._vault, row["ciphertext"])
-            if key is None:
-                return position, Rejection.SECRET_UNREADABLE
-            encoded = AESGCM(bytes.fromhex(key.expose())).decrypt(_NONCE, row["request"], None)
-            result = await verify(position, msgspec.msgpack.decode(encoded, type=KeptRequest))
-            if isinstance(result, Retried):
-                await on(connection).execute("delete_rejection", position.id)
+            if (cipher := self._cipher(row["ciphertext"])) is None:
+                return position, [Rejection.SECRET_UNREADABLE]
+            first = msgspec.msgpack.decode(cipher.decrypt(_NONCE, row["request"], None), type=KeptRequest)
+            repeats = [each.with_body(first.body) for each in _decrypt_repeats(cipher, row["repeats"])]
+            results = await verify([Copy(position.received_at, first), *repeats])
+            if causes := [str(each) for each in results if not isinstance(each, Retried)]:
+                await on(connection).execute("set_rejection_cause", position.id, shown_cause(causes))
             else:
-                await on(connection).execute("set_rejection_cause", position.id, str(result))
-        return position, result
+                await on(connection).execute("delete_rejection", position.id)
+        return position, results
+
+
+def _encrypt_repeats(cipher: AESGCM, repeats: Sequence[Copy], newest: UUID) -> bytes:
+    nonce = newest.bytes[-len(_NONCE) :]  # This is the random end of an ID that is used once.
+    return nonce + cipher.encrypt(nonce, msgspec.msgpack.encode(repeats), None)
+
+
+def _decrypt_repeats(cipher: AESGCM, stored: bytes | None) -> list[Copy]:
+    if stored is None:
+        return []
+    return msgspec.msgpack.decode(cipher.decrypt(stored[: len(_NONCE)], stored[len(_NONCE) :], None), type=list[Copy])
 
 
 async def _audit(

@@ -10,21 +10,38 @@ select pg_advisory_xact_lock(hashtext('rejections'), hashtext($1::uuid::text));
 -- parameters: source id
 -- index: rejections_of_source
 -- Reading a value's length does not fetch it.
-select count(*) as count, coalesce(sum(octet_length(r.request)), 0) as size from rejections r where r.source_id = $1;
+select count(*) as count, coalesce(sum(octet_length(r.request) + coalesce(octet_length(r.repeats), 0)), 0) as size,
+       coalesce(array_agg(r.fingerprint) filter (where r.fingerprint is not null), '{}') as fingerprints
+from rejections r where r.source_id = $1;
+
+-- name: find_repeated_rejection
+-- parameters: source id, fingerprint, tenant, subject digest
+-- index: rejections_of_source, secrets_pkey
+-- A locked row may be about to be deleted. An erasure must find every copy, so the subjects must match too.
+select r.id, r.cause, r.repeats, (select s.ciphertext from secrets s where s.id = r.id) from rejections r
+where r.source_id = $1 and r.fingerprint = $2 and r.subject_hash is not distinct from subject_hash($3, $4)
+order by r.received_at desc, r.id desc limit 1 for update of r skip locked;
+
+-- name: repeat_rejection
+-- parameters: id, received at, cause, repeats or null to keep them
+-- index: rejections_pkey
+update rejections r set repeated_at = greatest(r.received_at, r.repeated_at, $2), cause = $3, repeats = coalesce($4, r.repeats)
+where r.id = $1;
 
 -- name: insert_rejection
--- parameters: id, tenant, source id, received at, cause, body bytes, subject digest, request
+-- parameters: id, tenant, source_id, received_at, cause, body_bytes, subject_digest, request, fingerprint
 -- index: secrets_pkey
 -- Every release deletes old secrets that no endpoint or source uses. This one never gets old, and goes with its row.
-with ageless as (update secrets s set created_at = 'infinity' where s.id = $1)
-insert into rejections (id, tenant, source_id, received_at, cause, body_bytes, subject_hash, request)
-values ($1, $2, $3, $4, $5, $6, subject_hash($2, $7), $8);
+with ageless as (update secrets s set created_at = 'infinity' where s.id = $id)
+insert into rejections (id, tenant, source_id, received_at, cause, body_bytes, subject_hash, request, fingerprint)
+values ($id, $tenant, $source_id, $received_at, $cause, $body_bytes, subject_hash($tenant, $subject_digest), $request,
+        $fingerprint);
 
 -- name: list_rejections
 -- parameters: tenant, source id, days double precision, after time, after id, limit
 -- index: rejections_of_source or rejections_of_tenant
 select r.id, r.received_at, r.cause, r.body_bytes from rejections r
-where r.source_id = $2 and r.tenant = $1 and r.received_at > (select rejection_cutoff($1, $3))
+where r.source_id = $2 and r.tenant = $1 and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3))
   and (r.received_at, r.id) > ($4, $5)
 order by r.received_at, r.id limit $6;
 
@@ -32,14 +49,14 @@ order by r.received_at, r.id limit $6;
 -- parameters: tenant, source id, days double precision
 -- index: rejections_of_source or rejections_of_tenant
 select count(*) from rejections r
-where r.source_id = $2 and r.tenant = $1 and r.received_at > (select rejection_cutoff($1, $3));
+where r.source_id = $2 and r.tenant = $1 and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3));
 
 -- name: take_rejection
 -- parameters: tenant, source id, days double precision, after time, after id
 -- index: rejections_of_source or rejections_of_tenant, secrets_pkey
 -- A concurrent retry waits for the row instead of skipping it, which keeps the order. So does an erasure.
-select r.id, r.received_at, r.request, (select s.ciphertext from secrets s where s.id = r.id) from rejections r
-where r.source_id = $2 and r.tenant = $1 and r.received_at > (select rejection_cutoff($1, $3))
+select r.id, r.received_at, r.request, r.repeats, (select s.ciphertext from secrets s where s.id = r.id) from rejections r
+where r.source_id = $2 and r.tenant = $1 and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff($1, $3))
   and (r.received_at, r.id) > ($4, $5)
 order by r.received_at, r.id limit 1 for update of r;
 

@@ -28,9 +28,9 @@ cross join lateral (select t.name, t.parent, t.removed_at from tenants t where t
 cross join lateral (
     select from rejections r
     where ($1 is null or $1 in (s.tenant, t.parent)) and s.removed_at is null and t.removed_at is null
-      and r.source_id = s.id and r.received_at > (select rejection_cutoff(s.tenant, $2))
+      and r.source_id = s.id and coalesce(r.repeated_at, r.received_at) > (select rejection_cutoff(s.tenant, $2))
       and case when r.cause in ('secret_missing', 'secret_unreadable', 'signature_mismatch', 'url_signature_mismatch')
-               then s.verified_at is null or r.received_at > s.verified_at
+               then s.verified_at is null or coalesce(r.repeated_at, r.received_at) > s.verified_at
                     or coalesce(r.retried_at, r.received_at) < s.secret_at
                else r.cause = 'signature_missing' and s.verified_at is null end
     limit 1

@@ -14,6 +14,7 @@ begin
         delete from rejections r where r.id = any (array(
             select r0.id from rejections r0
             where r0.source_id = source and r0.received_at <= coalesce(cutoff, 'infinity')
+              and (r0.repeated_at > cutoff) is not true
             order by r0.received_at limit p_batch - total for update skip locked
         ));
         get diagnostics deleted = row_count;

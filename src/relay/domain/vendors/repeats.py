@@ -1,0 +1,89 @@
+"""Recognize the copies of one rejected request.
+
+A vendor signs each copy again, and any copy may be forged. A rejection therefore holds the body once, with every copy's
+headers, and a retry verifies the copies until one passes. A copy that does not fit starts another rejection.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Sequence
+from datetime import datetime
+
+import msgspec
+
+from relay.domain.events.type_from import TypeHeader
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.outcomes import Rejection
+from relay.domain.vendors.rejections import KeptRequest, NewRejection
+
+MAX_REPEATS = 100
+MAX_REPEAT_BYTES = 128 * 1024
+MAX_VERIFIED_BYTES = 64 * 1024 * 1024
+"""The bounds for one rejection's repeats. A retry may hash the body for each of them."""
+
+# A source's options may not name the header that tells its events apart. Proxies set `x-request-id`, so it is not here.
+_NAMES_AN_EVENT = re.compile(
+    rb"(?:delivery|event|message|notification|topic|webhook)(?:[-_]?(?:id|key|name|type|uuid))?$|idempotency"
+)
+_WRONG_SECRET = (
+    Rejection.SECRET_MISSING,
+    Rejection.SECRET_UNREADABLE,
+    Rejection.SIGNATURE_MISMATCH,
+    Rejection.URL_SIGNATURE_MISMATCH,
+)
+
+
+class Copy(msgspec.Struct, frozen=True):
+    """One arrival of a request."""
+
+    received_at: datetime
+    request: KeptRequest
+
+    def with_body(self, body: bytes) -> Copy:
+        return Copy(self.received_at, msgspec.structs.replace(self.request, body=body))
+
+
+def event_headers(options: VendorOptions, request: KeptRequest) -> tuple[tuple[bytes, bytes], ...]:
+    """Return the headers that can tell two events with the same body apart."""
+    types = [part for entry in options.types for part in entry]
+    places = (*options.ids, *types, options.subject_from, options.ordering_key_from)
+    names = {place.name for place in places if isinstance(place, TypeHeader)}
+    names |= {*options.forward_headers, options.provider.hook_header, "content-type", "content-encoding"}
+    found = (each for each in request.headers if each[0].decode("latin-1") in names or _NAMES_AN_EVENT.search(each[0]))
+    return tuple(sorted(found, key=lambda header: header[0]))
+
+
+def fingerprint(options: VendorOptions, request: KeptRequest, scope: str) -> bytes:
+    """Return a hash that the copies of a request share, as long as `scope` is the same too."""
+    parts = (scope, request.target, event_headers(options, request), hashlib.sha256(request.body).digest())
+    return hashlib.sha256(msgspec.msgpack.encode(parts)).digest()
+
+
+def stored_fingerprint(options: VendorOptions, request: KeptRequest, cause: Rejection) -> bytes:
+    """Keep unsigned and stale copies apart, so that they neither hide nor renew the warning about a wrong secret."""
+    return fingerprint(options, request, "secret" if cause in _WRONG_SECRET else "other")
+
+
+def max_repeats(request: KeptRequest, size_limit: int) -> int:
+    is_compressed = any(name == b"content-encoding" for name, _ in request.headers)
+    return min(MAX_REPEATS, MAX_VERIFIED_BYTES // max(1, size_limit if is_compressed else len(request.body)))
+
+
+def add_repeat(repeats: Sequence[Copy], new: NewRejection) -> Sequence[Copy] | None:
+    """Return the repeats with this one among them, or None if it does not fit."""
+    repeat = Copy(new.received_at, new.request).with_body(b"")
+    if any(each.request == repeat.request for each in repeats):
+        return repeats
+    added = [*repeats, repeat]
+    return added if len(added) <= new.max_repeats and size_of(added) <= MAX_REPEAT_BYTES else None
+
+
+def size_of(repeats: Sequence[Copy]) -> int:
+    return sum(each.request.size for each in repeats)
+
+
+def shown_cause(causes: Sequence[str]) -> str:
+    """Choose among the causes of a request's copies, so that a forged copy cannot hide a wrong secret."""
+    return next((cause for cause in causes if cause in _WRONG_SECRET), causes[0])
