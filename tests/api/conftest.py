@@ -1,29 +1,32 @@
 """Fixtures for the API tests."""
 
 import pytest
+import pytest_asyncio
 
-from tests.api.database import async_fixture, pytest_itemcollected, shared_database
-from tests.api.harness import Harness
+from tests.api.harness import Harness, Resources, open_sandboxes
 from tests.support.organizations import create_organization
 
-__all__ = ["pytest_itemcollected", "shared_database"]
 
-
-@async_fixture
-async def harness(shared_database):
-    """Run the API and a gateway on a database in its freshly migrated state."""
-    async with shared_database.restored() as resources, Harness.using(resources) as created:
-        yield created
-
-
-@async_fixture
-async def organization(harness):
-    """Create an organization with the customers `ada`, `bob` and `cyd`. The harness then uses its admin key."""
-    return await create_organization(harness)
+@pytest_asyncio.fixture(scope="package", loop_scope="session")
+async def sandboxes():
+    async with open_sandboxes() as opened:
+        yield opened
 
 
 @pytest.fixture
-async def isolated_harness(database_dsn):
-    """Run a harness on its own database, for tests that close the connection pool or alter the database."""
-    async with Harness.start(database_dsn) as created:
+async def resources(database_pools, sandboxes):
+    async with Resources.borrow(database_pools, sandboxes) as borrowed:
+        yield borrowed
+
+
+@pytest.fixture
+async def harness(resources):
+    """Run the API and a gateway on a database in its freshly migrated state."""
+    async with Harness.using(resources) as created:
         yield created
+
+
+@pytest.fixture
+async def organization(harness):
+    """Create an organization with the customers `ada`, `bob` and `cyd`. The harness then uses its admin key."""
+    return await create_organization(harness)

@@ -10,7 +10,7 @@ import json
 import os
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Iterable
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import aclosing, asynccontextmanager
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from uuid import UUID
@@ -28,7 +28,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
 from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
-from relay.sandbox.pool import ValidatorPool
+from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.sandbox.scripts import ScriptPool, script_pool
 from relay.sandbox.workers import WorkerLimits
 from relay.services import EndpointLimits, ServiceDeps
@@ -76,6 +76,7 @@ from relay.web.auth.replay_guard import ReplayGuard
 from tests.support.asgi import Reply, call
 from tests.support.claiming import claim_due
 from tests.support.credentials import CredentialFactory, make_authenticator
+from tests.support.reused_database import Pools
 from tests.support.runtime import EventRecorder, real_runtime
 
 _T = TypeVar("_T")
@@ -206,19 +207,25 @@ class Resources:
 
     @classmethod
     @asynccontextmanager
-    async def open(cls, dsn: str) -> AsyncIterator[Resources]:
-        async with AsyncExitStack() as stack:
-            database = await Database.connect(
-                dsn, name="relay-tests", size=4, timeout=DEADLINE, connect_seconds=DEADLINE
-            )
-            stack.push_async_callback(database.close)
-            barrier_database = await Database.connect(
-                dsn, name=BARRIER, size=1, commits=CommitMode.SERVER_DEFAULT, connect_seconds=DEADLINE
-            )
-            stack.push_async_callback(barrier_database.close)
-            validator_pool = ValidatorPool(WorkerLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
-            stack.push_async_callback(validator_pool.close)
-            yield cls(dsn, database, barrier_database, validator_pool, await stack.enter_async_context(script_pool()))
+    async def borrow(
+        cls, pools: Pools, sandboxes: tuple[ValidatorPool, ScriptPool], barrier_name: str = "barrier"
+    ) -> AsyncIterator[Resources]:
+        """Borrow the pools. Under its real name, an idle barrier would look like a running gateway to later tests."""
+        async with (
+            pools.borrow(name="relay-tests", size=4, timeout=DEADLINE, connect_seconds=DEADLINE) as database,
+            pools.borrow(
+                name=barrier_name, size=1, commits=CommitMode.SERVER_DEFAULT, connect_seconds=DEADLINE
+            ) as barrier,
+        ):
+            yield cls(pools.dsn, database, barrier, *sandboxes)
+
+
+@asynccontextmanager
+async def open_sandboxes() -> AsyncIterator[tuple[ValidatorPool, ScriptPool]]:
+    """Yield the pools of processes that validate schemas and run scripts."""
+    limits = WorkerLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
+    async with validator_pool(limits) as validators, script_pool() as scripts:
+        yield validators, scripts
 
 
 @dataclass(frozen=True, slots=True)
@@ -247,7 +254,12 @@ class Harness:
     @asynccontextmanager
     async def start(cls, dsn: str, **options: Any) -> AsyncIterator[Harness]:
         """Start a harness with its own connections to the database. The options are those of `using`."""
-        async with Resources.open(dsn) as resources, cls.using(resources, **options) as harness:
+        async with (
+            aclosing(Pools(dsn)) as pools,
+            open_sandboxes() as sandboxes,
+            Resources.borrow(pools, sandboxes, BARRIER) as resources,
+            cls.using(resources, **options) as harness,
+        ):
             yield harness
 
     @classmethod
@@ -261,7 +273,7 @@ class Harness:
         max_body_bytes: int = MAX_BODY_BYTES,
     ) -> AsyncIterator[Harness]:
         """Start a harness on existing resources, and leave them open afterward."""
-        dsn, database, validator_pool = resources.dsn, resources.database, resources.validator_pool
+        dsn, database, validators = resources.dsn, resources.database, resources.validator_pool
         vault, runtime, draining, recorder = Vault([_VAULT_KEY]), real_runtime(), DrainFlag(), EventRecorder()
         endpoints = EndpointStore(database, vault)
         destinations = Destinations(database, vault, default_retry=DEFAULT)
@@ -279,7 +291,7 @@ class Harness:
                 endpoints,
                 schemas,
                 schemas,
-                validator_pool,
+                validators,
                 CredentialStore(database, vault),
                 RejectionStore(database, vault),
             ),
@@ -320,7 +332,7 @@ class Harness:
                 schemas=schemas,
                 event_types=EventTypeStore(database),
                 imports=ImportStore(database),
-                validators=validator_pool,
+                validators=validators,
                 scripts=resources.scripts,
                 credentials=CredentialStore(database, vault),
                 tenants=TenantStore(database),

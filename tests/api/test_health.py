@@ -25,9 +25,10 @@ def failing(checks) -> set[str]:
     return {name for name, outcome in checks.items() if outcome != "ok"}
 
 
-async def test_healthz_needs_no_database(isolated_harness: Harness) -> None:
-    await isolated_harness.database.close()
-    reply = await isolated_harness.get("/healthz")
+@pytest.mark.own_database
+async def test_healthz_needs_no_database(harness: Harness) -> None:
+    await harness.database.close()
+    reply = await harness.get("/healthz")
     assert (reply.status, reply.json()) == (200, {"status": "ok"})
 
 
@@ -69,19 +70,19 @@ async def test_not_ready_while_draining(harness: Harness) -> None:
     assert failing(reply.json()["checks"]) == {"gateway"}
 
 
-async def test_not_ready_without_database(isolated_harness: Harness) -> None:
-    await isolated_harness.database.close()
-    reply = await isolated_harness.get("/readyz")
+@pytest.mark.own_database
+async def test_not_ready_without_database(harness: Harness) -> None:
+    await harness.database.close()
+    reply = await harness.get("/readyz")
     assert reply.status == 503
     assert failing(reply.json()["checks"]) == {"database", "journal", "dispatcher", "queue"}
 
 
-async def test_not_ready_with_read_only_database(isolated_harness: Harness) -> None:
-    await isolated_harness.health.record_heartbeat(new_id(), DISPATCHER)
-    await isolated_harness.sql(
-        f"alter database {urlsplit(isolated_harness.dsn).path[1:]} set default_transaction_read_only = on"
-    )
-    async with Harness.start(isolated_harness.dsn) as standby:
+@pytest.mark.own_database
+async def test_not_ready_with_read_only_database(harness: Harness) -> None:
+    await harness.health.record_heartbeat(new_id(), DISPATCHER)
+    await harness.sql(f"alter database {urlsplit(harness.dsn).path[1:]} set default_transaction_read_only = on")
+    async with Harness.start(harness.dsn) as standby:
         reply = await standby.get("/readyz")
     assert reply.status == 503
     assert failing(reply.json()["checks"]) == {"database", "journal"}
@@ -138,9 +139,10 @@ async def test_intake_not_ready_while_draining(harness: Harness) -> None:
     assert set(reply.json()["checks"]) == {"database", "journal", "gateway"}
 
 
-async def test_intake_not_ready_without_database(isolated_harness: Harness) -> None:
-    await isolated_harness.database.close()
-    reply = await isolated_harness.get(INTAKE)
+@pytest.mark.own_database
+async def test_intake_not_ready_without_database(harness: Harness) -> None:
+    await harness.database.close()
+    reply = await harness.get(INTAKE)
     assert (reply.status, failing(reply.json()["checks"])) == (503, {"database", "journal"})
 
 

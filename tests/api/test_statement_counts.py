@@ -9,23 +9,21 @@ import pytest
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.svix.app import SvixApi
-from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, JSON, URL, Harness
 from tests.support.asgi import call
 
 NAMES = {each.text: each.name for each in statements.load().values()}
 
 
-@async_fixture
-async def harness(shared_database):
+@pytest.fixture
+async def harness(resources):
     """Run a harness that has only one connection, so that `sent_by` sees every statement."""
-    async with shared_database.restored() as resources:
-        database = await Database.connect(resources.dsn, name="relay-tests", size=1, connect_seconds=DEADLINE)
-        try:
-            async with Harness.using(replace(resources, database=database)) as created:
-                yield created
-        finally:
-            await database.close()
+    database = await Database.connect(resources.dsn, name="relay-tests", size=1, connect_seconds=DEADLINE)
+    try:
+        async with Harness.using(replace(resources, database=database)) as created:
+            yield created
+    finally:
+        await database.close()
 
 
 async def sent_by(harness, request):

@@ -16,6 +16,8 @@ from relay.store.db import migrate
 from relay.store.db.migrate import Migration, migrations
 from tests.support.later_release import SAFE, UNSAFE, later_files
 
+pytestmark = pytest.mark.own_database
+
 TIMEOUT_SECONDS = 60.0
 SHORT_SECONDS = 0.1
 

@@ -2,17 +2,17 @@
 
 import pytest
 
-from tests.api.database import async_fixture, pytest_itemcollected, shared_database
+from tests.api.conftest import resources, sandboxes
 from tests.api.harness import Harness
 from tests.console.harness import ConsoleHarness
 
-__all__ = ["pytest_itemcollected", "shared_database"]
+__all__ = ["resources", "sandboxes"]
 
 
-@async_fixture
-async def harness(shared_database):
+@pytest.fixture
+async def harness(resources):
     """The console on a database in its freshly migrated state."""
-    async with shared_database.restored() as resources, Harness.using(resources) as relay:
+    async with Harness.using(resources) as relay:
         yield ConsoleHarness.wrapping(relay)
 
 

@@ -7,7 +7,6 @@ import pytest
 
 from relay.console.links import keep_tenant, tenant_url
 from relay.console.rendering import NAVIGATION
-from tests.api.database import async_fixture
 from tests.console.pages.test_receipt_inspection import resend_form
 from tests.console.pages.test_receipts import dead_event
 from tests.support.organizations import create_organization
@@ -15,7 +14,7 @@ from tests.support.organizations import create_organization
 KEYS = "/console/settings/keys"
 
 
-@async_fixture
+@pytest.fixture
 async def organization(harness, browser):
     created = await create_organization(harness.relay)
     await browser.sign_in(created.secret)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from tests.api.database import async_fixture
 from tests.console.harness import HOST, Browser, ConsoleHarness
 from tests.support.credentials import IssuedCredential
 from tests.support.organizations import create_organization
@@ -13,7 +12,7 @@ HOME = "/console/"
 SIGN_IN = "/console/sign-in"
 
 
-@async_fixture
+@pytest.fixture
 async def admin(harness: ConsoleHarness) -> IssuedCredential:
     """The first key, which ends anonymous access."""
     return await harness.relay.credentials.key("admin", name="ada")

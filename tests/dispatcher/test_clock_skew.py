@@ -22,12 +22,9 @@ from relay.domain.telemetry.events import (
 from tests.support.dispatching import DEADLINE, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import fast_runtime, real_runtime
 from tests.support.scripted_server import OK, ScriptedServer, responding
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 
 def skewed_runtime(minutes: int, base: Runtime | None = None) -> Runtime:

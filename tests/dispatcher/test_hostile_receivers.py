@@ -15,12 +15,9 @@ from relay.net import SendLimits
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
 from tests.support.forbidden import EMBEDDED, FORBIDDEN_IPV4, FORBIDDEN_IPV6, block_sockets, samples
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.scripted_dns import DnsResponse, NoResponse, Records, ScriptedDns
 from tests.support.scripted_server import ScriptedServer, responding
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 HIGH_CONCURRENCY = replace(TUNING, concurrency=256, drain_seconds=0.2)

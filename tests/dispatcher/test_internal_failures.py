@@ -24,9 +24,6 @@ from relay.store.endpoints.destinations import Destinations
 from relay.transports.http.request import HttpDestination
 from tests.support.dispatching import DEADLINE, TENANT, TUNING
 from tests.support.manual_receiver import ManualReceiver
-from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 ONE_ATTEMPT = {"max_attempts": 1, "base_seconds": 1, "window_seconds": 1}
 RETRIES_IN_SHORTEST_WINDOW = 5
@@ -150,7 +147,7 @@ async def test_delivery_without_event_is_dead_lettered_and_can_be_discarded(harn
     assert (await redrive(harness, lambda work: work.bulk.discard(DeadLetterFilter()))).count == 1
 
 
-@FRESH_DATABASE
+@pytest.mark.own_database
 async def test_delivery_can_be_redriven_after_its_partition_is_attached_again(harness, receiver):
     await harness.event(await harness.endpoint(receiver.url("/ok")))
     async with harness.database.connection() as connection:

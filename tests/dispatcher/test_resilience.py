@@ -50,11 +50,8 @@ from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.partitions import move_to_just_before
 from tests.support.receiver import Receiver
-from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import fast_runtime
 from tests.support.scripted_server import never_accepting
-
-pytestmark = REUSE_DATABASE
 
 
 async def test_shutdown_finishes_sends_and_releases_the_rest(
@@ -149,7 +146,7 @@ async def attempt_errors(harness: DispatchHarness, delivery_id: UUID) -> list[tu
     return [(each.attempt, each.error_class) for each in await harness.receipts.attempts(delivery)]
 
 
-@FRESH_DATABASE
+@pytest.mark.own_database
 async def test_rejected_attempt_record_does_not_block_reaping(harness: DispatchHarness, receiver: Receiver) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
     await harness.events(2, endpoint)
@@ -390,7 +387,6 @@ async def test_failing_listener_does_not_repeat_outcome_write(harness: DispatchH
     assert (await harness.receipt(first)).outcome is ReceiptOutcome.DELIVERED
 
 
-@FRESH_DATABASE
 async def test_outcome_with_lost_database_reply_is_reported_once(
     database_dsn: str, database: Database, receiver: Receiver
 ) -> None:

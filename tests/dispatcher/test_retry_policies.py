@@ -19,11 +19,8 @@ from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.store.queue.wakeups import WakeupSender
 from tests.support.dispatching import TENANT, DispatchHarness
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 PATIENT_SECONDS = (5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400)
 """The schedule of Standard Webhooks: 5 s, 5 min, 30 min, 2 h, 5 h, 10 h, 14 h, 20 h, 24 h."""

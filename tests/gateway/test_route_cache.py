@@ -11,9 +11,6 @@ from relay.services.publisher import NewEvent
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ErrorCode, ProblemError
 from tests.gateway.harness import TENANT, Harness, event
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 
 async def test_new_endpoint_gets_next_event_in_every_gateway_under_load(harness: Harness) -> None:

@@ -26,7 +26,7 @@ from tests.support.installation import eventually
 from tests.support.runtime import real_runtime
 
 # The tests share one event loop so that they can share the validation processes, which are slow to start.
-pytestmark = pytest.mark.asyncio(loop_scope="module")
+pytestmark = pytest.mark.asyncio(loop_scope="session")
 
 INVOICE = {
     "type": "object",
@@ -40,17 +40,17 @@ TREE = {"type": "object", "properties": {"children": {"type": "array", "items": 
 VALID_EVENT = event(amount="1.00")
 
 
-@pytest_asyncio.fixture(scope="module", loop_scope="module")
+@pytest_asyncio.fixture(scope="module", loop_scope="session")
 async def pool() -> AsyncIterator[ValidatorPool]:
     async with validator_pool(VALIDATOR_LIMITS) as created:
         yield created
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def harness(reused_database, pool: ValidatorPool) -> AsyncIterator[Harness]:
+@pytest.fixture
+async def harness(database_pools, pool: ValidatorPool) -> AsyncIterator[Harness]:
     async with (
-        reused_database.pool(**POOL_OPTIONS) as connections,
-        Harness.start(reused_database.dsn, pool=connections, validator_pool=pool) as created,
+        database_pools.borrow(**POOL_OPTIONS) as connections,
+        Harness.start(database_pools.dsn, pool=connections, validator_pool=pool) as created,
     ):
         yield created
 

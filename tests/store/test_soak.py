@@ -57,6 +57,7 @@ async def verify_continuously(world: Harness) -> None:
 
 @pytest.mark.slow
 @pytest.mark.timeout(TIMEOUT_SECONDS + 30)
+@pytest.mark.own_database
 async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn: str) -> None:
     for tenant, partition in TENANTS.items():
         if partition != 6:

@@ -22,6 +22,7 @@ from pathlib import Path
 from urllib.parse import quote, urlsplit, urlunsplit
 
 import pytest
+import pytest_asyncio
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
@@ -36,6 +37,7 @@ from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from tests.support.installation import WaitTimeout, children, eventually, kill
 from tests.support.postgres import throwaway_directory
+from tests.support.reused_database import SavedRows, without_triggers
 from tests.support.servers import DATABASE, ServerGroup
 
 NAMES = ("r1", "r2", "r3")
@@ -435,3 +437,24 @@ async def cluster_database(cluster: Cluster) -> AsyncIterator[str]:
     """The name of a fresh, migrated database in the cluster."""
     async with cluster.database() as name:
         yield name
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def module_cluster_database(session_cluster: Cluster) -> AsyncIterator[tuple[str, SavedRows]]:
+    await session_cluster.heal()
+    name = await session_cluster.create_database()
+    async with without_triggers(session_cluster.superuser_dsn(session_cluster.primary, name)) as connection:
+        rows = await SavedRows.read(connection)
+    yield name, rows
+    await session_cluster.heal()
+    await session_cluster.fetch(session_cluster.primary, f"drop database {name} with (force)")
+
+
+@pytest.fixture
+async def reused_cluster_database(cluster: Cluster, module_cluster_database: tuple[str, SavedRows]) -> str:
+    """The name of the module's database in the cluster, with its rows reset. Do not change its schema."""
+    name, rows = module_cluster_database
+    async with without_triggers(cluster.superuser_dsn(cluster.primary, name)) as connection:
+        await rows.restore(connection)
+    await cluster.wait_until_streaming()
+    return name

@@ -1,6 +1,9 @@
-"""PostgreSQL fixtures. Each test gets a migrated database, cloned from a template on one shared server.
+"""PostgreSQL fixtures. Each worker has one disposable server, which runs without `fsync`.
 
-The server is disposable, so it runs without `fsync`.
+Every test starts with a database in its newly migrated state. Usually that is the worker's one database, which is reset
+before each test. Mark a test `own_database` to give it a new clone instead. It needs one if it measures query plans or
+server statistics, counts sessions, or changes a pooled session's settings. A test that changes the schema or writes
+many rows works either way, but the marker saves replacing the worker's database.
 """
 
 from __future__ import annotations
@@ -8,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import aclosing, asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from datetime import UTC, date, datetime
 from itertools import count
@@ -16,10 +19,12 @@ from urllib.parse import urlsplit, urlunsplit
 
 import asyncpg
 import pytest
+import pytest_asyncio
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
 from tests.support.postgres import NON_DURABLE, throwaway_server
+from tests.support.reused_database import Pools, ReusedDatabase
 from tests.support.run import is_in_memory
 
 # Autovacuum runs at unpredictable times and changes query plans and buffer counts. Tests that need a vacuum or
@@ -80,6 +85,13 @@ class Server:
         finally:
             await self.run(f"drop database if exists {name} with (force)")
 
+    @asynccontextmanager
+    async def migrated_database(self) -> AsyncIterator[Pools]:
+        """Yield the pools of a new, migrated database, and drop it on exit."""
+        await _ensure_current_template(self)
+        async with self.copy_of(TEMPLATE) as dsn, aclosing(Pools(dsn)) as pools:
+            yield pools
+
     @contextmanager
     def sync_copy_of(self, template: str) -> Iterator[str]:
         """Like `copy_of`, for a fixture that has no event loop."""
@@ -129,25 +141,60 @@ async def _migrate(dsn: str) -> None:
         await database.close()
 
 
-@pytest.fixture
-async def database_dsn(database_server: Server) -> AsyncIterator[str]:
-    """The DSN of a fresh, migrated database."""
-    await _ensure_current_template(database_server)
-    async with database_server.copy_of(TEMPLATE) as dsn:
-        yield dsn
+@pytest_asyncio.fixture(scope="session", loop_scope="session")
+async def worker_database(database_server: Server) -> AsyncIterator[ReusedDatabase]:
+    async with aclosing(ReusedDatabase(database_server.migrated_database)) as reused:
+        yield reused
 
 
 @pytest.fixture
-async def database(database_dsn: str) -> AsyncIterator[Database]:
-    """A pool of connections to a fresh, migrated database."""
-    pool = await Database.connect(database_dsn, name="relay-tests", size=8)
-    yield pool
-    await pool.close()
+def _function_scoped_runner(request: pytest.FixtureRequest) -> Iterator[asyncio.Runner]:
+    """Run a database test and its async fixtures in the session's event loop, which owns the open connections.
+
+    This overrides pytest-asyncio's fixture. Otherwise, each of those tests and fixtures would need a `loop_scope`.
+    """
+    if "worker_database" not in request.fixturenames:
+        yield request.getfixturevalue("_function_scoped_runner")
+        return
+    runner = request.getfixturevalue("_session_scoped_runner")
+    loop = runner.get_loop()
+    earlier_tasks = asyncio.all_tasks(loop)
+    yield runner
+    if leftovers := asyncio.all_tasks(loop) - earlier_tasks:
+        for task in leftovers:
+            task.cancel()
+        runner.run(asyncio.wait(leftovers))
+    loop.set_exception_handler(None)
+
+
+@pytest.fixture
+async def database_pools(
+    request: pytest.FixtureRequest, database_server: Server, worker_database: ReusedDatabase
+) -> AsyncIterator[Pools]:
+    """The pools of the test's database. Borrowing one is much cheaper than connecting."""
+    if request.node.get_closest_marker("own_database"):
+        async with database_server.migrated_database() as pools:
+            yield pools
+    else:
+        yield await worker_database.reset()
+
+
+@pytest.fixture
+def database_dsn(database_pools: Pools) -> str:
+    """The DSN of the test's database."""
+    return database_pools.dsn
+
+
+@pytest.fixture
+async def database(database_pools: Pools) -> AsyncIterator[Database]:
+    """A pool of connections to the test's database."""
+    async with database_pools.borrow(name="relay-tests", size=8) as pool:
+        yield pool
 
 
 @pytest.fixture(scope="module")
 def shared_dsn(database_server: Server) -> Iterator[str]:
-    """The DSN of a database that a module's tests share, because cloning takes longer than most of them."""
+    """The DSN of a database that a module's tests share. It is not reset between them."""
     with database_server.sync_copy_of(TEMPLATE) as dsn:
         yield dsn
 

@@ -50,7 +50,7 @@ from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
-from tests.support.reused_database import ReusedDatabase
+from tests.support.reused_database import Pools
 from tests.support.runtime import EventRecorder, real_runtime
 from tests.support.scripted_dns import scripted_resolver
 
@@ -85,13 +85,11 @@ class DispatchHarness:
     """A database with helpers to create endpoints and events, run dispatchers, and inspect the results.
 
     Without `housekeeping`, its dispatchers do not maintain partitions, prune, expire, roll up or measure the queue.
-    With `reused`, they borrow its connection pools instead of opening their own.
+    With `pools`, they borrow connection pools instead of opening their own.
     """
 
-    def __init__(
-        self, dsn: str, database: Database, *, housekeeping: bool = True, reused: ReusedDatabase | None = None
-    ) -> None:
-        self._reused = reused
+    def __init__(self, dsn: str, database: Database, *, housekeeping: bool = True, pools: Pools | None = None) -> None:
+        self._pools = pools
         self.housekeeping = housekeeping
         self.dsn = dsn
         self.database = database
@@ -214,9 +212,9 @@ class DispatchHarness:
             return opened
 
         async def borrow(**options: Any) -> Database:
-            if self._reused is None or database_timeout is not None:
+            if self._pools is None or database_timeout is not None:
                 return await connect(**options)
-            return await pools.enter_async_context(self._reused.pool(**options))
+            return await pools.enter_async_context(self._pools.borrow(**options))
 
         claims = await borrow(name="claims", size=1, commits=CommitMode.LAZY)
         records = await borrow(name="records", size=3)

@@ -1,48 +1,72 @@
-"""Let a module's tests use one database and its open connections in turn, with the rows reset before each test.
+"""Reuse one database and its open connections for many tests.
 
-Cloning a database and warming up its connections costs more than most tests do. Connections belong to an event loop, so
-a module opts in with `pytestmark = REUSE_DATABASE`, which runs its tests on one loop. Mark a test `FRESH_DATABASE` if
-it changes the schema or settings, closes the harness's pool, or also uses the `database` fixture.
+A clone costs more than most tests do, mainly because its new sessions have to plan every statement again. A reset
+restores only rows and sequences, so the plans stay valid. If a test changed anything else, the database is replaced.
 """
 
-import asyncio
 from collections import defaultdict
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
+from dataclasses import dataclass
 
 import asyncpg
-import pytest
-import pytest_asyncio
 
 from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
 
-REUSE_DATABASE = pytest.mark.asyncio(loop_scope="module")
-FRESH_DATABASE = pytest.mark.asyncio(loop_scope="function")
+MAX_TABLE_BYTES = 1024 * 1024
+"""A database with a larger table is replaced. Vacuuming the deleted rows would change statistics and query plans."""
 
-_SAVE_ROWS = """
-create schema saved;
-do $$ declare name text; has_rows boolean; body text := ''; begin
-    for name in select relname from pg_class
-                where relnamespace = 'public'::regnamespace and relkind in ('r', 'p') and not relispartition loop
-        body := body || format('delete from public.%I;', name);
-        execute format('select exists (table public.%I)', name) into has_rows;
-        if has_rows then
-            execute format('create table saved.%1$I as table public.%1$I', name);
-            body := body || format('insert into public.%1$I table saved.%1$I;', name);
-        end if;
-    end loop;
-    execute format('create procedure saved.restore() language plpgsql as %L', 'begin ' || body || ' end');
-end $$
+# A change to a row changes its xmin. Objects below OID 16384 are PostgreSQL's own.
+_FINGERPRINT = """
+select count(*), sum(hashtext(xmin::text)),
+       (select sum(reltuples::bigint) from pg_class where relnamespace = 'public'::regnamespace),
+       (now() at time zone 'UTC')::date  -- Migrations create the partitions around the current day.
+from (
+    select xmin from pg_class where oid >= 16384
+    union all select xmin from pg_attribute where attrelid >= 16384 and attnum > 0
+    union all select xmin from pg_proc where oid >= 16384
+    union all select xmin from pg_type where oid >= 16384
+    union all select xmin from pg_constraint where oid >= 16384
+    union all select xmin from pg_rewrite where oid >= 16384
+    union all select xmin from pg_index
+    union all select xmin from pg_trigger
+    union all select xmin from pg_enum
+    union all select xmin from pg_sequence
+    union all select xmin from pg_namespace
+    union all select xmin from pg_database where datname = current_database()
+    union all select s.xmin from pg_db_role_setting s join pg_database d on d.oid = s.setdatabase
+              where datname = current_database()
+    union all select xmin from schema_migrations
+    union all select xmin from schema_functions
+) definitions
 """
-# A statement that the previous test abandoned may still be running.
-_RESTORE_ROWS = """
+_WRITTEN_TABLES = """
+select oid::regclass::text, pg_relation_size(oid) from pg_class
+where relkind = 'r' and relnamespace = 'public'::regnamespace and pg_relation_size(oid) > 0
+  and relname not in ('schema_migrations', 'schema_functions')
+"""
+_TABLE_AS_TEXT = "array(select t::text from {table} t order by 1)"
+# Unchanged rows stay, because rewriting them for every test would bloat their tables.
+_DELETE_NEW_ROWS = "delete from {table} t where t::text <> all ($1::text[])"
+_INSERT_MISSING_ROWS = """
+insert into {table} overriding system value
+select (saved::{table}).* from unnest($1::text[]) saved where saved not in (select t::text from {table} t)
+"""
+_SAVE_SEQUENCES = """
+select string_agg(format('select setval(%L, %s, %L);',
+                         sequencename, coalesce(last_value, start_value), last_value is not null), '')
+from pg_sequences where schemaname = 'public'
+"""
+_END_ABANDONED_SESSIONS = """
 select pg_terminate_backend(pid, 30000) from pg_stat_activity
-where datname = current_database() and backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid();
-call saved.restore()
+where datname = current_database() and backend_type = 'client backend' and pid <> pg_backend_pid()
+  and (state <> 'idle' or application_name like 'relay %'
+       or pid in (select pid from pg_locks where locktype = 'advisory'))
 """
 
 
 @asynccontextmanager
-async def _without_triggers(superuser_dsn):
+async def without_triggers(superuser_dsn):
     """Yield a connection on which triggers and foreign keys are not enforced."""
     connection = await asyncpg.connect(superuser_dsn, server_settings={"session_replication_role": "replica"})
     try:
@@ -51,77 +75,98 @@ async def _without_triggers(superuser_dsn):
         await connection.close()
 
 
-class ReusedDatabase:
-    """A database whose rows can be reset, and the connection pools that earlier tests have opened to it."""
+@dataclass(frozen=True, slots=True)
+class SavedRows:
+    """The rows and sequence values of a database."""
 
-    def __init__(self, dsn, connection):
+    rows: dict[str, list[str]]
+    sequences_sql: str
+
+    @classmethod
+    async def read(cls, connection):
+        rows = await _read_tables(connection, dict(await connection.fetch(_WRITTEN_TABLES)))
+        return cls(rows, await connection.fetchval(_SAVE_SEQUENCES))
+
+    async def restore(self, connection):
+        """Restore the rows on a connection from `without_triggers`. Return the size of the largest table."""
+        await connection.fetch(_END_ABANDONED_SESSIONS)
+        sizes = dict(await connection.fetch(_WRITTEN_TABLES))
+        deletes = "".join(f"delete from {table};" for table in sizes if table not in self.rows)  # noqa: S608 - names from the catalog
+        await connection.execute(deletes + self.sequences_sql)
+        current = await _read_tables(connection, self.rows)
+        for table, rows in self.rows.items():
+            if current[table] != rows:
+                await connection.execute(_DELETE_NEW_ROWS.format(table=table), rows)
+                await connection.execute(_INSERT_MISSING_ROWS.format(table=table), rows)
+        return max(sizes.values())
+
+
+async def _read_tables(connection, tables):
+    columns = ", ".join(_TABLE_AS_TEXT.format(table=table) for table in tables)
+    return dict(zip(tables, await connection.fetchrow(f"select {columns}"), strict=True))
+
+
+class Pools:
+    """The connection pools of one database, which stay open between borrowers."""
+
+    def __init__(self, dsn):
         self.dsn = dsn
-        self.idle_pools = defaultdict(list)
-        self._connection = connection
-
-    async def reset(self):
-        """Restore the rows of a newly migrated database."""
-        await self._connection.execute(_RESTORE_ROWS)
+        self._idle = defaultdict(list)
 
     @asynccontextmanager
-    async def pool(self, **options):
-        """Borrow a pool with these options of `Database.connect`, and leave it open for the next borrower."""
-        idle = self.idle_pools[frozenset(options.items())]
-        pool = idle.pop() if idle else await Database.connect(self.dsn, **options)
+    async def borrow(self, **options):
+        """Yield a pool with these options of `Database.connect`. The borrower may close it."""
+        idle = self._idle[frozenset(options.items())]
+        pool = idle.pop() if idle else None
+        if pool is None or not await _is_open(pool):
+            pool = await Database.connect(self.dsn, **options)
         try:
             yield pool
         finally:
             idle.append(pool)
 
-
-def reuses_database(request):
-    """Return whether the requesting test runs on its module's database."""
-    return request.node.get_closest_marker("asyncio").kwargs.get("loop_scope") == "module"
-
-
-@pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def module_database(shared_dsn):
-    async with _without_triggers(shared_dsn) as connection:
-        await connection.execute(_SAVE_ROWS)
-        database = ReusedDatabase(shared_dsn, connection)
-        yield database
-        for pools in database.idle_pools.values():
+    async def aclose(self):
+        for pools in self._idle.values():
             for pool in pools:
                 await pool.close()
 
 
-@pytest_asyncio.fixture(loop_scope="module")
-async def reused_database(module_database):
-    """The module's database, with the rows of a newly migrated one."""
-    await module_database.reset()
-    return module_database
+async def _is_open(pool):
+    try:
+        async with pool.connection():
+            return True
+    except StoreUnavailable:
+        return False
 
 
-@pytest.fixture(scope="module")
-def module_cluster_database(session_cluster):
-    async def create():
-        await session_cluster.heal()
-        name = await session_cluster.create_database()
-        await _run_on_primary(session_cluster, name, _SAVE_ROWS)
-        return name
+class ReusedDatabase:
+    """A database that tests use in turn. `create` is a context manager that yields the `Pools` of a new database."""
 
-    async def drop(name):
-        await session_cluster.heal()
-        await session_cluster.fetch(session_cluster.primary, f"drop database {name} with (force)")
+    def __init__(self, create):
+        self._create = create
+        self._stack = AsyncExitStack()
+        self._pools = self._admin = self._rows = self._fingerprint = None
 
-    name = asyncio.run(create())
-    yield name
-    asyncio.run(drop(name))
+    async def reset(self):
+        """Return the pools of a database in its newly migrated state."""
+        if self._fingerprint is None or not await self._try_restore():
+            await self._replace()
+        return self._pools
 
+    async def aclose(self):
+        self._fingerprint = None
+        await self._stack.aclose()
 
-@pytest.fixture
-async def reused_cluster_database(cluster, module_cluster_database):
-    """The name of the module's database in the cluster, with its rows reset. This needs no shared event loop."""
-    await _run_on_primary(cluster, module_cluster_database, _RESTORE_ROWS)
-    await cluster.wait_until_streaming()
-    return module_cluster_database
+    async def _try_restore(self):
+        try:
+            largest_table = await self._rows.restore(self._admin)
+            return largest_table <= MAX_TABLE_BYTES and await self._admin.fetchrow(_FINGERPRINT) == self._fingerprint
+        except (asyncpg.PostgresError, asyncpg.InterfaceError, ConnectionError):
+            return False  # The previous test changed a table or ended this session.
 
-
-async def _run_on_primary(cluster, database, sql):
-    async with _without_triggers(cluster.superuser_dsn(cluster.primary, database)) as connection:
-        await connection.execute(sql)
+    async def _replace(self):
+        await self.aclose()
+        self._pools = await self._stack.enter_async_context(self._create())
+        self._admin = await self._stack.enter_async_context(without_triggers(self._pools.dsn))
+        self._rows = await SavedRows.read(self._admin)
+        self._fingerprint = await self._admin.fetchrow(_FINGERPRINT)

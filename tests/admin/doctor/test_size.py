@@ -9,6 +9,8 @@ from relay.store.maintenance.growth import measure_growth
 from relay.store.maintenance.retention import RetentionPeriods
 from tests.store import bulk
 
+pytestmark = pytest.mark.own_database
+
 
 async def test_projection_matches_the_size_that_the_same_traffic_reaches(database):
     async def add_traffic(days_ago, events):

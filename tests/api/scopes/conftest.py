@@ -1,9 +1,10 @@
 """Fixtures for the tests of the `support` and `portal` scopes."""
 
-from tests.api.database import async_fixture
+import pytest
+
 from tests.api.scopes.applications import Site
 
 
-@async_fixture
+@pytest.fixture
 async def site(organization):
     return await Site.create(organization)

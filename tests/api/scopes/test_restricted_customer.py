@@ -5,7 +5,6 @@ from dataclasses import replace
 
 import pytest
 
-from tests.api.database import async_fixture
 from tests.api.scopes.applications import CREDENTIAL, SESSIONS, Site
 from tests.api.scopes.test_every_route import ALLOWED, outcome, valid_fields
 
@@ -15,7 +14,7 @@ PRIVATE = "zebra"
 SCRIPT = f"function handler(webhook) {{ /* {PRIVATE} */ return webhook }}"
 
 
-@async_fixture
+@pytest.fixture
 async def site(organization):
     """A site that also has the tokens `customer` and `session`."""
     key = await organization.harness.send("POST", "/v1/keys", {"name": f"{PRIVATE}-key", "scopes": ["admin"]})

@@ -12,14 +12,13 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import scan_page
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.listing import NEWEST, OLDEST
-from tests.api.database import async_fixture
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 
 ALL = "/v1/receipts?tenant=*"
 
 
-@async_fixture
+@pytest.fixture
 async def organization(harness):
     """Each tenant has a dead, a delivered, a leased, an unrouted and three pending events. So does a stranger."""
     created = await create_organization(harness, uids=("ada", "bob"))

@@ -13,7 +13,6 @@ from relay.domain.endpoints.config import Destination
 from relay.domain.ids import ENDPOINT, parse
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms
-from tests.api.database import async_fixture
 from tests.api.harness import ENDPOINTS, JSON, URL, Harness
 from tests.support.asgi import Reply, call
 
@@ -155,7 +154,7 @@ URLS_WITH_TOKENS = [
 """URLs copied from a platform (default or configured address), each with its token and the expected hint."""
 
 
-@async_fixture
+@pytest.fixture
 async def custom_platform_harness(harness: Harness) -> AsyncIterator[Harness]:
     """Configure custom base URLs for the chat platforms."""
     deps: ServiceDeps = harness.api.state.deps
@@ -229,7 +228,7 @@ async def test_rotating_unknown_endpoint_returns_404(harness: Harness) -> None:
     assert (await harness.send("POST", path, {"secret": BOT})).status == 404
 
 
-@async_fixture
+@pytest.fixture
 async def loopback_platform_harness(harness: Harness) -> AsyncIterator[Harness]:
     """Configure loopback base URLs for the chat platforms."""
     deps: ServiceDeps = harness.api.state.deps

@@ -13,7 +13,6 @@ from relay.domain.auth.vendor_sources import NotKept
 from relay.services.config import writing
 from relay.store.db.errors import StoreBusy
 from relay.store.queue.acks import AckStore
-from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, JSON
 from tests.api.v1.test_acks import ack
 from tests.api.v1.test_config import SECRET, URL, export
@@ -38,7 +37,7 @@ CHANGES = {
 """With `prune`, each section makes every kind of change that it has."""
 
 
-@async_fixture
+@pytest.fixture
 async def harness(harness):
     await authenticate(harness)
     await create_all(harness, BEFORE)

@@ -7,7 +7,6 @@ import pytest
 from relay.domain import ids
 from relay.domain.endpoints.portal import SECRET_SOURCE
 from relay.services.credentials.models import SourceNew
-from tests.api.database import async_fixture
 from tests.api.v1.test_config import URL, apply, export, wait_until_blocked
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
 from tests.api.v1.test_vendor_sources import rotate, secrets
@@ -23,7 +22,7 @@ ENTRIES = {
 }
 
 
-@async_fixture
+@pytest.fixture
 async def harness(harness):
     await authenticate(harness)
     return harness

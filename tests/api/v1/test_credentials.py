@@ -416,10 +416,10 @@ async def test_rejections_are_counted_by_reason(harness: Harness) -> None:
     ]
 
 
-async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
-    await authenticate(isolated_harness, "admin")
-    await isolated_harness.database.close()
-    assert status_and_code(await isolated_harness.get(KEYS)) == (503, "database_unavailable")
+async def test_database_outage_returns_503(harness: Harness) -> None:
+    await authenticate(harness, "admin")
+    await harness.database.close()
+    assert status_and_code(await harness.get(KEYS)) == (503, "database_unavailable")
 
 
 @pytest.mark.parametrize("kind", [ids.KEY, ids.SOURCE])

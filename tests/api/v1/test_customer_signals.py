@@ -204,8 +204,8 @@ async def test_slow_organizations_take_turns(harness, organization):
     assert sorted(rounds) == [["acct_org"], ["acct_other"]]
 
 
-async def test_organization_that_cannot_be_measured_does_not_hold_up_another(isolated_harness):
-    harness = isolated_harness
+@pytest.mark.own_database
+async def test_organization_that_cannot_be_measured_does_not_hold_up_another(harness):
     await make_two_large(harness, await create_organization(harness))
     await harness.post_event()
     await exhaust(harness)

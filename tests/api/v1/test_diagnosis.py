@@ -14,7 +14,6 @@ from relay.services.receipts.models import DeliveryShown
 from relay.store.queue.acks import AckStore
 from relay.ui.wording import has_failed
 from relay.web.wording.durations import format_timestamp
-from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE, ENDPOINTS, attempt_record, new_id
 from tests.api.v1.test_circuit_breaker import Outage
 from tests.api.v1.test_pull import expire_leases
@@ -81,7 +80,7 @@ class Case:
         return receipt
 
 
-@async_fixture
+@pytest.fixture
 async def case(harness):
     await harness.health.record_heartbeat(new_id(), "dispatcher")
     return Case(harness)

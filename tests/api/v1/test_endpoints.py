@@ -414,11 +414,11 @@ async def test_concurrent_patches_all_apply(harness: Harness) -> None:
     assert [view[field] for change in changes for field in change] == [7, 3.0, 9, "n"]
 
 
-async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
-    await isolated_harness.database.close()
+async def test_database_outage_returns_503(harness: Harness) -> None:
+    await harness.database.close()
     replies = [
-        await isolated_harness.send("POST", ENDPOINTS, {"url": URL}),
-        await isolated_harness.get(f"{ENDPOINTS}/ep_{new_id().hex}"),
+        await harness.send("POST", ENDPOINTS, {"url": URL}),
+        await harness.get(f"{ENDPOINTS}/ep_{new_id().hex}"),
     ]
     assert [(reply.code, reply.headers["retry-after"]) for reply in replies] == [("database_unavailable", "1")] * 2
 

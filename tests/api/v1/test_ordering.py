@@ -227,6 +227,7 @@ async def test_deleted_customer_leaves_no_ordering_state(harness, organization):
 
 
 @pytest.mark.slow
+@pytest.mark.own_database
 async def test_cost_of_parking_and_releasing_ignores_parked_deliveries(harness):
     await harness.create(ordering="key")
     (accepted,) = await post(harness, "a")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from tests.api.database import async_fixture
 from tests.api.harness import JSON, Harness
 from tests.support.asgi import Reply, call
 
@@ -13,7 +12,7 @@ Change = tuple[str, str, bytes]
 EDIT, EMPTY_PATCH, ROTATION = ("PATCH", "", b'{"burst": 7}'), ("PATCH", "", b"{}"), ("POST", "/rotate-secret", b"{}")
 
 
-@async_fixture
+@pytest.fixture
 async def path(harness: Harness) -> str:
     return f"/v1/endpoints/{(await harness.create())['id']}"
 

@@ -344,10 +344,10 @@ async def test_other_tenants_resources_return_404(harness: Harness) -> None:
     assert [(await harness.get(path)).status for path in paths] == [404] * 3
 
 
-async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
-    accepted = await isolated_harness.post_event()
-    await isolated_harness.database.close()
-    assert (await isolated_harness.get(f"/v1/receipts/{accepted['receipt_id']}")).code == "database_unavailable"
+async def test_database_outage_returns_503(harness: Harness) -> None:
+    accepted = await harness.post_event()
+    await harness.database.close()
+    assert (await harness.get(f"/v1/receipts/{accepted['receipt_id']}")).code == "database_unavailable"
 
 
 async def test_rejected_event_has_no_receipt(harness: Harness) -> None:

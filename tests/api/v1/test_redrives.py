@@ -635,7 +635,7 @@ async def test_other_tenants_dead_letters_are_unreachable(harness: Harness) -> N
     assert [tuple(row) for row in rows] == [("acct_other", None, "dead")]
 
 
-async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
-    await isolated_harness.database.close()
-    assert (await post(isolated_harness, f"{DEAD_LETTERS}/redrive", {})).code == "database_unavailable"
-    assert (await isolated_harness.get(DEAD_LETTERS)).code == "database_unavailable"
+async def test_database_outage_returns_503(harness: Harness) -> None:
+    await harness.database.close()
+    assert (await post(harness, f"{DEAD_LETTERS}/redrive", {})).code == "database_unavailable"
+    assert (await harness.get(DEAD_LETTERS)).code == "database_unavailable"

@@ -18,7 +18,6 @@ from relay.store.auth.rejections import START, RejectionStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.erasure.expiry import PayloadExpiry
 from relay.store.maintenance.retention import Retention
-from tests.api.database import async_fixture
 from tests.api.harness import DEADLINE
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, patch
 from tests.api.v1.test_vendor_sources import get, rotate, sql
@@ -31,7 +30,7 @@ TENANT = "/v1/tenants/acct_default"
 NO_RESULTS = {"accepted": 0, "duplicates": 0, "handshakes": 0, "rejected": 0}
 
 
-@async_fixture
+@pytest.fixture
 async def harness(harness):
     await authenticate(harness)
     return harness

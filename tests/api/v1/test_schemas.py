@@ -163,9 +163,9 @@ async def test_put_validates_json_and_content_type(harness: Harness) -> None:
     assert (await put(harness, "odd/v5", True)).status == 201
 
 
-async def test_schema_size_limit_is_exact(harness: Harness, shared_database) -> None:
+async def test_schema_size_limit_is_exact(harness: Harness, resources) -> None:
     largest = b'{"title":"%b"}' % (b"x" * (MAX_SCHEMA_BYTES - 12))
-    async with Harness.using(shared_database.resources, max_body_bytes=2 * MAX_SCHEMA_BYTES) as large_limit:
+    async with Harness.using(resources, max_body_bytes=2 * MAX_SCHEMA_BYTES) as large_limit:
         assert (await put(large_limit, "large/v1", largest)).status == 201
         reply = await put(large_limit, "large/v2", largest + b" ")
     assert (reply.status, reply.json()["limit_bytes"]) == (413, MAX_SCHEMA_BYTES)

@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests.api.database import async_fixture
 from tests.api.harness import JSON
 from tests.api.v1.test_source_changes import EVENTS, KEYS, SOURCES, authenticate, create_source, error_summary
 from tests.support.asgi import call
@@ -12,7 +11,7 @@ TENANTS = ("acct_default", "acct_other")
 BODY = b'{"type":"a"}'
 
 
-@async_fixture
+@pytest.fixture
 async def harness(harness):
     await authenticate(harness)
     await harness.send("POST", "/v1/tenants", {"name": "Other", "id": "acct_other", "kind": "organization"})

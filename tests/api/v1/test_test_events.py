@@ -102,7 +102,7 @@ async def test_other_tenants_endpoint_returns_404(harness: Harness) -> None:
     assert await harness.count("receipts") == 0
 
 
-async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
-    endpoint = await isolated_harness.create()
-    await isolated_harness.database.close()
-    assert (await isolated_harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).code == "database_unavailable"
+async def test_database_outage_returns_503(harness: Harness) -> None:
+    endpoint = await harness.create()
+    await harness.database.close()
+    assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).code == "database_unavailable"

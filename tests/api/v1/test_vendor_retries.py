@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests.api.database import async_fixture
 from tests.api.v1.test_chat_endpoints import TELEGRAM
 from tests.api.v1.test_circuit_breaker import REFUSED, Outage
 from tests.api.v1.test_pull import expire_leases
@@ -11,7 +10,7 @@ from tests.support.harness_vendor import create_vendor
 from tests.support.pull import Consumer
 
 
-@async_fixture
+@pytest.fixture
 async def send(harness):
     harness.default_headers[:] = [bearer((await harness.credentials.key("admin", "ingest")).secret)]
     return await create_vendor(harness)

@@ -8,7 +8,6 @@ import pytest
 from relay.domain import ids
 from relay.domain.auth.credentials import PresentedCredentials
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, LastEvent, LastRejection
-from tests.api.database import async_fixture
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch, post, try_patch
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -18,7 +17,7 @@ STRIPE = {"provider": "stripe", "secret": SECRET}
 AFTER_OVERLAP = 10**8
 
 
-@async_fixture
+@pytest.fixture
 async def harness(harness):
     await authenticate(harness)
     return harness

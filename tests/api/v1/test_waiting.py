@@ -99,12 +99,12 @@ async def test_client_disconnect_ends_wait(harness: Harness) -> None:
         await poller
 
 
-async def test_database_outage_fails_all_waiters(isolated_harness: Harness) -> None:
-    accepted = [await isolated_harness.post_event() for _ in range(3)]
-    async with socket_client(isolated_harness) as client:
+async def test_database_outage_fails_all_waiters(harness: Harness) -> None:
+    accepted = [await harness.post_event() for _ in range(3)]
+    async with socket_client(harness) as client:
         requests = [wait_for(client, each) for each in accepted]
-        await until_waiting(isolated_harness, 3)
-        await isolated_harness.database.close()
+        await until_waiting(harness, 3)
+        await harness.database.close()
         replies = await asyncio.gather(*requests)
     assert [reply.json()["code"] for reply in replies] == ["database_unavailable"] * 3
 

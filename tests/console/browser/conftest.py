@@ -14,7 +14,6 @@ import pytest_asyncio
 from playwright.async_api import Browser, Page, expect
 
 from relay.console.sessions import COOKIE
-from tests.api.database import async_fixture
 from tests.support.browser import (
     TIMEOUT_MS,
     BrowserProgram,
@@ -148,7 +147,7 @@ async def sign_in(page: Page, key: str) -> None:
     await page.get_by_role("button", name="Sign in").click()
 
 
-@async_fixture
+@pytest_asyncio.fixture(loop_scope="session")
 async def visitor(relay: Showcase, chromium: Browser) -> AsyncIterator[Visitor]:
     """A visitor that fails the test at teardown if any of its contexts had an error."""
     async with AsyncExitStack() as stack:

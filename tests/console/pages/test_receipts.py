@@ -350,9 +350,9 @@ async def test_binary_payload_is_shown_as_hex(harness: ConsoleHarness, browser: 
     assert page.markup.count("<pre") == 1
 
 
-async def test_long_payload_is_truncated(harness: ConsoleHarness, browser: Browser, shared_database) -> None:
+async def test_long_payload_is_truncated(harness: ConsoleHarness, browser: Browser, resources) -> None:
     body = json.dumps({"x": "y" * 2 * payloads.MAX_TEXT_BYTES}).encode()
-    async with Harness.using(shared_database.resources, max_body_bytes=len(body)) as large_limit:
+    async with Harness.using(resources, max_body_bytes=len(body)) as large_limit:
         accepted = await post(large_limit, body)
 
     page = await browser.get(path(accepted))

@@ -10,7 +10,6 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.svix import ids as svix_ids
-from tests.api.database import async_fixture
 from tests.console.pages.test_events import listed
 from tests.console.pages.test_live_events import live_url, open_stream
 from tests.support.organizations import Organization, create_organization
@@ -28,7 +27,7 @@ class Incident:
     pages: dict[str, str]
 
 
-@async_fixture
+@pytest.fixture
 async def incident(harness, browser):
     relay = harness.relay
     organization = await create_organization(relay)
@@ -141,7 +140,7 @@ async def test_selected_event_is_shown_beside_the_list_only_to_those_who_may_rea
         assert (page.status, page.values("data-receipt")) == (200, [])
 
 
-@async_fixture
+@pytest.fixture
 async def customer(harness, incident):
     """A browser with Ada's own key. It has the same scopes as the organization's, but is restricted."""
     incident.organization.act_in()

@@ -19,7 +19,6 @@ from relay.domain.quorum import ReplicationSettings, parse_standby_names
 from relay.store.maintenance.health import DISPATCHER
 from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
-from tests.api.database import async_fixture
 from tests.api.harness import new_id
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.support.credentials import IssuedCredential
@@ -34,19 +33,19 @@ HOSTILE = "<script>alert(1)</script>"
 _SECRET = re.compile(r'id="secret"[^>]* value="([^"]+)"')
 
 
-@async_fixture
+@pytest.fixture
 async def operator(harness: ConsoleHarness) -> IssuedCredential:
     """An operator key, which is the first key created."""
     return await harness.relay.credentials.key("operator", name="olga")
 
 
-@async_fixture
+@pytest.fixture
 async def admin(harness: ConsoleHarness, operator: IssuedCredential) -> IssuedCredential:
     """An admin key in the same tenant, without the operator scope."""
     return await harness.relay.credentials.key("admin", name="ada")
 
 
-@async_fixture
+@pytest.fixture
 async def reader(harness: ConsoleHarness, operator: IssuedCredential) -> IssuedCredential:
     """A read-only key."""
     return await harness.relay.credentials.key("read", name="rita")

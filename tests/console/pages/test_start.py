@@ -9,7 +9,6 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.vendors.providers import PROVIDERS
-from tests.api.database import async_fixture
 from tests.api.harness import JSON
 from tests.support.asgi import call
 from tests.support.credentials import bearer
@@ -42,7 +41,7 @@ async def save_secret(browser, secret):
     return await browser.post(RECEIVE, {"step": "secret", "secret": secret, "seen": (await browser.get(RECEIVE)).seen})
 
 
-@async_fixture
+@pytest.fixture
 async def admin(harness, browser):
     """A browser that is signed in to the empty default tenant."""
     key = (await harness.relay.credentials.key("admin")).secret

@@ -7,7 +7,6 @@ import pytest
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.ui.transformations import TEMPLATES
-from tests.api.database import async_fixture
 from tests.console.pages.test_endpoint_forms import edit, form_fields
 
 CODE = "function handler(w) {\n  console.log(w.env.team);\n  w.payload = w.payload.data.user.name;\n  return w;\n}"
@@ -32,7 +31,7 @@ def output(page):
     return json.loads(page.texts('id="output"')[0])
 
 
-@async_fixture
+@pytest.fixture
 async def editor(harness, browser):
     return Editor(harness.relay, browser, (await harness.relay.create())["id"])
 

@@ -6,7 +6,6 @@ from uuid import uuid4
 import pytest
 
 from relay.domain.vendors.providers import PROVIDERS
-from tests.api.database import async_fixture
 from tests.support.asgi import call
 from tests.support.installation import eventually
 from tests.support.vendor_requests import signed_request
@@ -14,7 +13,7 @@ from tests.support.vendor_requests import signed_request
 SOURCES = "/console/settings/sources"
 
 
-@async_fixture
+@pytest.fixture
 async def browser(harness):
     admin = harness.browser()
     await admin.sign_in((await harness.relay.credentials.key("admin")).secret)

@@ -2,10 +2,11 @@
 
 import re
 
+import pytest
+
 from relay.admin.doctor.findings import Level
 from relay.admin.doctor.sources import diagnose_sources
 from relay.store.auth.wrong_secrets import find_wrong_secrets
-from tests.api.database import async_fixture
 from tests.api.v1.test_rejections import fix, mistyped, retry, send, shown_once
 from tests.api.v1.test_source_changes import create_source
 from tests.support.asgi import call
@@ -14,7 +15,7 @@ from tests.support.organizations import create_organization
 from tests.support.vendor_requests import source_fields
 
 
-@async_fixture
+@pytest.fixture
 async def relay(harness, browser):
     key = (await harness.relay.credentials.key("admin")).secret
     harness.relay.default_headers[:] = [bearer(key)]

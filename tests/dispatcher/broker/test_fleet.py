@@ -39,10 +39,7 @@ from tests.support.installation import eventually
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import fast_runtime
-
-pytestmark = REUSE_DATABASE
 
 QUICK = replace(TUNING, sweep_seconds=0.5, broker_rest_seconds=0.05)
 

@@ -26,11 +26,8 @@ from relay.store.queue.announcements import LEADER_IDLE_TIMEOUT_SECONDS, Publish
 from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import fast_runtime, real_runtime
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 SWEEP_SECONDS = 0.3
 UNREACHABLE_URL = "http://127.0.0.1:9/never"

@@ -22,7 +22,7 @@ from tests.support.partitions import DROP_FUTURE_PARTITIONS, backdate, create_pa
 from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 
-pytestmark = pytest.mark.usefixtures("housekeeping")
+pytestmark = [pytest.mark.own_database, pytest.mark.usefixtures("housekeeping")]
 
 FAST_RUNTIME = fast_runtime(0.3)
 """A runtime in which once-a-minute loops run several times a second."""

@@ -12,11 +12,10 @@ from tests.dispatcher.pipeline.test_fairness import DEADLINE, HANGING, MANY, clo
 from tests.support.dispatching import RETRY
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryStream
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import real_runtime
 from tests.support.variants import slow_after
 
-pytestmark = [REUSE_DATABASE, pytest.mark.parametrize("mode", slow_after(1, ["polling", "broker"]))]
+pytestmark = pytest.mark.parametrize("mode", slow_after(1, ["polling", "broker"]))
 
 
 @pytest.fixture

@@ -13,9 +13,6 @@ from relay.store.queue.wakeups import FIRST_RESPONDER_LOCK
 from tests.dispatcher.pipeline.test_fairness import until_closed
 from tests.support.dispatching import DEADLINE, TUNING
 from tests.support.manual_receiver import ManualReceiver
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 NO_POLLING = replace(TUNING, claim=replace(TUNING.claim, poll_seconds=3_600.0))
 

@@ -17,9 +17,6 @@ from relay.store.queue.outcomes import RecordResult
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 CONCURRENCY, BATCH = 4, 4
 SMALL = replace(TUNING, claim=ClaimConfig(batch=BATCH, lease_seconds=60.0, poll_seconds=0.05), concurrency=CONCURRENCY)

@@ -29,10 +29,7 @@ from tests.support.deliveries import new_id
 from tests.support.dispatching import PERMISSIVE_POLICY, TENANT, DispatchHarness
 from tests.support.forbidden import ConnectionTrap
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"

@@ -7,10 +7,7 @@ from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import HttpMethod, OAuth2Options, RetryOn, TlsOptions
 from relay.domain.telemetry.events import AttemptsRecorded
 from tests.net.certificate_authority import CertificateAuthority
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.scripted_server import OK, ScriptedServer, responding
-
-pytestmark = REUSE_DATABASE
 
 LONG_RETRY = {"base_seconds": 600.0, "max_seconds": 600.0}
 

@@ -28,10 +28,7 @@ from tests.support.installation import eventually
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 DEADLINE = 30.0
 HANGING_SECONDS = 600.0

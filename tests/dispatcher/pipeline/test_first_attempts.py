@@ -7,10 +7,9 @@ from relay.domain.telemetry.events import InFlightChanged
 from tests.dispatcher.pipeline.test_fairness import DEADLINE, MANY, dispatching
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryStream
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.variants import slow_after
 
-pytestmark = [REUSE_DATABASE, pytest.mark.parametrize("mode", slow_after(1, ["polling", "broker"]))]
+pytestmark = pytest.mark.parametrize("mode", slow_after(1, ["polling", "broker"]))
 
 
 async def test_timeouts_leave_three_quarters_of_the_slots(harness, mode):

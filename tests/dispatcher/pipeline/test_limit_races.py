@@ -22,7 +22,7 @@ from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 from tests.support.variants import slow_after
 
-pytestmark = pytest.mark.usefixtures("housekeeping")
+pytestmark = [pytest.mark.own_database, pytest.mark.usefixtures("housekeeping")]
 
 LIMITS = QueueLimits(breaker=BreakerPolicy(threshold=3, cooldown_seconds=0.05, max_cooldown_seconds=0.1))
 MANY_RETRIES = replace(RETRY, max_attempts=1_000)

@@ -27,11 +27,8 @@ from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import real_runtime
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 SLOTS, BUGS, EVENTS = 2, 5, 10
 LONG_RETRY = replace(RETRY, base_seconds=60.0, max_seconds=60.0)
@@ -211,7 +208,6 @@ async def test_failure_counts_once_after_connection_loss(
     assert await breaker(harness) == ("closed", 4, 0)
 
 
-@FRESH_DATABASE
 async def test_failure_counts_once_after_lost_database_reply(
     database_dsn: str, database: Database, receiver: Receiver
 ) -> None:

@@ -17,9 +17,6 @@ from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 
 async def next_offer(dispatcher, endpoint):

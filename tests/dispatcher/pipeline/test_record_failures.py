@@ -21,6 +21,8 @@ from tests.support.receiver import Receiver
 from tests.support.runtime import fast_runtime
 from tests.support.variants import slow_after
 
+pytestmark = pytest.mark.own_database
+
 
 def recorder_crashes(harness):
     return sum(each.loop is Loop.RECORDER for each in harness.emitted(LoopCrashed))

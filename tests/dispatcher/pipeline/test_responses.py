@@ -27,12 +27,9 @@ from tests.net.certificate_authority import CertificateAuthority
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.scripted_dns import DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail
 from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, responding
 from tests.support.variants import slow_after
-
-pytestmark = REUSE_DATABASE
 
 LONG_RETRY = {"base_seconds": 600.0, "max_seconds": 600.0}
 """A retry delay that outlasts any test."""

@@ -20,10 +20,7 @@ from relay.store.queue.wakeups import CHANNEL, WakeupListener, WakeupSender
 from tests.gateway.harness import Harness, event
 from tests.support.asgi import Reply
 from tests.support.logs import logged_text
-from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import real_runtime
-
-pytestmark = REUSE_DATABASE
 
 
 async def post_behind_blocked_append(
@@ -144,7 +141,6 @@ async def test_oversized_event_is_accepted_into_empty_queue(database_dsn: str) -
         assert (await harness.post()).status == 202
 
 
-@FRESH_DATABASE
 async def test_database_outage_returns_503_with_retry_after(harness: Harness, caplog: pytest.LogCaptureFixture) -> None:
     await harness.gateway.start()
     await harness.database.close()
@@ -154,13 +150,12 @@ async def test_database_outage_returns_503_with_retry_after(harness: Harness, ca
     assert {record.levelno for record in caplog.records} == {logging.WARNING}
 
 
-@FRESH_DATABASE
 async def test_unreadable_routing_rules_return_503(harness: Harness) -> None:
     await harness.database.close()
     assert (await harness.post()).code == "database_unavailable"
 
 
-@FRESH_DATABASE
+@pytest.mark.own_database
 async def test_gateway_recovers_after_connections_are_killed(harness: Harness) -> None:
     await harness.post()
     await harness.sql(

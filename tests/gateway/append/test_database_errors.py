@@ -37,6 +37,8 @@ from tests.support.logs import logged_text
 from tests.support.runtime import real_runtime
 from tests.support.variants import slow_after
 
+pytestmark = pytest.mark.own_database
+
 _TRIGGER = """
 create function inject_error() returns trigger language plpgsql as $$ begin {body} return new; end $$;
 create trigger inject_error before insert on journal for each row execute function inject_error();

@@ -10,10 +10,7 @@ from relay.gateway.append.groups import MAX_ROWS
 from relay.web.bodies import BodyBudget
 from relay.web.problems import ErrorCode, ProblemError
 from tests.gateway.harness import TENANT, Harness, element
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import real_runtime
-
-pytestmark = REUSE_DATABASE
 
 OTHER = ("Relay-Tenant", "acct_other")
 SLOW = 0.0001

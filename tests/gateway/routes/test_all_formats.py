@@ -9,9 +9,6 @@ from typing import Any
 import pytest
 
 from tests.gateway.harness import JSON, MAX_PAYLOAD_BYTES, Harness, element
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 PostEvent = Callable[[Harness, str, str | None, bytes], Awaitable[Any]]
 """A function that posts a type, an idempotency key and a payload, and returns the 202 body or the problem document."""

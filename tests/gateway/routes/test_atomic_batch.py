@@ -2,10 +2,6 @@
 
 import json
 
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
-
 
 async def post(harness, *event_ids, payload=1):
     body = json.dumps([{"type": "a", "event_id": each, "payload": payload} for each in event_ids]).encode()

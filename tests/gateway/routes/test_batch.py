@@ -21,9 +21,6 @@ from relay.domain.telemetry.events import (
 from relay.gateway.append.groups import MAX_ROWS
 from tests.gateway.harness import BATCH_PATH, JSON, MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, TENANT, Harness, element, event
 from tests.support.asgi import Reply
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 KEY = ("Idempotency-Key", "order-17")
 

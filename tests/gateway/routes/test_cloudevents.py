@@ -13,9 +13,6 @@ from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.harness import TENANT, Harness
 from tests.support.asgi import Reply
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 STRUCTURED = ("Content-Type", "application/cloudevents+json; charset=UTF-8")
 REQUIRED_HEADERS = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}

@@ -5,9 +5,6 @@ import json
 import pytest
 
 from tests.gateway.harness import MAX_PAYLOAD_BYTES, Harness
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 BATCH = ("Content-Type", "Application/CloudEvents-Batch+json; charset=utf-8")
 PATHS = ["/v1/events", "/v1/events/batch"]

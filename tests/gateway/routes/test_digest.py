@@ -9,9 +9,6 @@ from base64 import b64encode
 import pytest
 
 from tests.gateway.harness import BATCH_PATH, JSON, element, event
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 HEADER = "Relay-Content-Digest"
 CLOUDEVENT = event(specversion="1.0", id="1", source="/shop")

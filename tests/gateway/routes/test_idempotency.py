@@ -10,9 +10,6 @@ import pytest
 from relay.domain.telemetry.events import IdempotentReplay, RejectReason, RequestRefused
 from tests.gateway.harness import JSON, Harness, event
 from tests.support.asgi import Reply
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 KEY = ("Idempotency-Key", "order-17")
 REPLAY = "relay-idempotent-replay"

@@ -14,10 +14,7 @@ from tests.gateway.harness import Harness, element, event
 from tests.support.asgi import Reply
 from tests.support.credentials import IssuedCredential, bearer, signature_headers
 from tests.support.installation import eventually
-from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import real_runtime
-
-pytestmark = REUSE_DATABASE
 
 A, B = "acct_default", "acct_b"
 TYPE_HEADER = ("Relay-Event-Type", "form.sent")
@@ -583,7 +580,6 @@ async def test_unknown_source_and_bad_signature_get_same_error(harness: Harness)
     assert status_and_code(replies[0]) == (401, "signature_invalid")
 
 
-@FRESH_DATABASE
 async def test_database_outage_returns_503(harness: Harness) -> None:
     key = await create_admin_key(harness)
     assert (await harness.post(event(), bearer(key.secret))).status == 202

@@ -21,9 +21,6 @@ from relay.domain.telemetry.events import (
     RequestServed,
 )
 from tests.gateway.harness import JSON, MAX_PAYLOAD_BYTES, TENANT, Harness, event
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 AWKWARD = '{"type": "invoice.paid",\n "n":1.0e400, "z":-0.0, "d":1,"d":2, "s":"\\ud800\\u0000é", "k":[]}'.encode()
 

@@ -13,9 +13,6 @@ from relay.gateway.routes.single import PATH
 from relay.web.middleware import route_by_path
 from tests.gateway.harness import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, Harness, element, event
 from tests.support.asgi import served
-from tests.support.reused_database import REUSE_DATABASE
-
-pytestmark = REUSE_DATABASE
 
 BATCH_HEAD = f"POST {batch.PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r\n"
 HEAD = f"POST {PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r\n"

@@ -12,10 +12,7 @@ from tests.gateway.harness import MAX_PAYLOAD_BYTES, TENANT, Harness, event
 from tests.gateway.vendors.sender import Vendor
 from tests.support.asgi import call
 from tests.support.credentials import bearer
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.vendor_requests import FORM, JSON, SAMPLE_TYPES, signed_request, vendor_secret
-
-pytestmark = REUSE_DATABASE
 
 OTHER_SECRET = vendor_secret("stripe", "other")
 OPAQUE = "application/octet-stream"

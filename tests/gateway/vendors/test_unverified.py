@@ -4,10 +4,7 @@ from tests.gateway.harness import event
 from tests.gateway.vendors.sender import Vendor
 from tests.support.credentials import bearer
 from tests.support.raw_http import request
-from tests.support.reused_database import REUSE_DATABASE
 from tests.web.server.test_anonymous import assert_shed, limited
-
-pytestmark = REUSE_DATABASE
 
 BODY = bytes(2048)
 

@@ -5,10 +5,7 @@ import gzip
 
 from tests.gateway.harness import MAX_PAYLOAD_BYTES, event
 from tests.gateway.vendors.sender import Vendor
-from tests.support.reused_database import REUSE_DATABASE
 from tests.support.vendor_requests import JSON
-
-pytestmark = REUSE_DATABASE
 
 
 async def test_compressed_body_is_stored_readable(harness):

@@ -33,11 +33,8 @@ from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from tests.store.harness import new_id
-from tests.store.reuse import reuse_database
 from tests.support.credentials import MAX_UUID, TENANT, CredentialFactory
 from tests.support.installation import eventually
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 

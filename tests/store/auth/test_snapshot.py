@@ -17,10 +17,7 @@ from relay.store.db import statements
 from relay.store.db.calls import StatementRunner
 from relay.store.encryption.vault import Vault, new_key
 from tests.store.harness import TENANT
-from tests.store.reuse import own_database, reuse_database
 from tests.support.credentials import CredentialFactory, set_strict_schemas
-
-pytestmark = reuse_database
 
 VAULT = Vault([new_key()])
 BUMP = "update versions set credentials = credentials + 1"
@@ -253,7 +250,7 @@ async def test_changes_of_schemas_are_applied(harness, admin):
     assert (await schemas.catalog(found)).numbers == {}
 
 
-@own_database
+@pytest.mark.own_database
 async def test_a_change_reads_few_rows_however_many_exist(harness, admin):
     """The plans are made while the tables are nearly empty, as in a long-lived session."""
     schemas, reader = SchemaStore(harness.database), new_reader(harness.database)

@@ -11,10 +11,7 @@ from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.journal.append import StaleSnapshot
 from tests.store.harness import SOURCE, TENANT, Harness, event
-from tests.store.reuse import reuse_database
 from tests.support.credentials import set_strict_schemas
-
-pytestmark = reuse_database
 
 FIRST = SchemaName("", 0)
 PAID = SchemaName("invoice.paid", 1)

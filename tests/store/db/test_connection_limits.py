@@ -13,6 +13,7 @@ from relay.web.outages import outage_problem
 
 
 @pytest.mark.parametrize("limited", ["role", "database"])
+@pytest.mark.own_database
 async def test_limit_reached_while_running(database_server, database_dsn, limited):
     parts, role = urlsplit(database_dsn), f"crowded_{uuid4().hex}"
     dsn = parts._replace(netloc=f"{role}:pw@{parts.netloc.rpartition('@')[2]}").geturl()

@@ -381,47 +381,47 @@ async def test_close_terminates_unreturned_connection(shared_dsn: str) -> None:
         "insert into tenants (id, name, partition) values ('acct_x', 'x', 99)",
     ],
 )
-async def test_invalid_data_is_rejected(shared_harness: Harness, statement: str) -> None:
+async def test_invalid_data_is_rejected(harness: Harness, statement: str) -> None:
     with pytest.raises(WriteRejected):
-        await shared_harness.sql(statement)
+        await harness.sql(statement)
 
 
-async def test_unencodable_value_is_rejected(shared_harness: Harness) -> None:
+async def test_unencodable_value_is_rejected(harness: Harness) -> None:
     with pytest.raises(WriteRejected):
-        await shared_harness.sql("select $1::integer", "a word")
+        await harness.sql("select $1::integer", "a word")
 
 
 @pytest.mark.parametrize(("statement", "value"), [("select $1::integer", "a word"), ("select $1::smallint", 10**6)])
 async def test_invalid_value_is_distinguished_from_constraint_violation(
-    shared_harness: Harness, statement: str, value: object
+    harness: Harness, statement: str, value: object
 ) -> None:
     with pytest.raises(DataRejected):
-        await shared_harness.sql(statement, value)
+        await harness.sql(statement, value)
     with pytest.raises(WriteRejected) as broken:
-        await shared_harness.sql("update versions set rules = null")
+        await harness.sql("update versions set rules = null")
     assert type(broken.value) is WriteRejected
 
 
-async def test_rejection_does_not_leak_row_contents(shared_harness: Harness) -> None:
+async def test_rejection_does_not_leak_row_contents(harness: Harness) -> None:
     with pytest.raises(WriteRejected) as rejected:
-        await shared_harness.sql("insert into tenants (id, name, partition) values ('acct_x', 'a private name', 99)")
+        await harness.sql("insert into tenants (id, name, partition) values ('acct_x', 'a private name', 99)")
     assert "private" not in str(rejected.value)
 
 
-async def test_text_with_nul_is_rejected(shared_harness: Harness) -> None:
+async def test_text_with_nul_is_rejected(harness: Harness) -> None:
     with pytest.raises(WriteRejected):
-        await shared_harness.sql("select $1::text", "nul \x00")
+        await harness.sql("select $1::text", "nul \x00")
 
 
 @pytest.mark.parametrize("statement", ["select * from nowhere", "selec", "select nothing_of_the_kind()"])
-async def test_sql_bug_is_not_translated(shared_harness: Harness, statement: str) -> None:
+async def test_sql_bug_is_not_translated(harness: Harness, statement: str) -> None:
     with pytest.raises(asyncpg.PostgresSyntaxError if statement == "selec" else asyncpg.SyntaxOrAccessError):
-        await shared_harness.sql(statement)
+        await harness.sql(statement)
 
 
-async def test_driver_misuse_is_not_translated(shared_harness: Harness) -> None:
+async def test_driver_misuse_is_not_translated(harness: Harness) -> None:
     with pytest.raises(asyncpg.InterfaceError, match="expects 1 argument"):
-        await shared_harness.sql("select $1::integer")
+        await harness.sql("select $1::integer")
 
 
 async def test_unavailable_lock_raises_busy(harness: Harness) -> None:
@@ -487,8 +487,8 @@ def test_driver_error_maps_to_store_error(error: Exception, expected: type[Excep
     assert raised.value.__cause__ is error
 
 
-async def test_session_has_required_settings(shared_harness: Harness) -> None:
-    async with shared_harness.database.connection() as connection:
+async def test_session_has_required_settings(harness: Harness) -> None:
+    async with harness.database.connection() as connection:
         settings = {name: await connection.fetchval(f"show {name}") for name in ("jit", "timezone", "enable_seqscan")}
         assert settings == {"jit": "off", "timezone": "UTC", "enable_seqscan": "off"}
         assert await connection.fetchval("show synchronous_commit") == "local"

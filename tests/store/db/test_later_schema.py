@@ -12,6 +12,8 @@ from relay.store.db.migrate.files import MigrationKind
 from tests.support.later_release import SAFE, UNSAFE, later_files
 from tests.support.releases import RELEASES
 
+pytestmark = pytest.mark.own_database
+
 TIMEOUT_SECONDS = 60.0
 STATE = """
 select array(select f::text from schema_functions f order by 1)

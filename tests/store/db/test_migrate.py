@@ -13,6 +13,8 @@ from relay.store.db.migrate import check_migrated, migrate, migrations
 from scripts.dump_schema import SCHEMA, dump
 from tests.store.harness import Harness
 
+pytestmark = pytest.mark.own_database
+
 MIGRATE = """
 import asyncio, sys
 from relay.store.db.database import Database

@@ -15,6 +15,8 @@ from relay.store.db.migrate.functions import declared_functions, function_source
 from relay.store.db.migrate.session import Pacing
 from tests.support.installation import eventually
 
+pytestmark = pytest.mark.own_database
+
 TIMEOUT_SECONDS = 60.0
 LAST_BLOCKING_MIGRATION = 66
 SMALL_TABLES = ["versions", "service_settings", "key_marks", "journal_heads", "schema_migrations", "schema_functions"]

@@ -35,6 +35,8 @@ from tests.support.database import TEMPLATE, Server
 from tests.support.run import once
 from tests.support.variants import slow_after
 
+pytestmark = pytest.mark.own_database
+
 ROWS = 100_000
 ENDPOINTS = 2_000
 LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")

@@ -67,9 +67,9 @@ def writes_deliveries(statement: Statement) -> bool:
     return bool(re.search(r"\b(?:update|insert into|delete from) deliveries\b", body(statement)))
 
 
-async def test_statements_prepare_with_declared_parameters(shared_harness: Harness) -> None:
+async def test_statements_prepare_with_declared_parameters(harness: Harness) -> None:
     offenders = {}
-    async with shared_harness.database.connection() as connection:
+    async with harness.database.connection() as connection:
         for statement in STATEMENTS:
             try:
                 parameters = (await connection.prepare(statement.text)).get_parameters()
@@ -81,7 +81,7 @@ async def test_statements_prepare_with_declared_parameters(shared_harness: Harne
     assert offenders == {}
 
 
-async def test_statements_return_the_columns_of_their_row_types(shared_harness: Harness) -> None:
+async def test_statements_return_the_columns_of_their_row_types(harness: Harness) -> None:
     mapped = [
         (ast.literal_eval(call.args[0]), getattr(_import(path), keyword.value.id))
         for path in modules()
@@ -92,7 +92,7 @@ async def test_statements_return_the_columns_of_their_row_types(shared_harness: 
         if keyword.arg == "into" and isinstance(keyword.value, ast.Name)
     ]
     assert mapped
-    async with shared_harness.database.connection() as connection:
+    async with harness.database.connection() as connection:
         for name, row_type in mapped:
             columns = {each.name for each in (await connection.prepare(statements.text(name))).get_attributes()}
             assert {field.name for field in type_info(row_type).fields} <= columns, name
@@ -102,8 +102,8 @@ def _import(path):
     return import_module(".".join(path.relative_to(SOURCE.parent).with_suffix("").parts))
 
 
-async def test_declared_indexes_exist(shared_harness: Harness) -> None:
-    found = {row[0] for row in await shared_harness.sql("select relname from pg_class where relkind in ('i', 'I')")}
+async def test_declared_indexes_exist(harness: Harness) -> None:
+    found = {row[0] for row in await harness.sql("select relname from pg_class where relkind in ('i', 'I')")}
     missing = {each.name: names for each in STATEMENTS if (names := frozenset().union(*each.indexes) - found)}
     assert missing == {}
 

@@ -232,6 +232,7 @@ async def test_concurrent_features_do_not_reject_each_other(harness, database_ds
         assert await waiting == "SELECT 1"
 
 
+@pytest.mark.own_database
 async def test_cached_plan_does_not_call_the_fence(database_dsn):
     calls = "select pg_stat_get_xact_function_calls('passes_upgrade_fence'::regproc)"
     async with older_session(database_dsn, track_functions="pl") as connection, connection.transaction():

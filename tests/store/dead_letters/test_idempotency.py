@@ -7,7 +7,6 @@ import os
 from uuid import UUID
 
 import pytest
-import pytest_asyncio
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db.filters import DeadLetterFilter
@@ -16,9 +15,6 @@ from relay.store.dead_letters.redrive import RedriveResult, RedriveStore, Redriv
 from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.maintenance.retention import Retention
 from tests.store.harness import TENANT, Harness, attempt
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 KEY = RequestKey("again", b"\x01" * 32)
@@ -29,7 +25,7 @@ def redrives(harness: Harness) -> RedriveStore:
     return RedriveStore(harness.database, entropy=os.urandom, key_retention_seconds=3600.0)
 
 
-@pytest_asyncio.fixture(loop_scope="module")
+@pytest.fixture
 async def delivery(harness: Harness) -> UUID:
     """Create a dead letter and return its id."""
     await harness.enqueue(1, await harness.add_endpoint())

@@ -15,9 +15,6 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.filters import DeadLetterFilter, UnknownConsumer
 from relay.store.dead_letters.listing import DEAD_NEWEST, DeadLetter, DeadLetterCursor, DeadLetters
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
@@ -126,7 +123,6 @@ def ids_of(items: list[DeadLetter]) -> list[UUID]:
     return [each.cursor.id for each in items]
 
 
-@own_database
 async def test_paging_returns_each_dead_letter_once_newest_first(
     harness: Harness, store: DeadLetters, many_dead_letters: None
 ) -> None:
@@ -134,7 +130,7 @@ async def test_paging_returns_each_dead_letter_once_newest_first(
         assert ids_of(await read_all(store, criteria)) == await expected(harness, criteria) != [], criteria
 
 
-@own_database
+@pytest.mark.own_database
 @pytest.mark.parametrize(
     "criteria", [*FILTERS[:2], *(pytest.param(each, marks=pytest.mark.slow) for each in FILTERS[2:])]
 )
@@ -264,7 +260,6 @@ async def test_receipt_filter_finds_unrouted_event(harness: Harness, store: Dead
     assert await read_all(store, DeadLetterFilter(receipt=added.envelope.receipt_id, reason=DeadReason.REFUSED)) == []
 
 
-@own_database
 async def test_group_counts_match_list(harness: Harness, store: DeadLetters, many_dead_letters: None) -> None:
     groups = (await store.groups(TENANT, limit=100)).groups
     listed = Counter((each.consumer, each.reason) for each in await read_all(store, DeadLetterFilter(), limit=100))

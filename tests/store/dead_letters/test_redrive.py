@@ -27,10 +27,7 @@ from relay.store.dead_letters.requeue import RedriveEffect
 from relay.store.history.listing import History
 from relay.store.history.receipts import DeliveryView, ReceiptView
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_type
-from tests.store.reuse import reuse_database
 from tests.store.verification import run_verification
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 DONE = StoredResponse(202, b"{}")

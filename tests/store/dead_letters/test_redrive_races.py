@@ -19,10 +19,7 @@ from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveStore, RedriveTransaction
 from tests.store.harness import TENANT, Harness, attempt, event, single_connection
-from tests.store.reuse import own_database, reuse_database
 from tests.support.variants import slow_after
-
-pytestmark = reuse_database
 
 DONE = StoredResponse(202, b"{}")
 Work = Callable[[RedriveTransaction], Awaitable[object]]
@@ -260,7 +257,7 @@ async def test_endpoint_removed_during_redrive_is_dead_lettered_again(harness: H
     assert [tuple(row) for row in rows] == [("dead", "endpoint_removed")]
 
 
-@own_database
+@pytest.mark.own_database
 @pytest.mark.parametrize("rounds", [10, pytest.param(40, marks=pytest.mark.slow)])
 async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(
     harness: Harness, database_dsn: str, rounds: int

@@ -8,7 +8,6 @@ from typing import Any
 from uuid import UUID
 
 import pytest
-import pytest_asyncio
 
 from relay.admin.reencryption import ReencryptionResult, Reencryptor
 from relay.domain.auth.secret import Secret
@@ -20,16 +19,13 @@ from relay.store.encryption.keys import EncryptionKeyMismatch, MissingKeys, chec
 from relay.store.encryption.reencryption import FIRST, Reencryption, SecretCounts, SecretUser
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from tests.store.harness import TENANT, UNLIMITED, Harness, new_id
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 OLD, NEW, LOST = new_key(), new_key(), new_key()
 OLD_VAULT, NEW_VAULT, COMBINED_VAULT = Vault([OLD]), Vault([NEW]), Vault([NEW, OLD])
 BATCH = 3
 
 
-@pytest_asyncio.fixture(loop_scope="module")
+@pytest.fixture
 async def old_harness(database: Database) -> Harness:
     """Create ten endpoints whose secrets are encrypted with the old key."""
     await register_keys(database, OLD_VAULT)

@@ -22,9 +22,6 @@ from relay.domain.endpoints.config import (
 )
 from relay.store.db.errors import NameTaken, WriteRejected
 from tests.store.harness import TENANT, Harness, new_id
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 FULL = EndpointConfig(

@@ -3,13 +3,11 @@
 from dataclasses import replace
 
 import asyncpg
+import pytest
 
 from relay.store.endpoints.conversion import ConversionStep, convert_batch
 from tests.store.harness import TENANT
-from tests.store.reuse import own_database, reuse_database
 from tests.support.installation import eventually
-
-pytestmark = reuse_database
 
 URL = "https://example.com/hook?token=sesame"
 
@@ -43,7 +41,7 @@ async def test_any_update_converts_the_endpoint(harness):
     assert (await harness.destinations.read([endpoint]))[endpoint].url == URL
 
 
-@own_database
+@pytest.mark.own_database
 async def test_conversion_waits_for_older_processes(harness, database_dsn):
     await add_old_endpoints(harness, 1)
     await harness.sql("update unannounced_schema set number = 41")

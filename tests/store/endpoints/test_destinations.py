@@ -13,9 +13,6 @@ from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, 
 from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from relay.store.endpoints.destinations import Destinations
 from tests.store.harness import TENANT, Harness, new_id
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")
 

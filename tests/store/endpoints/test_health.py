@@ -15,9 +15,6 @@ from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.health import DETAIL_SAMPLE_SIZE, LIST_SAMPLE_SIZE, EndpointHealthReader
 from tests.store.dead_letters.test_redrive import redrive_receipt
 from tests.store.harness import TENANT, Harness, attempt
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 MANY = DETAIL_SAMPLE_SIZE + 10
 
@@ -103,7 +100,7 @@ async def test_deferrals_do_not_displace_attempts_in_list(harness: Harness) -> N
     assert [each.outcome_class for each in listed.attempts] == [OutcomeClass.SUCCESS] * LIST_SAMPLE_SIZE
 
 
-@own_database
+@pytest.mark.own_database
 async def test_query_skips_future_partitions(harness: Harness) -> None:
     """Partitions exist two weeks ahead. Scanning them all would make a page of endpoints five times as expensive."""
     endpoints = await harness.add_endpoints(1)

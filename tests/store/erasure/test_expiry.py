@@ -7,6 +7,8 @@ import pytest
 from relay.store.erasure.expiry import PayloadExpiry
 from tests.store.harness import TENANT, event
 
+pytestmark = pytest.mark.own_database
+
 
 @pytest.mark.parametrize("is_honored", [False, True])
 async def test_message_with_a_retention_takes_the_fast_path(harness, is_honored):

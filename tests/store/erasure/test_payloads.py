@@ -12,10 +12,7 @@ from relay.store.dead_letters.redrive import NotRedrivable
 from relay.store.erasure.payloads import ErasureSteps, ErasureStore
 from relay.store.history.receipts import Payload
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
-from tests.store.reuse import reuse_database
 from tests.store.verification import add_invoice_endpoint, populate_all_states, redrive, run_verification
-
-pytestmark = reuse_database
 
 ADA = subject_digest("ada")
 

@@ -18,9 +18,6 @@ from relay.store.db.filters import ReceiptFilter, UnknownConsumer
 from relay.store.db.paging import Page, scan_page
 from relay.store.history.listing import MAX_DELIVERIES, NEWEST, History
 from tests.store.harness import TENANT, Harness, attempt, event, new_id, with_event_id, with_type
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 TYPES = ("invoice.paid", "invoice.paid.late", "user.added", "invoice")
@@ -104,7 +101,6 @@ async def expected(world: Harness, criteria: ReceiptFilter, tenant: str = TENANT
     return [row[0] for row in rows]
 
 
-@own_database
 async def test_paging_returns_each_receipt_once_newest_first(
     harness: Harness, history: History, many_receipts: list[UUID]
 ) -> None:
@@ -112,7 +108,6 @@ async def test_paging_returns_each_receipt_once_newest_first(
         assert await read_receipts(history, criteria, limit=17) == await expected(harness, criteria) != [], criteria
 
 
-@own_database
 @each_filter
 async def test_paging_is_stable_during_concurrent_changes(
     harness: Harness, history: History, many_receipts: list[UUID], wanted: ReceiptFilter
@@ -222,7 +217,6 @@ async def test_unknown_endpoint_name_is_rejected(harness: Harness, history: Hist
         await history.receipts(TENANT, ReceiptFilter(consumer="theirs"), limit=5)
 
 
-@own_database
 async def test_list_excludes_other_tenants(harness: Harness, history: History, many_receipts: list[UUID]) -> None:
     await harness.add_tenant(OTHER, 1)
     config = EndpointConfig(name="a", url="http://h/")
@@ -270,7 +264,6 @@ async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, h
     assert replace(full, deliveries=full.deliveries[:MAX_DELIVERIES], evidence=None) == listed
 
 
-@own_database
 async def test_listed_receipt_matches_detail_view(
     harness: Harness, history: History, many_receipts: list[UUID]
 ) -> None:

@@ -8,9 +8,6 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus, DeliveryTransition
 from relay.domain.endpoints.config import EndpointState
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 

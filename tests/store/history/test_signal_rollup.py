@@ -16,9 +16,6 @@ from relay.store.history.signal_rollup import INTERVAL, SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import HealthStore
 from tests.store.harness import TENANT, Harness, event, new_id
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 
@@ -80,7 +77,6 @@ async def test_late_minute_recomputes_day(harness: Harness, rollup: SignalRollup
     assert day["high"] == pytest.approx(0.100, rel=0.1)
 
 
-@own_database
 async def test_concurrent_rollups_count_once(harness: Harness, rollup: SignalRollup, database_dsn: str) -> None:
     for hour in range(24):
         await add_commits(harness, await yesterday_at(harness, hour), 0.010)
@@ -168,7 +164,6 @@ async def test_new_endpoint_has_no_baseline(harness: Harness, store: SignalStore
     assert [each.normal for each in (await store.read(TENANT)).inflow] == [None]
 
 
-@own_database
 async def test_each_interval_keeps_maximum_open_receipt_age(harness: Harness, health: HealthStore) -> None:
     (endpoint,) = await harness.add_endpoints(1)
     await harness.enqueue(1, endpoint)

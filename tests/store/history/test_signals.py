@@ -21,9 +21,6 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from tests.store.dead_letters.test_redrive import redrive_receipt
 from tests.store.harness import TENANT, UNLIMITED, Harness, attempt, event, new_id
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 
@@ -112,7 +109,6 @@ async def test_rolled_back_dead_letter_is_not_counted(harness: Harness, store: S
     assert await inflow(store) == {}
 
 
-@own_database
 async def test_concurrent_aggregation_counts_each_dead_letter_once(
     harness: Harness, store: SignalStore, database_dsn: str
 ) -> None:
@@ -242,7 +238,6 @@ async def test_oldest_open_receipt_ignores_paused_endpoint(harness: Harness, sto
     assert read.oldest_open.verdict is SignalVerdict.NORMAL
 
 
-@own_database
 async def test_commit_percentile_covers_all_workers_for_five_minutes(
     harness: Harness, store: SignalStore, database_dsn: str
 ) -> None:

@@ -11,9 +11,6 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db import statements
 from relay.store.history.statuses import EventStatuses
 from tests.store.harness import TENANT, Harness, attempt
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 
 @pytest.fixture
@@ -50,7 +47,7 @@ async def rows_read(world: Harness, table: str, statement: str, *arguments: obje
     return count_rows(json.loads(plan)[0]["Plan"])
 
 
-@own_database
+@pytest.mark.own_database
 async def test_status_of_closed_receipt_reads_no_deliveries(harness: Harness) -> None:
     closed = await harness.enqueue(3, *await harness.add_endpoints(5))
     await harness.record(*map(attempt, (await harness.claim()).deliveries))

@@ -17,9 +17,6 @@ from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
 from relay.store.journal.append import AppendResult, Journal, StaleSnapshot, Versions
 from tests.store.harness import KEY_RETENTION_SECONDS, SOURCE, TENANT, Harness, event, idempotency_key, new_id
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 WRITTEN_TABLES = ("journal", "receipts", "deliveries", "idempotency_keys")
@@ -267,7 +264,7 @@ async def append_groups(dsn: str, tenants: dict[str, int], groups: int) -> None:
         await database.close()
 
 
-@own_database
+@pytest.mark.own_database
 async def test_concurrent_appends_leave_no_gaps_or_duplicates(harness: Harness, database_dsn: str) -> None:
     tenants = {TENANT: 6, "acct_b": 0, "acct_c": 15, "acct_d": 6}
     for tenant, partition in tenants.items():

@@ -12,9 +12,6 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import History
 from relay.store.journal.append import AppendResult
 from tests.store.harness import KEY_RETENTION_SECONDS, TENANT, event, idempotency_key
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 STORED = """
 select (select to_jsonb(j) - 'number' - 'committed_at' from journal j where j.receipt_id = $1),

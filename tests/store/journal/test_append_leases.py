@@ -11,10 +11,7 @@ from relay.store.journal.append import Journal
 from relay.store.queue.claims import LeaseOffer, LeaseRequest
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance
 from tests.store.harness import UNLIMITED, Harness, event, idempotency_key, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.installation import eventually
-
-pytestmark = reuse_database
 
 
 def offer_for(new_event, allowance=FULL_ALLOWANCE):
@@ -126,7 +123,6 @@ async def test_lease_does_not_hide_an_append_that_commits_later(harness):
     assert len((await harness.claim()).deliveries) == 1
 
 
-@own_database
 @pytest.mark.slow
 async def test_synchronous_standbys_prevent_leases(cluster):
     async with cluster.database() as name:
@@ -141,7 +137,7 @@ async def test_synchronous_standbys_prevent_leases(cluster):
             await cluster.alter_system(synchronous_standby_names=None)
 
 
-@own_database
+@pytest.mark.own_database
 async def test_failed_commit_through_a_pooler_yields_no_lease(harness, database_dsn):
     new_event = event(to=[await harness.add_endpoint()])
     offer = offer_for(new_event)

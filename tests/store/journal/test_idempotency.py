@@ -14,9 +14,6 @@ from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal
 from tests.store.harness import KEY_RETENTION_SECONDS, Harness, event, idempotency_key, new_id, single_connection
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 RESULTS = AppendResult
 
@@ -188,7 +185,7 @@ async def appender(dsn: str, keys: list[str], groups: int) -> list[Appended]:
     return outcomes
 
 
-@own_database
+@pytest.mark.own_database
 async def test_groups_with_keys_in_different_order_do_not_deadlock(harness: Harness, database_dsn: str) -> None:
     keys = [os.urandom(4).hex() for _ in range(40)]
     async with asyncio.timeout(60):
@@ -200,7 +197,7 @@ async def test_groups_with_keys_in_different_order_do_not_deadlock(harness: Harn
     assert await harness.value(deadlocks) == 0
 
 
-@own_database
+@pytest.mark.own_database
 async def test_key_cannot_be_pruned_during_replay(harness: Harness) -> None:
     """A replay locks the key's row even though it does not modify it."""
     await harness.append(event(key=idempotency_key("k")))

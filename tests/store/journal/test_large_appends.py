@@ -11,6 +11,8 @@ from tests.store.harness import TENANT, UNLIMITED, Harness, event, new_id, singl
 from tests.store.timeouts import DEADLINE
 from tests.support.installation import eventually
 
+pytestmark = pytest.mark.own_database
+
 FIRST = "select (select receipt_id from first_in_order($1, 0))"
 
 

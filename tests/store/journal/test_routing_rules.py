@@ -13,9 +13,6 @@ from relay.store.db.database import Connection, Database
 from relay.store.journal import routing_rules
 from relay.store.journal.routing_rules import RoutingSnapshot
 from tests.store.harness import TENANT, Harness, new_id
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 OTHER = "acct_other"
 

@@ -12,7 +12,6 @@ from relay.domain.events.verification import PartitionSummary, VerificationCount
 from relay.store.journal.verify import JournalVerifier, RecordScan
 from tests.store import bulk
 from tests.store.harness import Harness, event
-from tests.store.reuse import own_database, reuse_database
 from tests.store.verification import (
     EVENTS,
     MATCHED,
@@ -24,8 +23,6 @@ from tests.store.verification import (
     run_verifier,
     violation_kinds,
 )
-
-pytestmark = reuse_database
 
 EMPTY = VerificationReport(VerificationCounts(), (), (), 0)
 LAST = EVENTS + VOID - 3
@@ -83,7 +80,7 @@ async def test_fully_pruned_partition_has_no_first_or_last(harness: Harness) -> 
     assert report.partitions[1] == PartitionSummary(OTHER_PARTITION, pruned=3)
 
 
-@own_database
+@pytest.mark.own_database
 async def test_pruned_range_covers_only_its_positions(harness: Harness) -> None:
     await populate_all_states(harness)
     await prune(harness, 6, 4, 6)
@@ -122,6 +119,7 @@ async def test_event_pruned_with_pending_delivery_is_unaccounted(harness: Harnes
     assert (violation_kinds(report), report.unaccounted) == ({ViolationKind.LEFTOVER_DELIVERY}, 1)
 
 
+@pytest.mark.own_database
 async def test_verification_is_fast_without_statistics(harness: Harness) -> None:
     """Without statistics, a join may be planned for one row. A 10,000 by 10,000 nested loop would take minutes."""
     async with harness.database.connection() as connection:
@@ -156,7 +154,7 @@ async def test_progress_counts_each_event_twice_and_never_overshoots(harness: Ha
     assert progress[-1] == (2 * (EVENTS + VOID), 2 * (EVENTS + VOID))
 
 
-@own_database
+@pytest.mark.own_database
 async def test_verification_writes_nothing(harness: Harness) -> None:
     await populate_all_states(harness)
     before = await rows_written(harness)

@@ -15,7 +15,6 @@ from relay.domain.events.verification import VerificationReport, ViolationKind
 from relay.store.db.database import Connection, Database
 from relay.store.journal.verify import JournalVerifier, RecordScan
 from tests.store.harness import Harness, event, new_id, single_connection
-from tests.store.reuse import reuse_database
 from tests.store.verification import (
     DAY_MS,
     OTHER,
@@ -28,8 +27,6 @@ from tests.store.verification import (
 )
 from tests.support.consistency import assert_consistent
 from tests.support.database import TEMPLATE, Server
-
-pytestmark = reuse_database
 
 K = ViolationKind
 
@@ -303,6 +300,7 @@ async def healthy(database_server: Server) -> AsyncIterator[tuple[Connection, Re
         await database.close()
 
 
+@pytest.mark.asyncio(loop_scope="module")
 @pytest.mark.parametrize("corruption", CORRUPTIONS, ids=lambda each: each.name)
 async def test_corruption_reports_exactly_its_violations(
     healthy: tuple[Connection, ReceiptsByState], corruption: Corruption

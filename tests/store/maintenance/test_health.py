@@ -14,13 +14,9 @@ from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HEARTBEAT_RETENTION_SECONDS, HealthStore
 from tests.store.harness import POLL_SECONDS, Harness, attempt, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.database import Server
 
-pytestmark = reuse_database
 
-
-@own_database
 async def test_heartbeat_is_tracked_by_process_kind(health: HealthStore, other_health: HealthStore) -> None:
     assert await other_health.seconds_since(DISPATCHER) is None
     await health.record_heartbeat(new_id(), DISPATCHER)
@@ -56,7 +52,6 @@ async def test_stale_heartbeat_is_pruned(harness: Harness, health: HealthStore) 
     assert await health.seconds_since(DISPATCHER) is None
 
 
-@own_database
 async def test_write_check_fails_if_database_is_unavailable(health: HealthStore, harness: Harness) -> None:
     await health.check_writable()
     await harness.database.close()
@@ -64,7 +59,7 @@ async def test_write_check_fails_if_database_is_unavailable(health: HealthStore,
         await HealthStore(harness.database).check_writable()
 
 
-@own_database
+@pytest.mark.own_database
 async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore) -> None:
     """A test cannot fill the disk, so check that the probe writes to it."""
 
@@ -79,7 +74,7 @@ async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore)
             await asyncio.sleep(POLL_SECONDS)
 
 
-@own_database
+@pytest.mark.own_database
 async def test_write_check_ignores_temp_file_limit(database_dsn: str, harness: Harness) -> None:
     await harness.sql(f"alter database {urlsplit(database_dsn).path[1:]} set temp_file_limit = 0")
     database = await Database.connect(database_dsn, name="t", size=1)
@@ -102,7 +97,6 @@ async def limited_role(database_server: Server, database_dsn: str) -> AsyncItera
     await database_server.run("drop role bounded")
 
 
-@own_database
 async def test_superuser_is_limited_by_max_connections(harness: Harness, health: HealthStore) -> None:
     (row,) = await harness.sql("show max_connections")
     reserved = int(await harness.value("select current_setting('superuser_reserved_connections')"))
@@ -111,7 +105,7 @@ async def test_superuser_is_limited_by_max_connections(harness: Harness, health:
     assert "max_connections" in allowed.limit
 
 
-@own_database
+@pytest.mark.own_database
 async def test_lowest_connection_limit_applies(
     harness: Harness, limited_role: HealthStore, database_server: Server
 ) -> None:

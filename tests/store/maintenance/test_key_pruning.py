@@ -8,9 +8,6 @@ from datetime import timedelta
 from relay.store.journal.append import Appended, AppendResult
 from relay.store.maintenance.retention import Retention
 from tests.store.harness import Harness, event, idempotency_key, single_connection
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 EXPIRE_KEYS = "update idempotency_keys set expires_at = now() - interval '1 second'"
 

@@ -14,6 +14,8 @@ from relay.store.maintenance.health import HealthStore
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
 from tests.support.partitions import DROP_FUTURE_PARTITIONS
 
+pytestmark = pytest.mark.own_database
+
 
 async def partitions(world: Harness, parent: str) -> int:
     children = "select count(*) from pg_inherits where inhparent = $1::text::regclass"

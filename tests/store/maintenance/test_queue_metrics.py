@@ -18,9 +18,6 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 
 async def measure(health: HealthStore) -> QueueMeasured:
@@ -220,7 +217,7 @@ PERIODIC_STATEMENTS = {
 }
 
 
-@own_database
+@pytest.mark.own_database
 async def test_periodic_statements_skip_idle_endpoints(harness: Harness) -> None:
     """Scanning a million idle endpoints would take seconds on every five-second run."""
     async with harness.database.connection() as connection:
@@ -239,7 +236,7 @@ async def test_periodic_statements_skip_idle_endpoints(harness: Harness) -> None
 @pytest.mark.parametrize(
     "rows", [1_000, pytest.param(20_500, marks=pytest.mark.slow)], ids=["few", "above the scan limit"]
 )
-@own_database
+@pytest.mark.own_database
 async def test_oldest_open_receipt_is_found_among_many_in_flight(harness: Harness, rows: int) -> None:
     async with harness.database.connection() as connection:
         await bulk.enqueue(connection, rows, await bulk.add_endpoints(connection, 3))

@@ -25,6 +25,8 @@ from tests.store.harness import POLL_SECONDS, TENANT, Harness, attempt, event, i
 from tests.store.verification import discard, populate_all_states, redrive, run_verification
 from tests.support.partitions import backdate, create_partition, prune_day
 
+pytestmark = pytest.mark.own_database
+
 DELIVERED_DAYS, DEAD_DAYS, ATTEMPT_DAYS = 30.0, 90.0, 30.0
 LONG_READ = "select count(*) from journal"
 

@@ -16,11 +16,8 @@ from relay.store.db.database import Database
 from relay.store.encryption.reencryption import Reencryption, SecretCounts
 from relay.store.maintenance.retention import Retention
 from tests.store.harness import TENANT, UNLIMITED, Harness, attempt, new_id, single_connection
-from tests.store.reuse import own_database, reuse_database
 from tests.store.verification import run_verification
 from tests.support.credentials import CredentialFactory
-
-pytestmark = reuse_database
 
 GRACE = 3600.0
 
@@ -126,7 +123,6 @@ async def test_endpoint_with_pruned_secret_has_no_destination(harness: Harness, 
     assert await harness.destinations.read([endpoint]) == {}
 
 
-@own_database
 async def test_removed_sources_secrets_are_pruned_and_active_one_stays(database: Database, harness: Harness) -> None:
     admin = CredentialFactory(database, harness.vault)
     await admin.key()

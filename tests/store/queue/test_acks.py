@@ -17,11 +17,8 @@ from relay.store.dead_letters.redrive import RedriveTransaction
 from relay.store.queue.acks import Ack, AckRequest, AckStore, ReconcileResult
 from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import TENANT, Harness, attempt, new_id
-from tests.store.reuse import reuse_database
 from tests.store.verification import discard, perform, run_verification
 from tests.support.variants import slow_after
-
-pytestmark = reuse_database
 
 GENERATIONS = 12
 

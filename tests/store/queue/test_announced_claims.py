@@ -16,9 +16,6 @@ from relay.store.db.database import Database
 from relay.store.queue.limits import Allowance
 from tests.store import bulk
 from tests.store.harness import UNLIMITED, Harness, count_by_endpoint, new_id
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 
 async def pending(world: Harness, *endpoints: UUID) -> list[UUID]:
@@ -154,7 +151,6 @@ async def test_claim_by_ids_records_deferral(harness: Harness) -> None:
     assert (len(claim.deliveries), [row[0] for row in classes]) == (1, [OutcomeClass.DEFERRED])
 
 
-@own_database
 async def test_deliveries_of_locked_endpoint_are_left_over(harness: Harness, database: Database) -> None:
     endpoint, other = await harness.add_endpoints(2)
     await harness.enqueue(1, endpoint, other)
@@ -166,7 +162,7 @@ async def test_deliveries_of_locked_endpoint_are_left_over(harness: Harness, dat
     assert list(claim.left_over.values()) == [endpoint]
 
 
-@own_database
+@pytest.mark.own_database
 async def test_cost_of_locating_ignores_the_backlog(harness: Harness) -> None:
     async with harness.database.connection() as connection:
         endpoints = await bulk.add_endpoints(connection, 1)

@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator
 from uuid import UUID
 
 import pytest
-import pytest_asyncio
 
 from relay.domain.delivery.shares import Standing
 from relay.domain.endpoints.config import EndpointConfig
@@ -17,12 +16,9 @@ from relay.store.queue import announcements
 from relay.store.queue.announcements import PublisherElection, PublisherSession, ReadyScan
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store.harness import POLL_SECONDS, UNLIMITED, Harness
-from tests.store.reuse import reuse_database
-
-pytestmark = reuse_database
 
 
-@pytest_asyncio.fixture(loop_scope="module")
+@pytest.fixture
 async def elections(database_dsn: str) -> AsyncIterator[list[PublisherElection]]:
     """Yield elections for two competing processes."""
     pools = [await Database.connect(database_dsn, name=f"announces {number}", size=1) for number in range(2)]
@@ -31,7 +27,7 @@ async def elections(database_dsn: str) -> AsyncIterator[list[PublisherElection]]
         await pool.close()
 
 
-@pytest_asyncio.fixture(loop_scope="module")
+@pytest.fixture
 async def leader(elections: list[PublisherElection]) -> AsyncIterator[PublisherSession]:
     """Yield a leader whose idle timeout outlasts the test's setup."""
     async with elections[0].leading() as leadership:

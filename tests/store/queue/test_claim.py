@@ -20,10 +20,7 @@ from relay.store.queue.limits import Allowance
 from relay.store.queue.scans import FIRST_ENDPOINT, SCAN_SIZE
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, count_by_endpoint, event, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.claiming import claim_due, seconds_to_next_due
-
-pytestmark = reuse_database
 
 
 async def test_claim_returns_full_envelope(harness: Harness) -> None:
@@ -198,7 +195,7 @@ async def claim_all(dsn: str, start: asyncio.Event, claimed_so_far: list[int], t
     return claimed
 
 
-@own_database
+@pytest.mark.own_database
 async def test_concurrent_claimers_never_claim_twice(harness: Harness, database_dsn: str) -> None:
     endpoints = await harness.add_endpoints(10)
     await harness.enqueue(60, *endpoints)

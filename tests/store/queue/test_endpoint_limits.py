@@ -32,12 +32,9 @@ from tests.store.harness import (
     new_id,
     throttled_for,
 )
-from tests.store.reuse import own_database, reuse_database
 from tests.support.claiming import claim_due, seconds_to_next_due
 from tests.support.models.circuit_breaker import Breaker, BreakerObservation, observe
 from tests.support.models.token_bucket import TokenBucket
-
-pytestmark = reuse_database
 
 FAILED = EndpointFeedback(responded=False)
 RESPONDED = EndpointFeedback(responded=True)
@@ -109,7 +106,6 @@ async def test_burst_is_claimed_at_once_then_rate_applies(frozen: Harness) -> No
     assert len((await frozen.claim()).deliveries) == 5
 
 
-@own_database
 async def test_rate_limit_is_shared_by_all_claimers(harness: Harness, database_dsn: str) -> None:
     await add_endpoint_with_backlog(harness, rate=0.001, burst=7, backlog=100)
     workers = [await Database.connect(database_dsn, name=f"worker-{n}", size=1) for n in range(4)]
@@ -202,7 +198,6 @@ async def test_response_resets_failure_count(harness: Harness) -> None:
     assert await fail(harness, *claimed[5:9]) == ()
 
 
-@own_database
 async def test_failures_from_all_processes_count_together(harness: Harness, database_dsn: str) -> None:
     await add_endpoint_with_backlog(harness, backlog=20)
     claimed = (await harness.claim(batch=5)).deliveries
@@ -243,7 +238,6 @@ async def test_sends_started_before_breaker_opened_are_ignored(harness: Harness)
     assert await breaker(harness) == ("open", 0, 1)
 
 
-@own_database
 async def test_one_probe_is_claimed_after_cooldown(harness: Harness, database_dsn: str) -> None:
     await trip_breaker(harness)
     await advance_time(harness, 15.0)
@@ -601,7 +595,6 @@ async def test_concurrency_deferral_is_recorded_only_when_stuck(frozen: Harness)
     assert await deferrals(frozen) == [("endpoint_concurrency", 2_000)] * 3
 
 
-@own_database
 async def test_locked_endpoint_is_skipped_and_marked_contended(harness: Harness, database_dsn: str) -> None:
     locked, free = [await add_endpoint_with_backlog(harness, backlog=2) for _ in range(2)]
     other = await Database.connect(database_dsn, name="other", size=1)

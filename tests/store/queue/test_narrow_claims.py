@@ -15,10 +15,7 @@ from relay.store.queue.claims import Claim
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import Harness, attempt, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.claiming import claim_arguments, claim_due
-
-pytestmark = reuse_database
 
 
 async def narrow(world: Harness, *, batch: int = 100) -> Claim:
@@ -119,7 +116,7 @@ async def claim_blocks(session: asyncpg.Connection) -> int:
     return await blocks(session, "claim_deliveries", *claim_arguments(endpoints, 300, new_id()), rows=300)
 
 
-@own_database
+@pytest.mark.own_database
 @pytest.mark.parametrize("delivered_rows", [4_000, pytest.param(20_000, marks=pytest.mark.slow)])
 async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     pinned_session: asyncpg.Connection, delivered_rows: int
@@ -134,7 +131,7 @@ async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     assert await claim_blocks(pinned_session) < 300 * 25
 
 
-@own_database
+@pytest.mark.own_database
 @pytest.mark.slow
 async def test_claim_cost_ignores_old_endpoint_state_versions(
     pinned_session: asyncpg.Connection,
@@ -177,7 +174,7 @@ SET_IN_FLIGHT = (
 SET_DELIVERED = "update deliveries set status = 'delivered', lease_token = null, lease_until = null, acked_at = now()"
 
 
-@own_database
+@pytest.mark.own_database
 @pytest.mark.slow
 async def test_is_full_cost_ignores_finished_deliveries(
     pinned_session: asyncpg.Connection,

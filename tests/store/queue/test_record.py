@@ -20,9 +20,6 @@ from relay.store.db.database import Database
 from relay.store.db.errors import WriteRejected
 from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import GONE, TENANT, Harness, attempt, new_id, throttled_for
-from tests.store.reuse import own_database, reuse_database
-
-pytestmark = reuse_database
 
 NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()
 
@@ -334,7 +331,7 @@ async def test_pause_does_not_overwrite_disabled_state(harness: Harness) -> None
     assert (resumed.state, resumed.state_reason) == (EndpointState.ACTIVE, None)
 
 
-@own_database
+@pytest.mark.own_database
 async def test_outcomes_and_holds_are_one_transaction(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     await harness.enqueue(1, endpoint)
@@ -349,7 +346,7 @@ async def two_workers(dsn: str) -> list[Harness]:
     return [Harness.for_database(await Database.connect(dsn, name=f"worker-{number}", size=1)) for number in range(2)]
 
 
-@own_database
+@pytest.mark.own_database
 async def test_concurrent_last_acks_close_receipt_once(harness: Harness, database_dsn: str) -> None:
     endpoints = await harness.add_endpoints(2)
     await harness.enqueue(80, *endpoints)
@@ -386,7 +383,7 @@ async def record_shuffled(dsn: str, attempts: list[AttemptRecord]) -> Counter[UU
     return closed
 
 
-@own_database
+@pytest.mark.own_database
 async def test_recorders_of_same_receipts_do_not_deadlock(harness: Harness, database_dsn: str) -> None:
     endpoints = await harness.add_endpoints(8)
     receipts = await harness.enqueue(150, *endpoints)
@@ -412,7 +409,7 @@ async def record_again(dsn: str, attempts: list[AttemptRecord]) -> Counter[UUID]
     return closed
 
 
-@own_database
+@pytest.mark.own_database
 async def test_recorders_of_same_attempts_do_not_deadlock(harness: Harness, database_dsn: str) -> None:
     """A batch that is retried after a lost connection can overlap with its first execution."""
     receipts = await harness.enqueue(400, *await harness.add_endpoints(2))
@@ -426,7 +423,7 @@ async def test_recorders_of_same_attempts_do_not_deadlock(harness: Harness, data
     assert await harness.count_rows("all_attempts") == 800
 
 
-@own_database
+@pytest.mark.own_database
 async def test_recorders_of_same_lost_attempts_do_not_deadlock(harness: Harness, database_dsn: str) -> None:
     """No delivery has these tokens any more, so only the attempt rows order the recorders."""
     await harness.enqueue(400, *await harness.add_endpoints(2))
@@ -456,7 +453,7 @@ async def record_feedback(dsn: str, claimed: list[ClaimedDelivery]) -> None:
         await database.close()
 
 
-@own_database
+@pytest.mark.own_database
 async def test_feedback_for_same_endpoints_does_not_deadlock(harness: Harness, database_dsn: str) -> None:
     endpoints = await harness.add_endpoints(6)
     await harness.sql("update endpoints set credential = 'shared' where id = any ($1)", endpoints[:4])
@@ -468,7 +465,6 @@ async def test_feedback_for_same_endpoints_does_not_deadlock(harness: Harness, d
     assert await harness.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
 
 
-@own_database
 async def test_recorder_rechecks_token_after_lock_wait(harness: Harness, database_dsn: str) -> None:
     """The token must be compared again after the lock wait."""
     await harness.enqueue(1, await harness.add_endpoint())
@@ -493,7 +489,7 @@ async def test_unknown_delivery_is_reported_as_lost(harness: Harness) -> None:
     assert (await harness.record(attempt(unknown))).lost == {(unknown.id, unknown.lease_token)}
 
 
-@own_database
+@pytest.mark.own_database
 async def test_closing_receipts_uses_hot_updates(harness: Harness) -> None:
     """The updates are HOT, because each page has space for one more version of every receipt on it."""
     await harness.enqueue(300, await harness.add_endpoint())

@@ -15,10 +15,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.outcomes import RecordResult
 from tests.store.harness import Harness, attempt, throttled_for
-from tests.store.reuse import own_database, reuse_database
 from tests.support.faulty_proxy import FaultyProxy
-
-pytestmark = reuse_database
 
 NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()
 
@@ -48,7 +45,6 @@ async def record_after_lost_response(link: FaultyProxy, queue: Queue, batch: Seq
     return await queue.record(batch)
 
 
-@own_database
 async def test_repeat_of_committed_batch_reports_no_lost_leases(
     harness: Harness, link: FaultyProxy, queue: Queue
 ) -> None:
@@ -66,7 +62,6 @@ async def test_repeat_of_committed_batch_reports_no_lost_leases(
     assert await harness.count_rows("all_attempts") == 4
 
 
-@own_database
 async def test_repeat_of_batch_with_hold_returns_same_result(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     batch = [attempt(await harness.claim_one(), feedback=throttled_for(60.0))]
@@ -74,7 +69,6 @@ async def test_repeat_of_batch_with_hold_returns_same_result(harness: Harness, l
     assert recorded == RecordResult(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
 
 
-@own_database
 async def test_late_attempt_is_still_late_when_repeated(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
     await harness.enqueue(1, await harness.add_endpoint())
     stalled = await harness.claim_expired()
@@ -83,7 +77,6 @@ async def test_late_attempt_is_still_late_when_repeated(harness: Harness, link: 
     assert recorded == RecordResult(frozenset({(stalled.id, stalled.lease_token)}), {})
 
 
-@own_database
 async def test_repeated_batch_distinguishes_late_attempts(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     stalled = await harness.claim_expired()

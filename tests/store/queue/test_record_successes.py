@@ -13,10 +13,7 @@ from relay.store.db.database import Database
 from relay.store.maintenance.retention import Retention
 from relay.store.queue.outcomes import MIN_SPLIT
 from tests.store.harness import Harness, attempt, event, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.store.verification import perform
-
-pytestmark = reuse_database
 
 STORED = """
 select d.status, d.lease_token, d.lease_until, d.attempts, to_jsonb(a) - '{delivery_id,at,lease_token}'::text[],
@@ -104,7 +101,7 @@ async def test_erasure_clears_response_of_first_success(harness: Harness) -> Non
     assert await harness.sql("select status_code, snippet, response_headers from all_attempts") == [(200, None, None)]
 
 
-@own_database
+@pytest.mark.own_database
 async def test_retention_clears_old_first_successes(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     now = datetime.now(UTC)

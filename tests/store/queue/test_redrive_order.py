@@ -14,10 +14,7 @@ from relay.store.queue.limits import DEFAULT_LIMITS
 from relay.store.queue.scans import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.claiming import claim_arguments, claim_due
-
-pytestmark = reuse_database
 
 DEAD_LETTER_ALL = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
 HAS_RANGE = "select redrive_from is not null from endpoint_state"
@@ -136,7 +133,7 @@ async def test_redrive_that_commits_during_a_claim_is_kept(harness):
     assert await harness.value(HAS_RANGE)
 
 
-@own_database
+@pytest.mark.own_database
 async def test_claim_cost_ignores_size_of_redrive(harness):
     async with harness.database.connection() as connection:
         (endpoint,) = await bulk.add_endpoints(connection, 1)

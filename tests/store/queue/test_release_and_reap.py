@@ -13,10 +13,7 @@ from relay.domain.delivery.request import ErrorClass, PhaseTimings
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.errors import WriteRejected
 from tests.store.harness import TENANT, Harness, attempt, new_id
-from tests.store.reuse import own_database, reuse_database
 from tests.support.failing_inserts import reject_attempt_inserts
-
-pytestmark = reuse_database
 
 
 async def test_release_does_not_count_attempt(harness: Harness) -> None:
@@ -125,7 +122,7 @@ async def test_reaper_ignores_attempt_recorded_in_time(harness: Harness) -> None
     assert await harness.value("select count(*) from all_attempts where error_class is not null") == 0
 
 
-@own_database
+@pytest.mark.own_database
 async def test_leases_can_be_reaped_without_recording_attempts(harness: Harness) -> None:
     await harness.enqueue(2, await harness.add_endpoint())
     await harness.claim(lease=-1.0)

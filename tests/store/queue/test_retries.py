@@ -14,10 +14,7 @@ from relay.domain.delivery.outcome import Retry, decide
 from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import AckMode
 from tests.store.harness import Harness, attempt
-from tests.store.reuse import reuse_database
 from tests.support.variants import slow_after
-
-pytestmark = reuse_database
 
 HOUR = 3600.0
 FAILED = 1_000

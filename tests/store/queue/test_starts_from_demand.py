@@ -7,10 +7,7 @@ import pytest
 from relay.store.queue.limits import Allowance
 from tests.store import bulk
 from tests.store.harness import UNLIMITED, new_id
-from tests.store.reuse import reuse_database
 from tests.support.claiming import claim_due
-
-pytestmark = reuse_database
 
 
 @pytest.mark.parametrize("is_stuck", [False, True], ids=["claim_unblocked", "claim_deliveries"])
@@ -18,6 +15,7 @@ pytestmark = reuse_database
     ("is_adaptive", "failures", "seconds_since_hold", "expected"),
     [(True, 0, None, 10), (True, 0, 600, 10), (False, 0, None, 1), (True, 1, None, 1), (True, 0, 5, 1)],
 )
+@pytest.mark.own_database
 async def test_untested_endpoint(harness, is_stuck, is_adaptive, failures, seconds_since_hold, expected):
     endpoint = await harness.add_endpoint(replace(UNLIMITED, name="crm", adaptive_concurrency=is_adaptive))
     async with harness.database.connection() as connection:

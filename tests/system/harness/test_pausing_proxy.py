@@ -11,6 +11,8 @@ import pytest
 from tests.support.installation import eventually
 from tests.support.pausing_proxy import PausingProxy, Phase
 
+pytestmark = pytest.mark.own_database
+
 DEADLINE = 60.0
 INSERT = "insert into notes values ($1)"
 
