@@ -14,11 +14,13 @@ from uuid import uuid4
 import msgspec
 
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
+from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.ordering_key import nearest_ordering_key
 from relay.domain.events.type_from import TypeFrom
+from relay.domain.events.unicode import allow_lone_surrogates
 from relay.forwarder.broker import Message
 from relay.gateway.parsing.payload import read_source_type
-from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
+from relay.web.json_bodies import decode_json, decode_string
 from relay.web.problems import ErrorCode, ProblemError
 
 MAX_SHOWN_CHARACTERS = 100
@@ -49,7 +51,7 @@ class _Fields(msgspec.Struct):
 
 
 _decode_fields = allow_lone_surrogates(msgspec.json.Decoder(_Fields).decode)
-_decode_object = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw]).decode)
+_open = allow_lone_surrogates(open_container)
 _decode_value = allow_lone_surrogates(msgspec.json.Decoder(msgspec.Raw).decode)
 
 
@@ -99,10 +101,10 @@ class MessageFormat:
 
 def _quote_fields(item: bytes, *names: str) -> list[str]:
     try:
-        fields = decode_json(_decode_object, item)
+        fields = decode_json(_open, item)
     except (ProblemError, msgspec.ValidationError):
         return []
-    values = {name: decode_string(fields.get(name, _NULL)) for name in names}
+    values = {name: decode_string(child(fields, name)) for name in names}
     return [
         f"{name} {value[:MAX_SHOWN_CHARACTERS]!r}{'...' if len(value) > MAX_SHOWN_CHARACTERS else ''}"
         for name, value in values.items()

@@ -15,9 +15,10 @@ from typing import TYPE_CHECKING, NoReturn, Protocol
 
 import msgspec
 
+from relay.domain.events.unicode import allow_lone_surrogates, replace_lone_surrogates
 from relay.domain.schemas.dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.portability.imports import LazyModule
-from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
+from relay.web.json_bodies import check_utf8
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 
 if TYPE_CHECKING:

@@ -14,6 +14,7 @@ import msgspec
 from pydantic import Field
 
 from relay.domain import ids as uuids
+from relay.domain.events.unicode import allow_lone_surrogates
 from relay.domain.svix import ids
 from relay.store.db import paging as stored
 from relay.store.svix.messages import Message, Selection
@@ -22,7 +23,7 @@ from relay.svix.models import Identifier, Query, Timestamp, parse_query
 from relay.svix.paging import ListQuery, Page
 from relay.svix.routing import Request, respond
 from relay.web import timestamps
-from relay.web.json_bodies import allow_lone_surrogates, decode_json
+from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
 from relay.web.responses import HttpResponse
 

@@ -38,7 +38,7 @@ logger = logging.getLogger(__name__)
 async def run_once(handler: Handler, request: Request) -> HttpResponse:
     """Run the handler, or return the response that it gave before. Errors are not stored."""
     deps = request.client.deps
-    await request.body()  # A slow upload must not use up the lease.
+    await request.unchecked_body()  # A slow upload must not use up the lease.
     # The space keeps these keys apart from those of re-drives, which cannot contain one.
     lease = KeyLease(request.client.caller.tenant, f"svix {_derive(request, b'id').hex()}", deps.runtime.entropy(16))
     cipher = Fernet(urlsafe_b64encode(_derive(request, b"encryption")))

@@ -17,6 +17,7 @@ from pydantic.alias_generators import to_camel
 from pydantic_core import ErrorDetails, PydanticCustomError
 
 from relay.domain.events.exact_json import decode_rounded
+from relay.domain.events.lazy_json import has_too_many_values
 from relay.domain.svix import ids
 from relay.domain.svix.timestamps import to_rfc_3339
 from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, check_storable
@@ -27,6 +28,9 @@ from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
+MAX_BODY_VALUES = 2**20
+"""No body within the default size limit has more keys and values."""
+
 _OLDER_NAMES = {"eventTypes": "filterTypes", "throttleRate": "rateLimit"}
 
 
@@ -77,6 +81,13 @@ class Query(BaseModel):
 
 B = TypeVar("B", bound=Body)
 Q = TypeVar("Q", bound=Query)
+
+
+def check_value_count(text: bytes) -> None:
+    """Raise `SvixError` (422) if parsing JSON text would take too much memory."""
+    if has_too_many_values(text, MAX_BODY_VALUES):
+        detail = f"The body has over {MAX_BODY_VALUES:,} keys and values outside a message's payload. Send fewer."
+        raise invalid(("body",), detail, DECODE_ERROR)
 
 
 def parse_body(model: type[B], body: bytes, decode: Callable[[bytes], object] = decode_rounded) -> B:

@@ -17,7 +17,7 @@ from relay.domain.svix import ids
 from relay.services.context import Client
 from relay.services.svix.applications import NO_SUCH_APPLICATION
 from relay.svix.errors import JSON
-from relay.svix.models import B, Body, Q, Query, parse_body, parse_query
+from relay.svix.models import B, Body, Q, Query, check_value_count, parse_body, parse_query
 from relay.web.auth.caller import Caller, Permission, in_tenant
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.problems import ProblemError
@@ -64,6 +64,11 @@ class Request:
         return parse_query(model, dict(self.parameters))
 
     async def body(self) -> bytes:
+        """Read a body that is safe to parse whole."""
+        check_value_count(content := await self.unchecked_body())
+        return content
+
+    async def unchecked_body(self) -> bytes:
         if self._content is None:
             self._body.tenant = self.client.caller.tenant
             self._content = await self._reader.read(self._body)

@@ -12,6 +12,7 @@ from typing import TypeVar
 
 import msgspec
 
+from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
 from relay.web.problems import ErrorCode, reject
 
 T = TypeVar("T")
@@ -24,19 +25,6 @@ _PARAMETER = rf"({_TOKEN})=({_TOKEN}|\"(?:[\t !#-\[\]-~]|\\[\t -~])*\")"
 _MEDIA_TYPE = re.compile(rf"({_TOKEN})/({_TOKEN})[ \t]*((?:;[ \t]*(?:{_PARAMETER}[ \t]*)?)*)")
 _PARAMETERS = re.compile(_PARAMETER)
 _BYTE_ORDER_MARK = b"\xef\xbb\xbf"
-
-# Match a high surrogate without a following low one, or a low surrogate without a preceding high one. The text must not
-# contain escaped backslashes. Their common prefix comes first to speed up the search.
-_HIGH_SURROGATE = rb"[89abAB][0-9a-fA-F]{2}"
-_LOW_SURROGATE = rb"[c-fC-F]"
-_LONE_SURROGATE = re.compile(
-    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2})"
-    % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE, _HIGH_SURROGATE, _LOW_SURROGATE)
-)
-# A surrogate that is not followed by a low one, or is low itself, so that no pair is split.
-_PART_END = re.compile(
-    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b[0-9a-fA-F]{2})" % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE)
-)
 
 
 @lru_cache(maxsize=256)
@@ -78,49 +66,8 @@ def check_utf8(body: bytes) -> None:
         raise reject(
             ErrorCode.MALFORMED, "The body starts with a byte order mark, which JSON does not allow. Remove it."
         )
-    try:
-        body.decode()
-    except UnicodeDecodeError as error:
-        raise reject(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {error.start}.") from None
-
-
-def replace_lone_surrogates(text: bytes, part_bytes: int = 65_536) -> bytes:
-    """Replace each unpaired UTF-16 surrogate escape in JSON text with the equally long escape for U+FFFF."""
-    if b"\0" in text:
-        return text
-    # Temporarily replace escaped backslashes with NUL bytes, which valid JSON never contains, so that every remaining
-    # backslash starts an escape.
-    escapes = text.replace(rb"\\", b"\0\0")
-    # A substitution needs about 100 bytes for each match, so work on one part at a time.
-    parts, start = [], 0
-    while start < len(escapes):
-        boundary = _PART_END.search(escapes, start + part_bytes)
-        end = boundary.end() if boundary else len(escapes)
-        parts.append(_LONE_SURROGATE.sub(rb"\\uffff", escapes[start:end]))
-        start = end
-    return b"".join(parts).replace(b"\0\0", rb"\\")
-
-
-def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
-    """Wrap a msgspec decoder to accept unpaired UTF-16 surrogates, which it decodes as U+FFFF.
-
-    RFC 8259 (section 8.2) permits them, but msgspec rejects them.
-    """
-
-    def wrapper(text: bytes) -> T:
-        try:
-            return decode(text)
-        except msgspec.ValidationError:
-            raise
-        except msgspec.DecodeError:
-            # The replacement has the same length, so offsets do not change. U+FFFF is not allowed in an idempotency
-            # key, event type or CloudEvents attribute, so those values are rejected instead of silently altered.
-            substituted = replace_lone_surrogates(text)
-            if substituted == text:
-                raise
-            return decode(substituted)
-
-    return wrapper
+    if (offset := find_invalid_utf8(body)) is not None:
+        raise reject(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {offset}.")
 
 
 def decode_string(value: msgspec.Raw) -> str | None:

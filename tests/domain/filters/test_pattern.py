@@ -10,7 +10,15 @@ import pytest
 from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.events.routing import Rule
 from relay.domain.filters.event import MAX_STEPS, FilterInput
-from relay.domain.filters.pattern import MAX_BYTES, MAX_CONDITIONS, MAX_DEPTH, InvalidFilter, check_filter
+from relay.domain.filters.pattern import (
+    MAX_BYTES,
+    MAX_CONDITIONS,
+    MAX_DEPTH,
+    InvalidFilter,
+    check_filter,
+    compile_value,
+)
+from relay.domain.filters.payload import parse_lazily
 
 ORDER = {
     "amount": 150,
@@ -59,7 +67,10 @@ def nested(depth):
 def test_patterns(field, matching, others):
     matched = [each for each in [*matching, *others] if check_filter({"data": {field: each}}).matches(event())]
 
-    assert json.dumps(matched) == json.dumps(matching)
+    lazy = parse_lazily(event().payload, MAX_STEPS)
+    matched_lazily = [each for each in [*matching, *others] if compile_value({field: each})(lazy, event())]
+
+    assert json.dumps(matched) == json.dumps(matched_lazily) == json.dumps(matching)
 
 
 def test_top_level_keys():

@@ -5,7 +5,8 @@ from urllib.parse import quote
 import httpx
 import pytest
 
-from relay.domain.filters.event import MISSING, FilterInput
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.payload import MISSING
 from relay.domain.ids import EPOCH
 from tests.domain.vendors.sending import URL, send, sign
 from tests.support.vendor_requests import FORM

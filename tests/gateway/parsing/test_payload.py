@@ -9,8 +9,8 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
+from relay.domain.events.unicode import replace_lone_surrogates
 from relay.gateway.parsing.payload import read_event_type
-from relay.web.json_bodies import replace_lone_surrogates
 from relay.web.problems import ErrorCode, ProblemError
 
 ACCEPTED = {

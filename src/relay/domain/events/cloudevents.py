@@ -69,9 +69,7 @@ class CloudEvent:
 def check_cloudevent(attributes: Mapping[str, str]) -> CloudEvent:
     """Validate decoded context attributes and return the event, or raise `InvalidCloudEvent`."""
     for name, value in attributes.items():
-        _check_name(name)
-        if not value.isprintable() and _FORBIDDEN_CHARACTERS.search(value):
-            raise InvalidCloudEvent(f"{name} must not contain control characters, lone surrogates or noncharacters")
+        check_attribute(name, value)
     for name in _REQUIRED:
         if not attributes.get(name):
             raise InvalidCloudEvent(f"the CloudEvent attribute {name} is required and must not be empty")
@@ -110,11 +108,14 @@ def is_uri_reference(text: str) -> bool:
     return _URI_REFERENCE.fullmatch(text) is not None
 
 
-def _check_name(name: str) -> None:
+def check_attribute(name: str, value: str) -> None:
+    """Apply the rules that all attributes share. Raise `InvalidCloudEvent`."""
     if not _NAME.fullmatch(name) or name == "data":
         raise InvalidCloudEvent(
             f"{name[:64]!a} is not a valid attribute name: use only a-z and 0-9; the name 'data' is reserved"
         )
+    if not value.isprintable() and _FORBIDDEN_CHARACTERS.search(value):
+        raise InvalidCloudEvent(f"{name} must not contain control characters, lone surrogates or noncharacters")
 
 
 def _check_optional(attributes: Mapping[str, str]) -> None:

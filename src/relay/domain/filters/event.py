@@ -2,29 +2,18 @@
 
 from __future__ import annotations
 
-import json
 from codecs import BOM_UTF8
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import NoReturn
 
-import msgspec
-
-from relay.domain.events.exact_json import decode_rounded
-from relay.domain.vendors.forms import readable_payload
+from relay.domain.filters.payload import WorkLimitExceeded, parse_payload
+from relay.domain.vendors.forms import readable_content
 
 MAX_STEPS = 500_000
 """Work limit per event. A step is one array element that is compared with one part of a filter."""
 
-MISSING = object()
-"""The value of a field that does not exist, and of a payload that is not JSON."""
-
 _UNPARSED = object()
-
-
-class WorkLimitExceeded(Exception):
-    """The filters have used up the event's work limit."""
 
 
 @dataclass(slots=True)
@@ -45,8 +34,8 @@ class FilterInput:
     def data(self) -> object:
         """Return the parsed payload, or `MISSING` if it is neither JSON nor a vendor's form."""
         if self._data is _UNPARSED:
-            payload, _ = readable_payload(self.payload, self.content_type, self.forwarded)
-            self._data = _parse(payload.removeprefix(BOM_UTF8))
+            content = readable_content(self.payload, self.content_type, self.forwarded)
+            self._data = parse_payload(content.removeprefix(BOM_UTF8), MAX_STEPS) if type(content) is bytes else content
         return self._data
 
     def spend(self, steps: int) -> None:
@@ -71,29 +60,3 @@ FIELDS: Mapping[str, Callable[[FilterInput], object]] = {
 def exact_time(event: FilterInput) -> str:
     """Return the `time` for a filter that gives a fraction of a second."""
     return f"{event.received_at:%Y-%m-%dT%H:%M:%S.%fZ}"
-
-
-def _parse(payload: bytes) -> object:
-    try:
-        return decode_rounded(payload)
-    except (ValueError, msgspec.DecodeError, RecursionError):
-        return _parse_leniently(payload)
-
-
-def _parse_leniently(payload: bytes) -> object:
-    """Parse the valid JSON that msgspec rejects: huge numbers and unpaired surrogates."""
-    try:
-        return json.loads(payload.decode(), parse_int=_parse_integer, parse_constant=_reject_constant)
-    except (ValueError, RecursionError):
-        return MISSING
-
-
-def _parse_integer(digits: str) -> int | float:
-    try:
-        return int(digits)
-    except ValueError:  # Python limits the length of integers.
-        return float(digits)
-
-
-def _reject_constant(name: str) -> NoReturn:
-    raise ValueError(f"JSON does not allow {name}")

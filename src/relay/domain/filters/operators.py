@@ -7,12 +7,14 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from relay.domain.filters.event import MISSING, FilterInput
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.payload import MISSING, LazyArray, LazyObject
 from relay.domain.filters.times import Instant, parse_time
 
 Test = Callable[[Any, FilterInput], bool]
 """A compiled pattern. It takes a JSON value or `MISSING`, and the event that the value belongs to."""
 
+_LAZY = frozenset({LazyObject, LazyArray})
 _NUMBERS = (int, float)
 _SCALARS = (str, int, float, bool, type(None))
 _CHARACTERS_PER_STEP = 64
@@ -30,12 +32,20 @@ class Operator(NamedTuple):
 def equals(value: object, other: object) -> bool:
     """Compare JSON values. Unlike in Python, a boolean never equals a number."""
     if value != other:
-        return False
+        return type(value) in _LAZY and _equals_lazily(value, other)
     if isinstance(value, dict) and isinstance(other, dict):
         return all(equals(member, other[key]) for key, member in value.items())
     if isinstance(value, list) and isinstance(other, list):
         return all(map(equals, value, other))
     return (type(value) is bool) == (type(other) is bool)
+
+
+def _equals_lazily(value: object, other: object) -> bool:
+    if isinstance(value, LazyObject) and isinstance(other, dict):
+        return value.has_only(set(other)) and all(equals(value.get(key, MISSING), each) for key, each in other.items())
+    if isinstance(value, LazyArray) and isinstance(other, list):
+        return len(value) == len(other) and all(map(equals, value, other))
+    return False
 
 
 def equal_to(operand: object) -> Test:
@@ -85,7 +95,7 @@ def _membership(expected: bool, operand: object) -> Test:
     is_equal = equal_to(operand)
 
     def contains(value: object, event: FilterInput) -> bool:
-        if isinstance(value, list):
+        if isinstance(value, (list, LazyArray)):
             event.spend(len(value))
             return any(is_equal(element, event) for element in value) is expected
         if isinstance(value, str) and isinstance(operand, str):

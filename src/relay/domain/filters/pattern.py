@@ -22,8 +22,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from relay.domain.filters.event import FIELDS, MISSING, FilterInput, WorkLimitExceeded, exact_time
+from relay.domain.filters.event import FIELDS, FilterInput, exact_time
 from relay.domain.filters.operators import OPERATORS, Test, equal_to
+from relay.domain.filters.payload import ARRAYS, MISSING, OBJECTS, WorkLimitExceeded
 
 MAX_BYTES = 4096
 MAX_CONDITIONS = 64
@@ -56,7 +57,8 @@ class Filter:
 
     def matches(self, event: FilterInput) -> bool:
         """Return whether the event matches. An event that is too expensive to examine does, so that it is not lost."""
-        with suppress(WorkLimitExceeded):
+        # A lazy payload that was nested almost too deeply to check can be too deep to read from inside a filter.
+        with suppress(WorkLimitExceeded, RecursionError):
             return self._test(event, event)
         return True
 
@@ -116,7 +118,7 @@ class _Compiler:
         if isinstance(pattern, list):
             return _contains_all([], 1)
         if isinstance(pattern, dict):
-            return _or_any_element(lambda value, _: type(value) is dict, 1)
+            return _or_any_element(lambda value, _: type(value) in OBJECTS, 1)
         _check_literal(pattern, path, depth)
         return _or_any_element(equal_to(pattern), 1)
 
@@ -215,21 +217,21 @@ def _event_field(read: Callable[[FilterInput], object], test: Test) -> Test:
 
 
 def _field(name: str, test: Test) -> Test:
-    return lambda value, event: type(value) is dict and test(value.get(name, MISSING), event)
+    return lambda value, event: type(value) in OBJECTS and test(value.get(name, MISSING), event)
 
 
 def _or_any_element(test: Test, cost: int) -> Test:
     """Extend a test to the elements of arrays, however deeply they are nested. Each element takes `cost` steps."""
 
-    def test_elements(value: object, event: FilterInput) -> bool:
-        if type(value) is not list:
+    def test_elements(value: Any, event: FilterInput) -> bool:  # noqa: ANN401 - any JSON value
+        if type(value) not in ARRAYS:
             return test(value, event)
         arrays = [value]
         while arrays:
             array = arrays.pop()
             event.spend(len(array) * cost)
             for element in array:
-                if type(element) is list:
+                if type(element) in ARRAYS:
                     arrays.append(element)
                 elif test(element, event):
                     return True
@@ -239,8 +241,8 @@ def _or_any_element(test: Test, cost: int) -> Test:
 
 
 def _contains_all(tests: Sequence[Test], cost: int) -> Test:
-    def contains_all(value: object, event: FilterInput) -> bool:
-        if type(value) is not list:
+    def contains_all(value: Any, event: FilterInput) -> bool:  # noqa: ANN401 - any JSON value
+        if type(value) not in ARRAYS:
             return False
         event.spend(len(value) * cost)
         return all(any(test(element, event) for element in value) for test in tests)

@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from relay.domain import ids
-from relay.domain.filters.event import MISSING, FilterInput
+from relay.domain.filters.event import FilterInput
 from relay.domain.filters.operators import OPERATORS
 from relay.domain.filters.pattern import compile_value, names_fields
+from relay.domain.filters.payload import MISSING
 from relay.domain.filters.times import EARLIEST_TIME, just_after, parse_time
 
 _UNIQUE = "\0"

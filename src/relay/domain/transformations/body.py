@@ -11,8 +11,11 @@ import re
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
+from relay.domain.events.lazy_json import has_too_many_values
+
 MAX_FORM_FIELDS = 10_000
 
+_TOO_MANY_FIELDS = f"the form has over {MAX_FORM_FIELDS:,} fields; set `payload` to an encoded string"
 _FORM = "application/x-www-form-urlencoded"
 # Sequences of JSON values, such as `x-ndjson`, `jsonl` and `json-seq`, are text.
 _JSON = re.compile(r"\bjson\b(?!-seq|-lines)")
@@ -46,6 +49,8 @@ def encode_body(payload: bytes, content_type: str) -> tuple[bytes, str]:
     kind = media_type(content_type)
     if _JSON.search(kind):
         return payload, "utf-8"
+    if kind == _FORM and has_too_many_values(payload):
+        raise InvalidBody(_TOO_MANY_FIELDS)
     text = payload.decode("utf-8-sig")
     is_parsed = kind == _FORM or text.lstrip().startswith('"')
     value = json.loads(text, parse_int=_Number, parse_float=_Number) if is_parsed else None
@@ -92,6 +97,6 @@ def _form_fields(payload: object) -> list[tuple[str, str]]:
                     f"the form field {name[:64]!a} is nested; convert it with JSON.stringify, or use names such as a[b]"
                 )
             if len(fields) == MAX_FORM_FIELDS:
-                raise InvalidBody(f"the form has over {MAX_FORM_FIELDS:,} fields; set `payload` to an encoded string")
+                raise InvalidBody(_TOO_MANY_FIELDS)
             fields.append((name, "" if value is None else value if isinstance(value, str) else str(value).lower()))
     return fields

@@ -6,6 +6,7 @@ import re
 import zlib
 
 from relay.domain.delivery.headers import COMPRESSION
+from relay.domain.events.unicode import find_invalid_utf8
 
 MAX_MEMBERS = 64
 """The limit on concatenated gzip members. Each one copies the rest of the input."""
@@ -34,18 +35,10 @@ def decompress(body: bytes, content_encoding: bytes, limit: int) -> bytes:
         if (inflated := _inflate(body, window_bits, limit)) is not None:
             return inflated
     # A short compressed body can lack control characters, but is then hardly ever valid UTF-8.
-    if _NOT_TEXT.search(body) or (COMPRESSION.search(coding.decode("latin-1")) and not _is_utf8(body)):
+    if _NOT_TEXT.search(body) or (COMPRESSION.search(coding.decode("latin-1")) and find_invalid_utf8(body) is not None):
         raise UnreadableBody
     # Some senders put a charset in this header, and some proxies keep the header after they decompress.
     return body
-
-
-def _is_utf8(body: bytes) -> bool:
-    try:
-        body.decode()
-    except UnicodeDecodeError:
-        return False
-    return True
 
 
 def _inflate(rest: bytes, window_bits: int, limit: int) -> bytes | None:

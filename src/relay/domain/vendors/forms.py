@@ -13,7 +13,8 @@ from collections.abc import Iterable
 import msgspec
 
 from relay.domain.events.type_from import TypeField
-from relay.domain.vendors.request import MAX_FORM_FIELDS, Place, VendorRequest, parse_form
+from relay.domain.events.unicode import find_invalid_utf8
+from relay.domain.vendors.request import MAX_FIELD_BYTES, MAX_FORM_FIELDS, Place, VendorRequest, parse_form
 
 FORM_HEADER = ("relay-form", "1")
 
@@ -22,7 +23,14 @@ _MAX_PART_HEADER_BYTES = 4_096
 _BOUNDARY = re.compile(r';\s*boundary=(?:"([^"]{1,200})"|([^\s;"]{1,200}))', re.IGNORECASE)
 _PARAMETER = re.compile(r';[ \t]*(name|filename)=(?:"((?:[^"\\]|\\.)*)"|([^\s;"]+))', re.IGNORECASE)
 
-_Fields = list[tuple[str, object]]
+_OPENING = re.compile(rb"\s*[\[{]")
+_NOT_CONTROL = bytes(range(32, 256)) + b"\b\t\n\f\r"
+_MAX_CONTROL_CHARACTERS = 2**21
+"""JSON needs six bytes for each, so a form with more of them is not converted for a script."""
+
+_Value = bytes | dict[str, str | bytes | None]
+"""A field's undecoded text, or a file."""
+_Fields = list[tuple[bytes, _Value]]
 
 
 def is_form(request: VendorRequest) -> bool:
@@ -31,37 +39,80 @@ def is_form(request: VendorRequest) -> bool:
     return is_labeled and bool(request.body) and not _is_json(request.body.removeprefix(BOM_UTF8))
 
 
-def readable_payload(payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]]) -> tuple[bytes, str]:
-    """Return a vendor's form as JSON, and any other payload or a damaged form unchanged, each with its content type.
+def readable_content(
+    payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]]
+) -> bytes | dict[str, object]:
+    """Return a vendor's form as an object, and any other payload or a damaged form unchanged.
 
-    A repeated name becomes an array. A form whose only field is `payload`, as from GitHub or Slack, is that JSON.
+    A repeated name becomes an array. A form whose only field is `payload`, as from GitHub or Slack, is that JSON text.
     """
-    fields = _read_fields(payload.removeprefix(BOM_UTF8), content_type) if FORM_HEADER in forwarded else None
-    if not fields:
+    fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
+    return (_wrapped_json(fields) or _as_object(fields)) if fields else payload
+
+
+def readable_payload(payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]]) -> tuple[bytes, str]:
+    """Return the `readable_content` as bytes, with its content type."""
+    fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
+    if not fields or _count_control_characters(fields) > _MAX_CONTROL_CHARACTERS:
         return payload, content_type
-    name, value = fields[0]
-    if len(fields) == 1 and name == "payload" and isinstance(value, str):
-        inner = value.encode().removeprefix(BOM_UTF8)
-        if inner.lstrip().startswith((b"{", b"[")) and _is_json(inner):
-            return inner, "application/json"
-    values: dict[str, list[object]] = {}
-    for name, value in fields:
-        values.setdefault(name, []).append(value)
-    form = {name: each[0] if len(each) == 1 else each for name, each in values.items()}
-    return msgspec.json.encode(form), "application/json"
+    return _wrapped_json(fields) or msgspec.json.encode(_as_object(fields)), "application/json"
 
 
 def read_value(request: VendorRequest, place: Place) -> bytes:
     """Return the value at a place. A form's field has the same text as in a filter."""
     if isinstance(place, TypeField) and is_form(request):
-        payload, _ = readable_payload(request.body, request.header("content-type").decode("latin-1"), [FORM_HEADER])
-        return VendorRequest(request.method, "", [], payload).read_bytes(place) or request.read_bytes(place)
+        return _read_form_value(request, place) or request.read_bytes(place)
     return request.read_bytes(place)
 
 
+def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
+    fields = _read_fields(request.body, request.header("content-type").decode("latin-1")) or []
+    if inner := _wrapped_json(fields):
+        return VendorRequest(request.method, "", [], inner).read_bytes(place)
+    wanted, *steps = place.path
+    values = [value for name, value in fields if len(name) <= MAX_FIELD_BYTES and _text(name) == wanted]
+    if len(values) > 1:
+        index = int(steps.pop(0)) if steps and steps[0].isdecimal() else len(values)
+        values = values[index : index + 1]
+    match values, steps:
+        case [bytes(text)], [] if len(text) <= MAX_FIELD_BYTES:
+            return _as_utf8(text)
+        case [dict(file)], [step] if len(part := file.get(step) or "") <= MAX_FIELD_BYTES:
+            return _file_text(part).encode()
+    return b""
+
+
+def _wrapped_json(fields: _Fields) -> bytes | None:
+    match fields:
+        case [(b"payload", bytes(value))]:
+            inner = _as_utf8(value).removeprefix(BOM_UTF8)
+            return inner if _OPENING.match(inner) and _is_json(inner) else None
+    return None
+
+
+def _as_object(fields: _Fields) -> dict[str, object]:
+    values: dict[str, list[object]] = {}
+    for name, value in fields:
+        values.setdefault(_text(name), []).append(_text(value) if isinstance(value, bytes) else _describe_file(value))
+    return {name: each[0] if len(each) == 1 else each for name, each in values.items()}
+
+
+def _describe_file(file: dict[str, str | bytes | None]) -> dict[str, str | None]:
+    return {name: None if part is None else _file_text(part) for name, part in file.items()}
+
+
+def _file_text(part: str | bytes) -> str:
+    return b64encode(part).decode() if isinstance(part, bytes) else part
+
+
+def _count_control_characters(fields: _Fields) -> int:
+    return sum(len(text.translate(None, _NOT_CONTROL)) for field in fields for text in field if isinstance(text, bytes))
+
+
 def _read_fields(body: bytes, content_type: str) -> _Fields | None:
+    body = body.removeprefix(BOM_UTF8)
     if not content_type.lower().startswith(_MULTIPART):
-        return [(_text(name), _text(value)) for name, value in parse_form(body) or ()]
+        return [*(parse_form(body) or ())]
     boundary = _BOUNDARY.search(content_type)
     return _read_parts(body, (boundary[1] or boundary[2]).encode()) if boundary else None
 
@@ -84,9 +135,9 @@ def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
             return None
         if "filename" in parameters:
             file = {"filename": parameters["filename"], "content_type": headers.get("content-type")}
-            fields.append((parameters["name"], file | {"base64": b64encode(content).decode()}))
+            fields.append((parameters["name"].encode(), {**file, "base64": content}))
         else:
-            fields.append((parameters["name"], _text(content)))
+            fields.append((parameters["name"].encode(), content))
     return fields
 
 
@@ -96,6 +147,10 @@ def _text(value: bytes) -> str:
         return value.decode()
     except UnicodeDecodeError:
         return value.decode("latin-1")
+
+
+def _as_utf8(value: bytes) -> bytes:
+    return value if find_invalid_utf8(value) is None else value.decode("latin-1").encode()
 
 
 def _is_json(text: bytes) -> bool:

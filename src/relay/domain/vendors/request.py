@@ -15,16 +15,21 @@ from dataclasses import dataclass
 
 import msgspec
 
-from relay.domain.events.type_from import TypeFrom, TypeHeader
+from relay.domain.events.lazy_json import Container, child, open_container
+from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, TypeFrom, TypeHeader
 from relay.domain.vendors.compression import UnreadableBody, decompress
 
 MAX_FORM_FIELDS = 1_000
 MAX_BROKEN_ESCAPES = 1_000
+MAX_FIELD_BYTES = 1024 * 1024
+"""A longer value is no type, ID, subject or key. It counts as absent, because decoding can multiply its size."""
 
+_MAX_NAME_BYTES = 4 * MAX_TYPE_FROM_LENGTH
+_UNQUOTE_BYTES = 64 * 1024
+
+_FORM_FIELD = re.compile(rb"(?=[^&])([^&=]*)=?([^&]*)")
 _BROKEN_ESCAPE = re.compile(rb"%(?![0-9A-Fa-f]{2})")
 
-_Container = dict[str, msgspec.Raw] | list[msgspec.Raw]
-_decode_container = msgspec.json.Decoder(_Container).decode
 _decode_string = msgspec.json.Decoder(str).decode
 
 
@@ -44,7 +49,7 @@ class VendorRequest:
     `url` includes the query. It must be the whole public URL if the provider signs it.
     """
 
-    __slots__ = ("_compressed", "_containers", "_content", "_headers", "body", "is_encoded", "method", "url")
+    __slots__ = ("_compressed", "_containers", "_content", "_form", "_headers", "body", "is_encoded", "method", "url")
 
     def __init__(self, method: str, url: str, headers: Sequence[tuple[bytes, bytes]], body: bytes) -> None:
         self.method = method
@@ -56,7 +61,8 @@ class VendorRequest:
         self._headers = dict(headers)
         if len(self._headers) < len(headers):
             self._headers = _combine_repeated(headers)
-        self._containers: dict[tuple[str, ...], _Container] = {}
+        self._containers: dict[tuple[str, ...], Container] = {}
+        self._form: dict[str, bytes] = {}
 
     def decompressed(self, limit: int) -> VendorRequest:
         """Return the request with its body decompressed if possible. Raise `ExpandsTooFar` beyond `limit` bytes."""
@@ -101,7 +107,12 @@ class VendorRequest:
 
     def field(self, *path: str) -> str:
         """Return a string from the body, or a number as it was written. Return "" for anything else."""
-        value = bytes(self._value(path))
+        found = self._value(path)
+        if len(found) > MAX_FIELD_BYTES:
+            return ""
+        value = bytes(found)
+        if isinstance(found, bytes):
+            return _text(value)
         if value.startswith(b'"'):
             try:
                 return _decode_string(value)
@@ -110,16 +121,22 @@ class VendorRequest:
         return value.decode() if value.lstrip(b"-")[:1].isdigit() else ""
 
     def _value(self, path: tuple[str, ...]) -> msgspec.Raw | bytes:
+        """Return a JSON value as `Raw`, or a form's value as bytes."""
         parent, step = path[:-1], path[-1]
         container = self._containers.get(parent)
         if container is None:
-            container = _parse_json(bytes(self._value(parent))) if parent else self._parse_body()
+            if parent:
+                value = self._value(parent)
+                container = (_try_json(value) if isinstance(value, msgspec.Raw) else None) or {}
+            else:
+                container = self._parse_body()
             self._containers[parent] = container
-        if isinstance(container, dict):
-            return container.get(step, b"")
-        return container[int(step)] if step.isdecimal() and int(step) < len(container) else b""
+        try:
+            return child(container, step) or (b"" if parent else self._form.get(step, b""))
+        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):  # A wide container is decoded only now.
+            return b""
 
-    def _parse_body(self) -> _Container:
+    def _parse_body(self) -> Container:
         # JSON comes first because some senders, such as curl, label it as a form.
         content = self._content.removeprefix(BOM_UTF8)
         container = _parse_json(content)
@@ -127,9 +144,10 @@ class VendorRequest:
             return container
         form = dict(parse_form(content) or ())
         # GitHub and Slack wrap JSON in a form field.
-        return _parse_json(form.get(b"payload", b"").removeprefix(BOM_UTF8)) or {
-            _text(name): msgspec.Raw(msgspec.json.encode(_text(value))) for name, value in form.items()
-        }
+        container = _parse_json(form.get(b"payload", b"").removeprefix(BOM_UTF8))
+        if not container:
+            self._form.update({_text(name): value for name, value in form.items() if len(name) <= _MAX_NAME_BYTES})
+        return container
 
 
 def parse_form(text: bytes) -> list[tuple[bytes, bytes]] | None:
@@ -137,30 +155,35 @@ def parse_form(text: bytes) -> list[tuple[bytes, bytes]] | None:
     text, broken = _BROKEN_ESCAPE.subn(b"%25", text, MAX_BROKEN_ESCAPES + 1)
     if broken > MAX_BROKEN_ESCAPES or text.count(b"&") >= MAX_FORM_FIELDS:
         return None
-    fields = (field.partition(b"=") for field in text.replace(b"+", b" ").split(b"&") if field)
-    return [(_unquote(name), _unquote(value)) for name, _, value in fields]
+    return [(_unquote(text, *field.span(1)), _unquote(text, *field.span(2))) for field in _FORM_FIELD.finditer(text)]
 
 
-def _unquote(text: bytes) -> bytes:
+def _unquote(text: bytes, start: int, end: int) -> bytes:
+    if end - start > _UNQUOTE_BYTES:
+        # Each replacement below makes a copy, so a long value is halved, outside of an escape.
+        middle = (start + end) // 2
+        middle = max(middle, text.find(b"%", middle - 2, middle) + 3)
+        return _unquote(text, start, middle) + _unquote(text, middle, end)
     # Twilio's forms are decoded before verification, and urllib loops over escapes in Python. Quoted-printable has the
     # same escapes with `=`, and a decoder in C.
-    return a2b_qp(text.replace(b"=", b"=3D").replace(b"%", b"="))
+    return a2b_qp(text[start:end].replace(b"+", b" ").replace(b"=", b"=3D").replace(b"%", b"="))
 
 
-def _parse_json(text: bytes) -> _Container:
+def _parse_json(text: bytes) -> Container:
     container = _try_json(text)
-    if container is None and rb"\u" in text:
+    if container is None and rb"\u" in text and b"\0" not in text:
         # JSON allows half of a surrogate pair, as in a truncated emoji, but msgspec does not. Read those as plain text.
-        container = _try_json(text.replace(rb"\\", rb"\u005c").replace(rb"\ud", rb"\\ud").replace(rb"\uD", rb"\\uD"))
+        # NUL, which JSON never contains, stands in for an escaped backslash.
+        text = text.replace(rb"\\", b"\0").replace(rb"\ud", b"\0ud").replace(rb"\uD", b"\0uD").replace(b"\0", rb"\\")
+        container = _try_json(text)
     return container or {}
 
 
-def _try_json(text: bytes) -> _Container | None:
+def _try_json(text: bytes | msgspec.Raw) -> Container | None:
     try:
-        container: _Container = _decode_container(text)
+        return open_container(text)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return None
-    return container
 
 
 def _text(value: bytes) -> str:

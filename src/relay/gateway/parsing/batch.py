@@ -17,9 +17,10 @@ from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempoten
 from relay.domain.events.ordering_key import InvalidOrderingKey, check_ordering_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.subject import InvalidSubject, subject_digest
+from relay.domain.events.unicode import allow_lone_surrogates
 from relay.domain.schemas.name import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.gateway.parsing.cloudevents import read_structured_event
-from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
+from relay.web.json_bodies import decode_json, decode_string
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 MAX_EVENTS = 1_000

@@ -16,6 +16,8 @@ import msgspec
 
 from relay.domain.events import cloudevents
 from relay.domain.events.cloudevents import CloudEvent, InvalidCloudEvent
+from relay.domain.events.lazy_json import batches, open_container
+from relay.domain.events.unicode import allow_lone_surrogates
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
     CLOUDEVENT_PREFIX,
@@ -26,7 +28,7 @@ from relay.gateway.parsing.headers import (
     read_any_content_type,
     read_json_content_type,
 )
-from relay.web.json_bodies import allow_lone_surrogates, decode_json
+from relay.web.json_bodies import decode_json
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 MAX_HEADER_BYTES = 64 * 1024
@@ -42,7 +44,12 @@ _UNSUPPORTED_FORMAT = (
     "application/cloudevents-batch+json. To deliver this body unchanged, set the Relay-Event-Type header."
 )
 
+_MAX_INVALID_MEMBERS = 100_000
+"""How many invalid members are remembered, in case later duplicates replace them."""
+
+_OBJECT = re.compile(rb"\s*\{")
 _URIS = frozenset({"source", "dataschema"})
+_USED_MEMBERS = cloudevents.STRING_ATTRIBUTES | {"data", "data_base64"}
 _Int32 = Annotated[int, msgspec.Meta(ge=-(2**31), lt=2**31)]
 
 
@@ -135,7 +142,7 @@ def _decode_header(name: str, value: bytes) -> tuple[str, str]:
 def read_structured_event(body: bytes) -> CloudEvent:
     """Parse a CloudEvent in the JSON format. Raises `ProblemError` (`malformed`)."""
     try:
-        members = decode_json(_decode, body)
+        members = decode_json(_read_members, body)
     except msgspec.ValidationError:
         raise _malformed("the event must be a JSON object") from None
     data, base64 = members.pop("data", None), members.pop("data_base64", None)
@@ -151,7 +158,35 @@ def read_structured_event(body: bytes) -> CloudEvent:
     return _validate(attributes)
 
 
-_decode = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw]).decode)
+@allow_lone_surrogates
+def _read_members(body: bytes) -> dict[str, msgspec.Raw]:
+    """Return an event's members. Of very many extensions, only the invalid ones are returned."""
+    container = open_container(body) if _OBJECT.match(body) else _decode_object(body)
+    if isinstance(container, dict):
+        return container
+    members: dict[str, msgspec.Raw] = {}
+    for batch in batches(container):
+        assert isinstance(batch, dict)
+        for name, member in batch.items():
+            if name in _USED_MEMBERS or not _is_valid_extension(name, member):
+                members[name] = member
+            else:
+                members.pop(name, None)
+        if len(members) > _MAX_INVALID_MEMBERS:
+            break
+    return members
+
+
+def _is_valid_extension(name: str, member: msgspec.Raw) -> bool:
+    try:
+        if (text := _read_member(name, member)) is not None:
+            cloudevents.check_attribute(name, text)
+    except (ProblemError, InvalidCloudEvent):
+        return False
+    return True
+
+
+_decode_object = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 _decode_string = msgspec.json.Decoder(str | None).decode
 _decode_extension = msgspec.json.Decoder(str | bool | _Int32 | None).decode
 

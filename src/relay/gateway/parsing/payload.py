@@ -6,12 +6,16 @@ payload must be RFC 8259 JSON in UTF-8 without a byte order mark.
 
 from __future__ import annotations
 
+from functools import partial
+
 import msgspec
 
+from relay.domain.events.lazy_json import child, open_container
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.events.type_from import TypeFrom, TypeHeader
+from relay.domain.events.unicode import allow_lone_surrogates
 from relay.gateway.parsing.headers import EVENT_TYPE, Headers, RawHeaders
-from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
+from relay.web.json_bodies import decode_json, decode_string
 from relay.web.problems import ErrorCode, reject
 
 
@@ -25,9 +29,7 @@ class _Untyped(msgspec.Struct):
 
 _decode = allow_lone_surrogates(msgspec.json.Decoder(_Typed).decode)
 _decode_untyped = allow_lone_surrogates(msgspec.json.Decoder(_Untyped).decode)
-_decode_container = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw] | list[msgspec.Raw]).decode)
-
-_ABSENT = msgspec.Raw(b"")
+_open = allow_lone_surrogates(open_container)
 
 
 def read_event_type(headers: Headers, payload: bytes) -> str:
@@ -61,19 +63,18 @@ def read_source_type(type_from: TypeFrom, raw_headers: RawHeaders, payload: byte
 
 def _read_field(payload: bytes, path: tuple[str, ...]) -> str:
     """Return the JSON string at `path`, or "" if there is none. The last duplicate wins."""
-    value = msgspec.Raw(payload)
-    for step in path:
-        try:
-            container = decode_json(_decode_container, bytes(value))
-        except msgspec.ValidationError:
-            return ""
-        if isinstance(container, dict):
-            value = container.get(step, _ABSENT)
-        else:
-            value = container[int(step)] if step.isdecimal() and int(step) < len(container) else _ABSENT
-        if value is _ABSENT:
-            return ""
+    try:
+        value = decode_json(partial(_find, path), payload)
+    except msgspec.ValidationError:
+        return ""
     return decode_string(value) or ""
+
+
+def _find(path: tuple[str, ...], payload: bytes) -> msgspec.Raw:
+    value = child(_open(payload), path[0])
+    for step in path[1:]:
+        value = value and child(open_container(value), step)
+    return value
 
 
 def _check_type(text: str) -> str:

@@ -14,6 +14,7 @@ from pydantic import AfterValidator, AliasChoices, ConfigDict, Field, PlainValid
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import MAX_PAYLOAD_RETENTION_SECONDS
 from relay.domain.events.routing import check_event_type
+from relay.domain.events.unicode import replace_lone_surrogates
 from relay.domain.svix import ids
 from relay.domain.telemetry.events import RequestServed
 from relay.services.context import Client
@@ -26,11 +27,10 @@ from relay.store.svix.messages import Message
 from relay.svix import responses
 from relay.svix.errors import DECODE_ERROR, error, invalid
 from relay.svix.history import IDENTIFIER, Channel, ContentQuery, HistoryQuery, Listing, message_out
-from relay.svix.models import Body, Identifier, not_an_id, parse_body
+from relay.svix.models import MAX_BODY_VALUES, Body, Identifier, check_value_count, not_an_id, parse_body
 from relay.svix.resources.applications import ApplicationIn, find_or_create
 from relay.svix.routing import NO_CONTENT, Request, Router, respond
 from relay.web.auth.caller import CUSTOMER_CHANGED
-from relay.web.json_bodies import replace_lone_surrogates
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.responses import HttpResponse
 
@@ -87,7 +87,19 @@ class MessageIn(Body):
 
 _RAW_FIELDS = ("payload", "data")
 _FIELDS = {field.alias: Any for field in MessageIn.model_fields.values()} | dict.fromkeys(_RAW_FIELDS, msgspec.Raw)
-_decode = msgspec.json.Decoder(TypedDict("_Fields", _FIELDS, total=False)).decode  # type: ignore[operator]  # Built at run time.
+_decode_fields = msgspec.json.Decoder(TypedDict("_Fields", _FIELDS, total=False)).decode  # type: ignore[operator]  # Built at run time.
+_split_fields = msgspec.json.Decoder(TypedDict("_Split", dict.fromkeys(_FIELDS, msgspec.Raw), total=False)).decode  # type: ignore[operator]  # As above.
+
+
+def _decode(body: bytes) -> dict[str, Any]:
+    payloads = {}
+    if len(body) > 2 * MAX_BODY_VALUES:
+        others = _split_fields(body)
+        payloads = {name: others.pop(name) for name in _RAW_FIELDS if name in others}
+        check_value_count(body := msgspec.json.encode(others))
+    fields: dict[str, Any] = _decode_fields(body)
+    fields |= payloads
+    return fields
 
 
 def _decode_message(body: bytes) -> dict[str, Any]:
@@ -117,7 +129,7 @@ async def create_message(request: Request) -> HttpResponse:
     with_content = _USUAL_QUERIES.get(request.scope["query_string"])
     if with_content is None:
         with_content = request.query(ContentQuery).with_content
-    given = parse_body(MessageIn, await request.body(), _decode_message)
+    given = parse_body(MessageIn, await request.unchecked_body(), _decode_message)
     params = given.transformations_params
     raw_payload = params.raw_payload if params else None
     script_params = params.model_extra if params else None

@@ -22,8 +22,7 @@ WORD_JOINER = "\N{WORD JOINER}"
 RunScript = Callable[[ScriptInput], Awaitable[ScriptResult]]
 
 _EVERYONE = ("channel", "everyone", "group", "here")
-_MAX_DIGITS = 640
-"""Python can reject a longer integer."""
+_ASCII_ESCAPE = re.compile(rb"\\u00[0-7][0-9A-Fa-f]")
 _MAX_NAMES = 32
 """If an output mentions more names, the copy of the event loses every mention."""
 
@@ -32,7 +31,7 @@ _SIGN = r"(?:[!@](?:(?<![a-z0-9].)|(?<=\\[a-z].)|(?<=\\u.....)|(?<=%...))|%21|%4
 
 
 class Authorship:
-    """The sources of one output. The event is parsed only if the script contains a mention."""
+    """The sources of one output. The event is searched only if the script contains a mention."""
 
     def __init__(self, script: Script, given: ScriptInput) -> None:
         self._source = "\n".join([script.code, *script.variables.values()]).lower()
@@ -54,7 +53,7 @@ class Authorship:
 
     def wrote(self, word: str) -> bool:
         """Return whether a field's name or value can only have come from the script."""
-        return self.names(word) and word not in self._event_strings
+        return self.names(word) and not any(json.dumps(word).encode() in each for each in self._event_texts)
 
     def copied_mentions(self, text: str, pattern: re.Pattern[str]) -> list[re.Match[str]]:
         """Return the mentions that may come from the event, in order.
@@ -79,10 +78,11 @@ class Authorship:
         return frozenset(re.findall(r"\w+", self._source))
 
     @cached_property
-    def _event_strings(self) -> frozenset[str]:
+    def _event_texts(self) -> list[bytes]:
         given = self._given
-        documents = [json.loads(each, parse_int=float) for each in (given.payload, given.params or b"null")]
-        return frozenset(_strings([*documents, given.event_type, describe_event(given)]))
+        context = json.dumps([given.event_type, describe_event(given)]).encode()
+        # Without escaped quotes, a quoted word is a whole string.
+        return [_unescape(each).replace(rb"\"", b"'") for each in (given.payload, given.params or b"", context)]
 
 
 def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None:
@@ -91,24 +91,42 @@ def _without_mentions(given: ScriptInput, names: set[str]) -> ScriptInput | None
     # A script can join a mention of everyone from two fields, or by removing the markup between its parts.
     starts = {word[:end] for word in _EVERYONE if word in names for end in range(len(word))}
     endings += [f"(?<!!!){start}(?![a-z0-9!])" for start in sorted(starts)]
-    pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)", re.IGNORECASE | re.ASCII)
-    documents = [json.loads(each, parse_int=_parse_integer) for each in (given.payload, given.params or b"null")]
-    text, count = pattern.subn("~", json.dumps([*documents, given.event_type, given.event_id, given.forwarded]))
-    if not count:
+    pattern = re.compile(rf"{_SIGN}(?={'|'.join(endings)})|tg(?=://user)".encode(), re.IGNORECASE)
+    context = json.dumps([given.event_type, given.event_id, given.forwarded]).encode()
+    texts = [_unescape(given.payload), _unescape(given.params or b""), context]
+    if not any(map(pattern.search, texts)):
         return None
-    payload, params, event_type, event_id, forwarded = json.loads(text)
+    payload, params, context = (_substitute(pattern, lambda _: b"~", each) for each in texts)
+    event_type, event_id, forwarded = json.loads(context)
     return replace(
         given,
-        payload=json.dumps(payload).encode(),
-        params=given.params and json.dumps(params).encode(),
+        payload=payload,
+        params=given.params and params,
         event_type=event_type,
         event_id=event_id,
         forwarded=tuple(map(tuple, forwarded)),
     )
 
 
-def _parse_integer(digits: str) -> int:
-    return int(digits[:_MAX_DIGITS])
+def _unescape(text: bytes) -> bytes:
+    """Give each ASCII character in JSON text its usual spelling, so that a search needs no parsing."""
+    # NUL, which JSON never contains, stands in for an escaped backslash.
+    text = text.replace(rb"\\", b"\0").replace(rb"\/", b"/")
+    return _substitute(_ASCII_ESCAPE, _usual_spelling, text).replace(b"\0", rb"\\")
+
+
+@cache
+def _usual_spelling(escape: bytes) -> bytes:
+    return json.dumps(json.loads(b'"%b"' % escape))[1:-1].encode()
+
+
+def _substitute(pattern: re.Pattern[bytes], replacement: Callable[[bytes], bytes], text: bytes) -> bytes:
+    """Replace each match. `re.sub` would need about 100 bytes for each."""
+    result, end = bytearray(), 0
+    for match in pattern.finditer(text):
+        result += text[end : match.start()] + replacement(match[0])
+        end = match.end()
+    return b"".join([result, text[end:]]) if end else text
 
 
 def _find_mentions(value: object, pattern: re.Pattern[str]) -> Iterator[re.Match[str]]:

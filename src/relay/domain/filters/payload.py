@@ -1,0 +1,181 @@
+"""Parse a payload for filters.
+
+A payload with too many values is not built. Its objects and arrays decode a child when a filter asks for it, and count
+that toward the event's work limit.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import chain
+from typing import NoReturn, cast
+
+import msgspec
+from msgspec import Raw
+
+from relay.domain.events import lazy_json
+from relay.domain.events.exact_json import decode_rounded
+from relay.domain.events.lazy_json import FEW_CHILDREN, MAX_VALUES, SMALL_BYTES, Container, WideContainer
+from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
+
+MISSING = object()
+"""The value of a field that does not exist, and of a payload that is not JSON."""
+
+MAX_READ_BYTES = 2**30
+"""The most text that one event's filters can read lazily. Text counts each time that it is read."""
+
+_BYTES_PER_CHILD = 32
+"""Decoding a child takes about as long as skipping this much text."""
+
+_decode_raw = allow_lone_surrogates(msgspec.json.Decoder(Raw).decode)
+
+
+class WorkLimitExceeded(Exception):
+    """The filters have used up the event's work limit."""
+
+
+@dataclass(slots=True)
+class _Reader:
+    """The limits that the containers of one payload share."""
+
+    max_elements: int
+    bytes_left: int
+
+    def spend(self, size: int) -> None:
+        if size > self.bytes_left:
+            raise WorkLimitExceeded
+        self.bytes_left -= size
+
+    def read(self, text: Raw) -> object:
+        kind = _CONTAINERS.get(memoryview(text)[0])
+        return kind(text, self) if kind else _parse_whole(bytes(text))
+
+
+class _LazyContainer:
+    __slots__ = ("_container", "_reader", "_text", "_values")
+
+    def __init__(self, text: Raw, reader: _Reader) -> None:
+        self._text = text
+        self._reader = reader
+        self._container: Container | None = None
+        self._values: dict[str | int, object] | None = None
+
+    def _open(self) -> Container:
+        if self._container is not None:
+            return self._container
+        self._reader.spend(len(self._text))
+        container = lazy_json.open_container(self._text)
+        children = 0 if isinstance(container, WideContainer) else len(container)
+        self._reader.spend(children * _BYTES_PER_CHILD)
+        if children <= FEW_CHILDREN:
+            self._container = container
+        return container
+
+    def _scan(self) -> Container:
+        """Open the container, and pay for one pass over it."""
+        if isinstance(container := self._open(), WideContainer):
+            self._reader.spend(len(self._text))
+        return container
+
+    def _cache(self) -> dict[str | int, object]:
+        if self._values is None:
+            self._values = {}
+        return self._values
+
+
+class LazyObject(_LazyContainer):
+    """A JSON object that has not been built."""
+
+    __slots__ = ()
+
+    def get(self, name: str, default: object) -> object:
+        if name not in (values := self._cache()):
+            text = lazy_json.child(self._scan(), name)
+            values[name] = self._reader.read(text) if text else MISSING
+        return default if values[name] is MISSING else values[name]
+
+    def has_only(self, names: set[str]) -> bool:
+        return all(map(names.issuperset, lazy_json.batches(self._scan())))
+
+
+class LazyArray(_LazyContainer):
+    """A JSON array that has not been built."""
+
+    __slots__ = ("_length",)
+
+    def __init__(self, text: Raw, reader: _Reader) -> None:
+        super().__init__(text, reader)
+        self._length: int | None = None
+
+    def __len__(self) -> int:
+        """Count the elements, but stop when there are more than a filter may examine."""
+        if self._length is None:
+            length = 0
+            for batch in lazy_json.batches(self._scan()):
+                if (length := length + len(batch)) > self._reader.max_elements:
+                    break
+            self._length = length
+        return self._length
+
+    def __iter__(self) -> Iterator[object]:
+        elements = cast("Iterator[Raw]", chain.from_iterable(lazy_json.batches(self._scan())))
+        for index, text in enumerate(elements):
+            if len(text) <= SMALL_BYTES:
+                yield self._reader.read(text)
+                continue
+            if index not in (values := self._cache()):
+                values[index] = self._reader.read(text)
+            yield values[index]
+
+
+_CONTAINERS = {ord("{"): LazyObject, ord("["): LazyArray}
+OBJECTS = frozenset({dict, LazyObject})
+ARRAYS = frozenset({list, LazyArray})
+
+
+def parse_payload(payload: bytes, max_elements: int) -> object:
+    """Return the payload's value, or `MISSING` if it is not JSON."""
+    if len(payload) <= 2 * MAX_VALUES:
+        return _parse_whole(payload)
+    if not lazy_json.has_too_many_values(payload):
+        # The lenient parser is no fallback here, because it copies the text at up to four bytes per character.
+        with suppress(ValueError, msgspec.DecodeError, RecursionError):
+            return decode_rounded(payload)
+    return parse_lazily(payload, max_elements)
+
+
+def parse_lazily(payload: bytes, max_elements: int, max_read_bytes: int = MAX_READ_BYTES) -> object:
+    try:
+        text = _decode_raw(payload)
+    except (msgspec.DecodeError, RecursionError):
+        return MISSING
+    return _Reader(max_elements, max_read_bytes).read(text) if find_invalid_utf8(payload) is None else MISSING
+
+
+def _parse_whole(payload: bytes) -> object:
+    try:
+        return decode_rounded(payload)
+    except (ValueError, msgspec.DecodeError, RecursionError):
+        return _parse_leniently(payload)
+
+
+def _parse_leniently(payload: bytes) -> object:
+    """Parse the valid JSON that msgspec rejects: huge numbers and unpaired surrogates."""
+    try:
+        return json.loads(payload.decode(), parse_int=_parse_integer, parse_constant=_reject_constant)
+    except (ValueError, RecursionError):
+        return MISSING
+
+
+def _parse_integer(digits: str) -> int | float:
+    try:
+        return int(digits)
+    except ValueError:  # Python limits the length of integers.
+        return float(digits)
+
+
+def _reject_constant(name: str) -> NoReturn:
+    raise ValueError(f"JSON does not allow {name}")
