@@ -9,6 +9,8 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from urllib.parse import urlsplit
 
+import msgspec
+
 from relay.broker.address import InvalidBrokerUrl, parse_broker_url
 from relay.cli.config_file import openapi, yaml_text
 from relay.domain.auth.secret import Secret
@@ -18,6 +20,7 @@ from relay.domain.delivery.oauth2 import TokenError, parse_token_response
 from relay.domain.delivery.request import SendResult
 from relay.domain.egress.masking import mask_url
 from relay.domain.egress.url import ParsedUrl, parse_url
+from relay.domain.events import lazy_json
 from relay.domain.events.idempotency import check_key
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
@@ -64,6 +67,18 @@ def url(data):
         assert parse_url(target.url) == target
         assert target.url.isascii()
         assert urlsplit(target.url).hostname == target.host
+
+
+def wide_json(data):
+    try:
+        whole = lazy_json.open_container(data[: lazy_json.SMALL_BYTES])
+        wide = lazy_json.WideContainer(msgspec.json.decode(data, type=msgspec.Raw), batch_bytes=16)
+    except (ValueError, msgspec.DecodeError, RecursionError):
+        return
+    if wide.is_object:
+        assert {name: value for batch in wide.batches() for name, value in batch.items()} == whole
+    else:
+        assert [value for batch in wide.batches() for value in batch] == whole
 
 
 def vendor_request(data):
@@ -198,6 +213,7 @@ def _is_valid(setting_type, text):
 
 SEEDS = {
     url: [b"https://example.com:8443/a%2fb/k4n8x2q9wz7rb5tm?x=1&y", "http://[::1]/é #".encode(), b"<a.b/../c>"],
+    wide_json: [b'{"a": [1, {"b": "],"}], "\\"": 1e9, "a": {}}', b'[1, [[]], "a,\\\\", {"a": null}, 2]'],
     vendor_request: [
         b'stripe-signature: t=1,v1=ab\n\n{"type": "a/.b", "a": ["\\ud83d"]}',
         b"content-type: application/x-www-form-urlencoded\nx-twilio-signature: QQ==\n\ntype=a+b&payload=%7B%7D",

@@ -44,12 +44,19 @@ def physical_memory() -> int:
 
 
 def usable_memory(limit_files: tuple[str, ...] = _CGROUP_MEMORY_FILES) -> int:
-    """Return the memory of this machine or container in bytes."""
+    """Return the memory of this machine, container or process in bytes."""
     limits = [physical_memory()]
+    if (heap := resource.getrlimit(resource.RLIMIT_DATA)[0]) != resource.RLIM_INFINITY:
+        limits.append(heap)
     for name in limit_files:
         with suppress(OSError, ValueError):  # The file is missing or says "max".
             limits.append(int(Path(name).read_text(encoding="ascii")))
     return min(limits)
+
+
+def buffer_limit(usual: int) -> int:
+    """Return the size of a buffer for payloads. It is smaller than usual if memory is scarce."""
+    return min(usual, usable_memory() // 8)
 
 
 def limit_memory(size: int) -> None:

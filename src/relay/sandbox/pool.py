@@ -37,6 +37,7 @@ from relay.sandbox.workers import (
     WorkerTimedOut,
     WorkerUnavailable,
 )
+from relay.web.bodies import BodyBudget
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
@@ -67,6 +68,7 @@ class ValidatorPool:
     def __init__(self, limits: WorkerLimits = DEFAULT_LIMITS) -> None:
         program = Program(worker.__name__, msgspec.msgpack.Decoder(WorkerResponse).decode, _log_loss)
         self._limits = limits
+        self._waiting_payloads = BodyBudget()
         self._main_worker = Worker(program, limits, has_spare=True)
         self._slow_worker = Worker(program, limits, niceness=SLOW_WORKER_NICENESS)
         self._probation = Probation(limits.probation_requests)
@@ -94,7 +96,11 @@ class ValidatorPool:
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
+        self._waiting_payloads.reserve(0, len(payload), tenant)
+        try:
+            return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
+        finally:
+            self._waiting_payloads.release(len(payload), tenant)
 
     async def close(self) -> None:
         """Stop the workers. A later request starts them again."""

@@ -46,15 +46,17 @@ class PayloadView:
         return self.shown == self.size
 
 
-def shown(body: bytes) -> PayloadView:
+def shown(body: bytes, size: int = 0) -> PayloadView:
+    """Format a payload. Given its `size`, its first `MAX_TEXT_BYTES` are enough."""
+    size = size or len(body)
     part = body[:MAX_TEXT_BYTES]
-    text = _decode(part, is_whole=len(part) == len(body))
+    text = _decode(part, is_whole=len(part) == size)
     if text is None:
         part = body[:MAX_HEX_BYTES]
-        return PayloadView(len(body), len(part), hex="\n".join(_hex(part)))
-    pretty = _pretty(text.removeprefix("\ufeff")) if len(part) == len(body) else None
+        return PayloadView(size, len(part), hex="\n".join(_hex(part)))
+    pretty = _pretty(text.removeprefix("\ufeff")) if len(part) == size else None
     return PayloadView(
-        len(body), len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
+        size, len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
     )
 
 

@@ -14,6 +14,7 @@ from collections.abc import Awaitable, Callable
 from starlette.types import Message, Receive, Scope, Send
 
 from relay.domain import fair_share
+from relay.portability.resources import buffer_limit
 from relay.web.anonymous import ACCOUNT, ConnectionAccount
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.responses import HttpResponse
@@ -25,7 +26,7 @@ DISCARD_SECONDS = 2.0
 DISCARD_BYTES = 32 * 1024 * 1024
 """Limits on reading and dropping the rest of a request body after the response has been sent."""
 
-MAX_BUFFERED_BYTES = 128 * 1024 * 1024
+MAX_BUFFERED_BYTES = buffer_limit(128 * 1024 * 1024)
 """The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
 
 ARRIVED_BODY = "relay.body"

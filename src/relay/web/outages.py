@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from relay.store.db.errors import CannotWrite, DiskFull, TooManyConnections
+from relay.store.db.errors import CannotWrite, DiskFull, PayloadMemoryFull, TooManyConnections
 from relay.web.problems import ErrorCode, Problem
 
 
 def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Problem:
-    """Return the `database_unavailable` problem for a `StoreUnavailable`, whose own message is only for the log."""
+    """Return the problem for a `StoreUnavailable`, whose own message is only for the log."""
+    if isinstance(error, PayloadMemoryFull):
+        return Problem(ErrorCode.OVERLOADED, f"Too many large payloads are being read. {advice}")
     if isinstance(error, DiskFull):
         cause = "The database's disk is full, and an operator must free some space."
     elif isinstance(error, CannotWrite):

@@ -45,6 +45,11 @@ async def test_search_matches_part_of_a_payload_or_event_id(harness):
         assert (await harness.get(f"/v1/receipts?search={bad}")).json()["code"] == "bad_filter"
 
 
+async def test_search_finds_text_that_spans_two_parts_of_a_large_payload(harness):
+    await post(harness, "id", b"needle".rjust(2**20))
+    assert await found(harness, search="needle") == {"id"}
+
+
 async def test_search_covers_a_week_unless_given_a_start(harness):
     await post(harness, "old", b"needle")
     until = (datetime.now(UTC) + timedelta(days=9)).date()

@@ -122,6 +122,7 @@ async def wait_for_receipt(
     service.get_payload.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.PAYLOAD_ERASED,
+    ErrorCode.OVERLOADED,
     raw=True,
     responses={
         200: {"description": "The original payload.", "content": {"*/*": {"example": '{"type":"invoice.paid"}'}}}

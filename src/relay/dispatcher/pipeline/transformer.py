@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Coroutine, Sequence
+from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
 from uuid import UUID
@@ -30,11 +31,13 @@ from relay.domain.runtime import Runtime
 from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Script, ScriptFailure, ScriptOutcome, Transformed
+from relay.domain.vendors.forms import FORM_HEADER
 from relay.sandbox.scripts import ScriptPool
 from relay.sandbox.workers import WorkerBusy, WorkerUnavailable
 from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
+from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.queue.script_runs import ScriptRuns
 from relay.transports.transformed import TransformedDestination, message_redactor, script_input, with_chat_message
 
@@ -67,6 +70,7 @@ class Transformer:
         self._destinations = destinations
         self._egress = egress
         self._max_payload_bytes = max_payload_bytes
+        self._large_form = asyncio.Lock()
         self._runtime = runtime
         self._on_settled = on_settled
         self._pool = ScriptPool(max_slow_waiting=MAX_SLOW_WAITING)
@@ -114,13 +118,19 @@ class Transformer:
     async def _process(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
         try:
             if not self._executor.reject_unsendable(delivery, self._runtime.monotonic()):
-                async with asyncio.timeout(self._spare_seconds(delivery)):
+                async with asyncio.timeout(self._spare_seconds(delivery)), self._turn(delivery):
                     await self._transform(delivery, pinned)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             self._requeue(delivery, error)
         self._waiting.discard(delivery)
         if delivery.is_finished:
             self._on_settled()
+
+    def _turn(self, delivery: InFlightDelivery) -> AbstractAsyncContextManager[None]:
+        """Transform one large form at a time, because each of its deliveries converts it to JSON."""
+        claimed = delivery.claimed
+        is_large_form = len(claimed.payload) > LARGE_BYTES and FORM_HEADER in claimed.forwarded
+        return self._large_form if is_large_form else nullcontext()
 
     async def _transform(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
         claimed, destination = delivery.claimed, delivery.endpoint.scripted

@@ -50,6 +50,7 @@ from relay.gateway.append.writers import MAX_DELAY_SECONDS, SLOW_APPEND_SECONDS,
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
+from relay.portability.resources import buffer_limit
 from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
@@ -58,7 +59,7 @@ from relay.web.outages import outage_problem
 from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 
 MAX_WAITING = 10_000
-MAX_WAITING_BYTES = 128 * 1024 * 1024
+MAX_WAITING_BYTES = buffer_limit(128 * 1024 * 1024)
 """Limits on the queue of events waiting to be appended. `fair_share` decides which events a full queue rejects."""
 
 RETRY_WINDOW_SECONDS = 5.0

@@ -31,6 +31,10 @@ class TooManyConnections(StoreUnavailable):
     """The server, the database, the role or a pooler is at its connection limit. The message includes the remedy."""
 
 
+class PayloadMemoryFull(StoreUnavailable):
+    """Other requests held the memory for large payloads for too long."""
+
+
 class LoginRejected(StoreUnavailable):
     """The server rejected the login."""
 

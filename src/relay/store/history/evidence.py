@@ -13,6 +13,7 @@ import asyncpg
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, matching_patterns
 from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection
+from relay.store.journal import payload_memory
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.health import PRESENT_SECONDS
@@ -113,6 +114,7 @@ async def read_skipped(
     if not rows:
         return ()
     events, _ = await read_events(connection, tenant, [receipt])
+    payload_memory.release()  # The payload is dropped before the next `await`, but a live page stays open.
     event = events.get(receipt)
     if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX):
         return ()

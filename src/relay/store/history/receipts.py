@@ -22,6 +22,7 @@ from relay.domain.transformations.runs import RunResult, ScriptRun, find_run
 from relay.store.db.calls import on, read_row, read_rows
 from relay.store.db.database import Connection, Database
 from relay.store.history.evidence import Evidence, read_delivery_evidence, read_skipped
+from relay.store.journal import payload_memory
 from relay.store.queue.script_runs import parse_runs
 
 
@@ -203,6 +204,7 @@ class ReceiptReader:
         return {row[0] for row in await self._database.fetch("closed_receipts", list(receipts))}
 
     async def payload(self, tenant: str, receipt: UUID) -> Payload | None:
+        await payload_memory.reserve_for(self._database, tenant, [receipt])
         return await self._database.fetch_one("read_payload", tenant, receipt, ids.day_of(receipt), into=Payload)
 
     async def payload_starts(self, tenant: str, receipts: Collection[UUID], size: int) -> dict[UUID, bytes]:

@@ -109,6 +109,17 @@ cross join lateral (
 where (j.tenant = $1 or (select t.parent from tenants t where t.id = j.tenant) = $1)
   and (select r.void_at from receipts r where r.id = w.receipt_id) is null;
 
+-- name: largest_payload
+-- parameters: tenant text, receipts uuid[], journal_days date[]
+-- index: journal_pkey
+-- `octet_length` does not read a large payload.
+select coalesce(max(j.bytes), 0) as bytes from unnest($2::uuid[], $3::date[]) as w (receipt_id, day)
+cross join lateral (
+    select j0.tenant, octet_length(j0.payload) as bytes from journal j0
+    where j0.day = w.day and j0.receipt_id = w.receipt_id offset 0
+) j
+where j.tenant = $1;
+
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date
 -- index: journal_pkey, receipts_pkey

@@ -16,6 +16,7 @@ from relay.domain.events.envelope import JournalPosition
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 from relay.store.db.errors import NoSuchTenant
+from relay.store.journal import payload_memory
 
 
 class FeedEntry(NamedTuple):
@@ -75,6 +76,7 @@ class JournalFeed:
 
     async def events(self, tenant: str, receipts: Sequence[UUID]) -> list[FeedEvent]:
         """Load these events in journal order, except for void and erased ones."""
+        await payload_memory.reserve_for(self._database, tenant, receipts)
         return [
             read_row(row, FeedEvent, forwarded=msgspec.json.decode(row["forwarded"] or "[]"))
             for row in await self._database.fetch("feed_events", tenant, receipts)

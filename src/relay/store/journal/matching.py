@@ -11,6 +11,7 @@ from relay.domain import ids
 from relay.domain.filters.event import FilterInput
 from relay.store.db.calls import on
 from relay.store.db.database import Database, Queryable
+from relay.store.journal import payload_memory
 
 MAX_BYTES = 2 * 1024 * 1024
 """Payload bytes after which one read stops. It always returns at least one event."""
@@ -23,6 +24,7 @@ async def read_events(
 
     Erased and pruned events are omitted.
     """
+    await payload_memory.reserve_for(connection, tenant, receipts)
     days = [ids.day_of(receipt) for receipt in receipts]
     rows = await on(connection).fetch("read_filter_inputs", tenant, list(receipts), days, MAX_BYTES)
     events = {

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Sequence
+from functools import partial
 from typing import NamedTuple
 from uuid import UUID
 
@@ -15,6 +16,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import BATCH_EXPIRED, Lease, LeasedDelivery
 from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.database import Database
+from relay.store.journal import payload_memory
 from relay.store.queue.ordering import OrderingStore
 from relay.store.queue.outcomes import RecordResult
 from relay.store.queue.sweep import Sweep
@@ -34,7 +36,7 @@ class PulledDelivery(NamedTuple):
 
 
 def _pulled(row: asyncpg.Record) -> PulledDelivery:
-    *columns, forwarded = row
+    *columns, forwarded, _ = row
     return PulledDelivery._make([*columns, dict(msgspec.json.decode(forwarded or "[]"))])
 
 
@@ -49,7 +51,15 @@ class PullQueue:
         self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int, isolate_after: int
     ) -> tuple[list[PulledDelivery], list[Lease]]:
         """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
-        rows = await self._database.fetch("lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after)
+        fetch = partial(
+            self._database.fetch, "lease_deliveries", endpoint, batch, token, seconds, max_bytes, isolate_after
+        )
+        rows = await fetch(max_bytes)
+        while rows and rows[0]["id"] is None:
+            await payload_memory.reserve(rows[0]["bytes"])
+            rows = await fetch(rows[0]["bytes"])
+        if not rows:
+            payload_memory.release()
         missing = [Lease(row["id"], token) for row in rows if row["event_id"] is None]
         return [_pulled(row) for row in rows if row["event_id"] is not None], missing
 

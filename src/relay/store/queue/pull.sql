@@ -2,10 +2,12 @@
 
 -- name: lease_deliveries
 -- parameters: endpoint uuid, batch integer, token uuid, lease seconds double precision, max bytes bigint,
---             isolate after integer
+--             isolate after integer, max first bytes bigint
 -- index: endpoints_pkey, deliveries_pending, deliveries_pkey, journal_pkey
--- Lease an active endpoint's due deliveries, in due order. The first is always taken, and the others while the payloads
--- fit in `max bytes`. The event's columns are null if it is not in the journal.
+-- Lease an active endpoint's due deliveries, in due order. Those after the first are taken while the payloads fit in
+-- `max bytes`. The event's columns are null if it is not in the journal.
+--
+-- If the first payload exceeds `max first bytes`, nothing is leased. One row with a null id then gives its size.
 --
 -- A delivery is isolated if its last lease expired and it has had `isolate after` attempts. It is taken only when it is
 -- first, and then alone.
@@ -30,7 +32,8 @@ with due as materialized (
     ) j on true
     window queue as (order by d.due_at, j.number, d.id)
 ), taken as materialized (
-    select s.id from sized s where s.ordinal = 1 or s.bytes <= $5::bigint and not s.cannot_join
+    select s.id from sized s
+    where s.ordinal = 1 and coalesce(s.bytes, 0) <= $7::bigint or s.bytes <= $5::bigint and not s.cannot_join
 ), leased as (
     update deliveries d
     set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
@@ -41,8 +44,10 @@ with due as materialized (
       and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.attempts
 )
-select l.id, l.receipt_id, l.attempts, s.event_id, s.type, s.content_type, s.payload, s.forwarded
-from leased l join sized s on s.id = l.id
+select l.id, l.receipt_id, l.attempts, s.event_id, s.type, s.content_type,
+       case when l.id is not null then s.payload end as payload, s.forwarded, s.bytes
+from sized s left join leased l on l.id = s.id
+where l.id is not null or s.ordinal = 1 and s.bytes > $7
 order by s.ordinal;
 
 -- name: ready_endpoints

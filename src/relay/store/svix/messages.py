@@ -16,6 +16,7 @@ from relay.domain import ids
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 from relay.store.db.paging import WINDOWS, Page, scan_page
+from relay.store.journal import payload_memory
 
 MAX_PAGE_BYTES = 16 * 1024 * 1024
 """Payload bytes after which a page ends."""
@@ -127,6 +128,8 @@ class MessageStore:
     async def _read(
         self, tenant: str, page: Page[UUID, UUID], with_payload: bool, endpoint: UUID | None
     ) -> Page[Message, UUID]:
+        if with_payload:
+            await payload_memory.reserve_for(self._database, tenant, page.items)
         max_bytes = self._page_bytes if with_payload else None
         rows = await self._database.fetch("read_messages", tenant, page.items, max_bytes, endpoint)
         is_cut_short = bool(rows) and len(rows) < rows[0]["found"]

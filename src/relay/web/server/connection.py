@@ -14,6 +14,7 @@ from typing import Protocol, cast
 
 from starlette.types import ASGIApp, Scope
 
+from relay.store.journal.payload_memory import RESERVATION, PayloadMemory, Reservation
 from relay.web.anonymous import ACCOUNT, ConnectionAccount
 from relay.web.auth.certificates import PEER
 from relay.web.problems import ErrorCode, Problem
@@ -67,6 +68,7 @@ class HttpConnection(asyncio.Protocol):
         active: dict[asyncio.Task[None], HttpConnection],
         account: ConnectionAccount,
         *,
+        payload_memory: PayloadMemory,
         is_lenient: bool = False,
     ) -> None:
         self.writable = asyncio.Event()
@@ -76,6 +78,7 @@ class HttpConnection(asyncio.Protocol):
         self._timeouts = timeouts
         self._active = active
         self._account = account
+        self._reservation = Reservation(payload_memory)
         self._loop = asyncio.get_running_loop()
         self._parser = RequestParser(self._start_request, is_lenient=is_lenient)
         # The request being served, followed by any pipelined ones.
@@ -155,6 +158,8 @@ class HttpConnection(asyncio.Protocol):
 
     def resume_writing(self) -> None:
         self.writable.set()
+        if not self._exchanges:
+            self._reservation.release()
 
     # Serving requests.
 
@@ -213,6 +218,7 @@ class HttpConnection(asyncio.Protocol):
     async def _serve(self) -> None:
         """Run the application for each request. One task for all of them is cheaper than one for each."""
         task = self._task
+        RESERVATION.set(self._reservation)
         try:
             while not self._is_lost:
                 if not self._exchanges or self.transport.is_closing():
@@ -245,6 +251,8 @@ class HttpConnection(asyncio.Protocol):
                 self._release()
 
     def _end_request(self) -> None:
+        if self._reservation.size and self.writable.is_set():
+            self._reservation.release()
         has_more = bool(self._exchanges or self._parser.unparsed) or self._parser.in_head
         unsent = self.transport.get_write_buffer_size() if self._account.is_anonymous and not self._is_lost else 0
         self._account.end_request(has_more=has_more, unsent=unsent)
@@ -252,6 +260,7 @@ class HttpConnection(asyncio.Protocol):
             self._account.begin_closing()
 
     def _release(self) -> None:
+        self._reservation.release()
         self._ignores_input = True
         self._account.close()
         self._parser.close()

@@ -19,8 +19,9 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoints
 from relay.services.receipts.diagnosis import Explanation
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptDetail, ReceiptShown
-from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload
+from relay.services.receipts.service import ExplainedReceipt, explain_receipt, get_delivery, get_payload_starts
 from relay.ui import wording
+from relay.ui.payloads import MAX_TEXT_BYTES
 from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.wording.stages import MAX_TIMELINES, is_outstanding
@@ -105,8 +106,8 @@ def _number(params: Mapping[str, str], name: str) -> int | None:
 class ReceiptSnapshot:
     """The data for an event's page.
 
-    `attempts` has the attempts of the first deliveries and of the selected one, by delivery id. A live update has a
-    `body` only if the payload is small enough for a `curl` command.
+    `attempts` has the attempts of the first deliveries and of the selected one, by delivery id. `body` is the start of
+    the payload. A live update has it only if the payload is small enough for a `curl` command.
     """
 
     receipt: ReceiptDetail
@@ -172,8 +173,8 @@ async def _load_details(
 async def _load_body(client: Client, receipt: ReceiptShown, *, is_wanted: bool) -> bytes | None:
     if receipt.erased_at or not is_wanted:
         return None
-    payload = await if_found(get_payload(client, ids.parse(ids.RECEIPT, receipt.receipt_id)))
-    return None if payload is None else payload.body
+    receipt_id = ids.parse(ids.RECEIPT, receipt.receipt_id)
+    return (await get_payload_starts(client, [receipt_id], MAX_TEXT_BYTES)).get(receipt_id)
 
 
 async def load_endpoints(client: Client, deliveries: Iterable[DeliveryShown]) -> dict[str, EndpointShown]:

@@ -185,7 +185,9 @@ def story(
         scale=scale,
         rows=rows,
         exchange=exchange(snapshot, selection.attempt),
-        payload=None if is_update or snapshot.body is None else payloads.shown(snapshot.body),
+        payload=None
+        if is_update or snapshot.body is None
+        else payloads.shown(snapshot.body, snapshot.receipt.payload_bytes),
         is_update=is_update,
     )
 

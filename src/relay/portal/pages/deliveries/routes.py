@@ -21,7 +21,6 @@ from relay.services.receipts.models import DeliveryShown, ReceiptShown
 from relay.services.receipts.service import (
     ReceiptQuery,
     get_delivery,
-    get_payload,
     get_payload_starts,
     get_receipt,
     list_receipts,
@@ -133,7 +132,9 @@ async def _find_delivery(visit: Visit, text: str) -> str | None:
 async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | None:
     if event.erased_at is not None:
         return None
-    return payloads.shown((await get_payload(visit.client, ids.parse(ids.RECEIPT, event.receipt_id))).body)
+    receipt_id = ids.parse(ids.RECEIPT, event.receipt_id)
+    start = (await get_payload_starts(visit.client, [receipt_id], payloads.MAX_TEXT_BYTES)).get(receipt_id)
+    return None if start is None else payloads.shown(start, event.payload_bytes)
 
 
 async def _endpoints(visit: Visit) -> list[EndpointShown]:
