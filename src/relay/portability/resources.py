@@ -15,6 +15,10 @@ from relay.portability.processes import has_procfs, list_processes, run_system_t
 # A container's memory limit under cgroups v2 and v1. Outside a container, the files are missing or unlimited.
 _CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 
+_AMPLE_MEMORY = 2**30
+# By default, glibc keeps freed blocks of up to 32 MiB. Each option has its variable, `mallopt` number and value.
+_FRUGAL_MALLOC = (("MALLOC_MMAP_THRESHOLD_", -3, 2 * 2**20), ("MALLOC_TRIM_THRESHOLD_", -1, 4 * 2**20))
+
 
 def usable_cores() -> int:
     return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
@@ -69,6 +73,18 @@ def return_free_memory() -> None:
     """Make glibc return the gaps in the heap to the system. Other allocators have no such call."""
     if (trim := getattr(ctypes.CDLL(None), "malloc_trim", None)) is not None:
         trim(0)
+
+
+def tune_allocator() -> None:
+    """Make glibc return each large block to the system when it is freed, if memory is scarce."""
+    if usable_memory() < _AMPLE_MEMORY and (mallopt := getattr(ctypes.CDLL(None), "mallopt", None)) is not None:
+        for _, option, value in _FRUGAL_MALLOC:
+            mallopt(option, value)
+
+
+def allocator_environment() -> dict[str, str]:
+    """Return the variables that have the effect of `tune_allocator` on another program."""
+    return {name: str(value) for name, _, value in _FRUGAL_MALLOC} if usable_memory() < _AMPLE_MEMORY else {}
 
 
 def open_file_limit() -> int:

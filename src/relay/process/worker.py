@@ -24,7 +24,7 @@ import uvloop
 
 from relay.observability.logs.formatting import LogHandler, configure, install_exception_hooks
 from relay.observability.metrics import MetricsSlot
-from relay.portability.resources import raise_open_file_limit
+from relay.portability.resources import raise_open_file_limit, tune_allocator
 from relay.process.context import WorkerContext, WorkerMain
 from relay.process.control_socket import ControlSocket, Ready, StartupFailure
 from relay.process.errors import CannotRun, import_error_message
@@ -75,6 +75,7 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
 def prepare_process() -> None:
     """Apply the process-wide settings that every role needs."""
     raise_open_file_limit(MAX_OPEN_FILES)
+    tune_allocator()
     # asyncpg's pool warns when the database is unavailable. Relay already logs that outage, once and without a
     # traceback.
     logging.getLogger("asyncpg.pool").setLevel(logging.ERROR)

@@ -46,7 +46,7 @@ async def test_search_matches_part_of_a_payload_or_event_id(harness):
 
 
 async def test_search_finds_text_that_spans_two_parts_of_a_large_payload(harness):
-    await post(harness, "id", b"needle".rjust(2**20))
+    await post(harness, "id", b"needle".rjust(2**16))
     assert await found(harness, search="needle") == {"id"}
 
 

@@ -16,7 +16,7 @@ from relay.domain.events.lazy_json import (
     has_too_many_values,
     open_container,
 )
-from relay.domain.events.unicode import find_invalid_utf8
+from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
 from relay.domain.transformations.body import InvalidBody, encode_body
 
 TEXT = st.text('a,:"\\[]{}\n😀', max_size=4)
@@ -77,3 +77,9 @@ def test_characters_can_span_the_parts_of_a_utf8_check(ending, offset):
 def test_a_scripts_wide_output_is_not_built_for_a_form():
     with pytest.raises(InvalidBody):
         encode_body(b'{"a":[%b0]}' % (b"0," * MAX_VALUES), "application/x-www-form-urlencoded")
+
+
+@pytest.mark.parametrize("text", [rb'"\ud800' + b'\0"', rb'["\ud800"]'])
+def test_allowing_lone_surrogates_allows_no_other_error(text):
+    with pytest.raises(msgspec.DecodeError):
+        allow_lone_surrogates(msgspec.json.Decoder(str).decode)(text)

@@ -45,3 +45,4 @@ def test_a_form_of_control_characters_is_not_expanded_for_a_script():
     body = b"a=" + b"\1" * 2**22
 
     assert readable_payload(body, FORM, [FORM_HEADER])[1] == FORM
+    assert readable_payload(body[:3], FORM, [FORM_HEADER]) == (rb'{"a":"\u0001"}', "application/json")

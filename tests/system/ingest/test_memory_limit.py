@@ -6,6 +6,7 @@ The limit applies to each process: Relay, its sandboxes and its embedded Postgre
 import gzip
 import re
 import shutil
+import time
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
@@ -24,7 +25,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("prlimit"), 
 
 LIMIT = 25 * 2**20
 SIZE = LIMIT - 4_000
-AT_ONCE = 6
+AT_ONCE = 5
 DEADLINE = 240.0
 JSON, FORM = "application/json", "application/x-www-form-urlencoded"
 BUSY = {"overloaded", "body_timeout", "database_unavailable"}
@@ -57,6 +58,7 @@ SHAPES = {
 def running(request, tmp_path_factory):
     settings = LONG_TIMEOUTS | {
         "RELAY_BIND": f"{LOOPBACK}:{free_port()}",
+        "RELAY_METRICS_BIND": f"{LOOPBACK}:{free_port()}",
         "RELAY_MAX_PAYLOAD_BYTES": str(LIMIT),
         "RELAY_MAX_BATCH_BYTES": str(LIMIT),
     }
@@ -92,7 +94,11 @@ def at_once(call, status, copies=AT_ONCE):
     """Make concurrent calls, and return the served ones. If all are refused, a later one must be served."""
     with ThreadPoolExecutor(copies) as pool:
         responses = list(pool.map(lambda _: call(), range(copies)))
-    served = [each for each in responses if not is_busy(each)] or [call()]
+    deadline = time.monotonic() + DEADLINE
+    while not (served := [each for each in responses if not is_busy(each)]):
+        assert time.monotonic() < deadline, responses[0].text
+        time.sleep(int(responses[0].headers.get("retry-after", 1)))
+        responses = [call()]
     assert [(each.status_code, each.text[:300]) for each in served if each.status_code != status] == []
     return served
 

@@ -26,6 +26,7 @@ MAX_VALUES = 2**19
 _BATCH_BYTES = 4 * 1024
 _MATCHED_DEPTH = 32
 
+_WHITESPACE = b" \t\r\n"
 _OPENING = re.compile(rb"[ \t\r\n]*[\[{]")
 _CLOSING = re.compile(rb"[ \t\r\n]*[\]}]")
 _TRAILING = re.compile(r"trailing characters \(byte (\d+)\)")
@@ -93,7 +94,8 @@ class WideContainer:
             return batch
         # One large child stays a view, because a copy at each level of nesting would add up.
         value_start = self._skip_name(start)
-        value = _decode_raw(text[value_start:end])
+        view = text[value_start:end]
+        value = _decode_raw(view) if view[0] in _WHITESPACE or view[-1] in _WHITESPACE else Raw(view)
         return {msgspec.json.decode(text[start : value_start - 1]): value} if self.is_object else [value]
 
     def _skip_name(self, start: int) -> int:

@@ -83,11 +83,10 @@ def _read_form_value(request: VendorRequest, place: TypeField) -> bytes:
 
 
 def _wrapped_json(fields: _Fields) -> bytes | None:
-    match fields:
-        case [(b"payload", bytes(value))]:
-            inner = _as_utf8(value).removeprefix(BOM_UTF8)
-            return inner if _OPENING.match(inner) and _is_json(inner) else None
-    return None
+    if len(fields) != 1 or fields[0][0] != b"payload" or not isinstance(value := fields[0][1], bytes):
+        return None
+    inner = _as_utf8(value).removeprefix(BOM_UTF8)
+    return inner if _OPENING.match(inner) and _is_json(inner) else None
 
 
 def _as_object(fields: _Fields) -> dict[str, object]:

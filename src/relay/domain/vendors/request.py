@@ -111,7 +111,7 @@ class VendorRequest:
         if len(found) > MAX_FIELD_BYTES:
             return ""
         value = bytes(found)
-        if isinstance(found, bytes):
+        if not isinstance(found, msgspec.Raw):
             return _text(value)
         if value.startswith(b'"'):
             try:

@@ -33,7 +33,7 @@ order by w.n;
 --
 -- A payload may not be valid text, so it is compared in its escaped form, in which a non-ASCII byte is a backslash and
 -- three octal digits. A match that starts with such a digit is checked again without those escapes.
--- That can take 30 times the size of the bytes, so a payload is examined in overlapping parts.
+-- That can take 30 times the size of the bytes, so a payload is examined in parts that overlap by the longest spelling.
 with wanted as materialized (
     select lower(encode(s, 'escape') collate "C") as text from unnest($3::bytea[]) as s
 ), sized as (
@@ -48,11 +48,11 @@ with wanted as materialized (
 select max(s.n) as examined, max(s.total) as bytes,
        array_agg(s.id order by s.n) filter (where exists (
            select from (
-               select lower(encode(substring(b.bytes from p.start for 1048576 + 65536), 'escape') collate "C")
+               select lower(encode(substring(b.bytes from p.start for 65536 + 4096), 'escape') collate "C")
                from (
                    select convert_to(s.event_id, 'UTF8') || '\x00'::bytea || s.payload as bytes offset 0
                ) b
-               cross join lateral (select generate_series(1, octet_length(b.bytes), 1048576) as start) p
+               cross join lateral (select generate_series(1, octet_length(b.bytes), 65536) as start) p
                offset 0
            ) as e (text), wanted w
            where strpos(e.text, w.text) > 0

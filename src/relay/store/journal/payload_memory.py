@@ -14,7 +14,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.portability.resources import usable_memory
 from relay.store.db.calls import on
-from relay.store.db.database import Connection, Database
+from relay.store.db.database import Queryable
 from relay.store.db.errors import PayloadMemoryFull
 
 LARGE_BYTES = 1024 * 1024
@@ -86,7 +86,7 @@ async def reserve(size: int) -> None:
         await reservation.grow(size)
 
 
-async def reserve_for(connection: Connection | Database, tenant: str, receipts: Sequence[UUID]) -> None:
+async def reserve_for(connection: Queryable, tenant: str, receipts: Sequence[UUID]) -> None:
     """Reserve memory for the largest payload of these events. Raise `PayloadMemoryFull`."""
     if receipts and RESERVATION.get():
         days = [ids.day_of(each) for each in receipts]

@@ -18,6 +18,7 @@ from enum import Enum
 from pathlib import Path
 from typing import IO, assert_never
 
+from relay.portability.resources import allocator_environment
 from relay.tools.embedded.errors import NoUsableAccount, StartFailed
 from relay.tools.embedded.programs import PostgresPrograms, program_environment
 
@@ -157,7 +158,7 @@ class ProgramRunner:
             stdout=output,
             stderr=subprocess.STDOUT,
             cwd="/",
-            env=program_environment(**(extra_environment or {})),
+            env=program_environment(**allocator_environment(), **(extra_environment or {})),
             umask=0o077,
             start_new_session=True,
             user=self.account.uid if switch_user else None,
