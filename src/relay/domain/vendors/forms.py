@@ -25,7 +25,7 @@ _PARAMETER = re.compile(r';[ \t]*(name|filename)=(?:"((?:[^"\\]|\\.)*)"|([^\s;"]
 
 _OPENING = re.compile(rb"\s*[\[{]")
 _NOT_CONTROL = bytes(range(32, 256)) + b"\b\t\n\f\r"
-_MAX_CONTROL_CHARACTERS = 2**21
+MAX_CONTROL_CHARACTERS = 2**21
 """JSON needs six bytes for each, so a form with more of them is not converted for a script."""
 
 _Value = bytes | dict[str, str | bytes | None]
@@ -53,7 +53,7 @@ def readable_content(
 def readable_payload(payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]]) -> tuple[bytes, str]:
     """Return the `readable_content` as bytes, with its content type."""
     fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
-    if not fields or _count_control_characters(fields) > _MAX_CONTROL_CHARACTERS:
+    if not fields or _count_control_characters(fields) > MAX_CONTROL_CHARACTERS:
         return payload, content_type
     return _wrapped_json(fields) or msgspec.json.encode(_as_object(fields)), "application/json"
 
