@@ -15,6 +15,7 @@ import signal
 import pytest
 from hypothesis import settings
 
+from relay.process.worker import GC_THRESHOLD
 from tests.support import network
 from tests.support.forking import launcher
 from tests.support.run import Run
@@ -35,8 +36,8 @@ pytest_plugins = [
 MISSING_TOOL = "missing tool"
 CI = os.environ.get("CI") == "true"
 
-# Tests spend about half of their time waiting. Each worker keeps a PostgreSQL server in memory.
-WORKERS_PER_CORE, MAX_WORKERS = 2, 12
+# Tests spend part of their time waiting, but each worker collects every test and starts its own servers.
+WORKERS_PER_CORE, MAX_WORKERS = 1.5, 12
 
 settings.register_profile("repeatable", deadline=None, derandomize=True)
 settings.register_profile("explore", deadline=None, derandomize=False, print_blob=True)
@@ -60,6 +61,7 @@ def pytest_collection():
         return (yield)
     finally:
         gc.freeze()
+        gc.set_threshold(GC_THRESHOLD)
         gc.enable()
 
 
@@ -107,7 +109,7 @@ def pytest_make_collect_report():
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_auto_num_workers():
-    return min(WORKERS_PER_CORE * len(os.sched_getaffinity(0)), MAX_WORKERS)
+    return min(round(WORKERS_PER_CORE * len(os.sched_getaffinity(0))), MAX_WORKERS)
 
 
 @pytest.hookimpl(tryfirst=True)
