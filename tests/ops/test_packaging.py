@@ -55,6 +55,7 @@ def test_wheel_from_a_zip_archive_has_the_ops_files_and_the_client(source, tmp_p
     assert not (installed / "incomplete").exists()
 
 
+@pytest.mark.slow
 def test_build_fails_without_the_ops_files(source):
     shutil.rmtree(source / "ops" / "grafana")
     result = build_wheel(source)

@@ -57,11 +57,9 @@ def test_configuration_and_rules_are_valid(programs: PrometheusPrograms) -> None
 
 @pytest.mark.parametrize(
     "path",
-    [
-        pytest.param(path, id=path.stem, marks=pytest.mark.slow if path.stem == "processes" else ())
-        for path in RULE_TESTS
-    ],
+    [pytest.param(path, id=path.stem) for path in RULE_TESTS],
 )
+@pytest.mark.slow
 def test_promtool_rule_tests_pass(programs: PrometheusPrograms, path: Path) -> None:
     result = run_promtool(programs, "test", "rules", path)
     assert result.returncode == 0, result.stdout + result.stderr

@@ -172,6 +172,7 @@ async def test_customer_tries_and_saves_a_transformation(relay, browser, receive
         await expect(page.locator("[data-transformation=on]")).to_be_visible()
 
 
+@pytest.mark.slow
 async def test_renewal_keeps_the_form_for_the_same_customer_only(relay, browser, host, receiver):
     portal = Portal.create(relay, frame_ancestors=[host])
     portal.api.call("POST", "/v1/tenants", {"name": "Bob", "uid": "bob"})
@@ -286,6 +287,7 @@ async def test_every_page_is_accessible_with_hostile_text(relay, browser, receiv
             await check()
 
 
+@pytest.mark.slow
 async def test_customer_downloads_an_export_inside_another_site(relay, browser, host, receiver):
     portal = Portal.create(relay, frame_ancestors=[host])
     portal.customer.call("POST", "/v1/endpoints", {"url": receiver.url("/ok")})
@@ -305,6 +307,7 @@ async def test_customer_downloads_an_export_inside_another_site(relay, browser, 
         assert receipt in row
 
 
+@pytest.mark.slow
 async def test_a_login_page_is_not_shown_as_the_portal(relay, browser):
     portal = Portal.create(relay)
     async with monitored(browser, relay.gateway.url) as monitor:

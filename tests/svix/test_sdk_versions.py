@@ -12,6 +12,7 @@ from tests.svix.harness import error_of
 
 
 @pytest.mark.parametrize(("version", "directory"), [("1.40.", "oldest"), ("1.99.", "."), ("2.", None)])
+@pytest.mark.slow
 def test_everyday_calls_with_and_without_nulls(organization, receiver, tmp_path, version, directory):
     environment = {
         "SVIX_SERVER_URL": organization.server.url,

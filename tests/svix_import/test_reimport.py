@@ -278,6 +278,7 @@ def test_later_change_in_svix_does_not_revert_an_edit(source, organization, meth
         ({"channels": ["not valid"]}, "", {"channels": ["valid"]}),
     ],
 )
+@pytest.mark.slow
 def test_filling_a_gap_is_not_an_edit(source, organization, gap, part, fill):
     path = source.add_endpoint(source.add_application(), headers={"Cookie": "old"}, **gap)
     assert [each["paused"] for each in sync(source, organization)["problems"]] == [True]
@@ -303,6 +304,7 @@ def test_skipped_endpoint_is_paused_if_its_credentials_are_outdated(source, orga
 
 
 @pytest.mark.parametrize("rejected", [{"Host": "hooks.example"}, {"Webhook-Id": "1"}, {"X-Big": "x" * 36_000}])
+@pytest.mark.slow
 def test_rejected_header_pauses_an_endpoint_until_a_user_enables_it(source, organization, rejected):
     old = source.add_endpoint(ada := source.add_application())
     sync(source, organization)
@@ -329,6 +331,7 @@ def test_rejected_header_pauses_an_endpoint_until_a_user_enables_it(source, orga
         ("key", "whsec_c2hvcnQ=", None, SECRET),
     ],
 )
+@pytest.mark.slow
 def test_rejected_value_pauses_an_endpoint_until_it_changes(source, organization, field, rejected, stored, valid):
     ada = source.add_application()
     sync(source, organization)

@@ -54,6 +54,7 @@ async def expect_selected(page: Page, receipt: str | None) -> None:
         await expect(row_of(page, receipt).locator("a")).to_have_attribute("aria-current", "true")
 
 
+@pytest.mark.slow
 async def test_panel_follows_the_mouse_the_keyboard_and_the_history(visitor: Visitor, tenant) -> None:
     third, second, first = (tenant.send("order.paid") for _ in range(3))
     _, page = await visitor.open_page(EVENTS, DESKTOP, key=tenant.admin)

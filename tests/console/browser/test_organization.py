@@ -13,6 +13,7 @@ def organization(relay):
     return relay.new_tenant(kind="organization", name="Acme")
 
 
+@pytest.mark.slow
 async def test_search_opens_a_customers_receipt_and_stays_in_the_customer(visitor, organization):
     customer = organization.new_customer("Globex", "cus_1")
     endpoint = customer.endpoint(

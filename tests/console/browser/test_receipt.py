@@ -65,6 +65,7 @@ async def assert_failure_fits_one_screen(page: Page) -> None:
         await expect(page.locator(part)).to_be_in_viewport(ratio=1)
 
 
+@pytest.mark.slow
 async def test_cause_response_and_action_need_no_scrolling(visitor: Visitor) -> None:
     _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}")
     for screen in (DESKTOP, PHONE):

@@ -36,6 +36,7 @@ async def append(harness: Harness) -> str:
     return ids.write(ids.RECEIPT, added.envelope.receipt_id)
 
 
+@pytest.mark.slow
 async def test_event_is_streamed_only_after_quorum(harness: Harness, cluster: Cluster) -> None:
     """The event that is rejected for the missing quorum is committed on the primary, and never appears."""
     polled = asyncio.Event()

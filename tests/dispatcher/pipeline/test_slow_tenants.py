@@ -46,6 +46,7 @@ class Scheduler:
 
 @pytest.mark.parametrize("standing", [Standing.RESPONSIVE, Standing.UNTESTED])
 @pytest.mark.parametrize("per_second", [10, 40, 400])
+@pytest.mark.slow
 def test_quiet_tenant_never_waits_beside_200_that_turn_slow(standing, per_second):
     scheduler, waits = Scheduler(), []
     for now in range(60):

@@ -85,6 +85,7 @@ def target(installation, database_server, tmp_path):
         yield made
 
 
+@pytest.mark.slow
 async def test_restore_skips_only_objects_that_the_target_cannot_take(installation, target, tmp_path):
     await installation.fetch("create table early partition of journal for values from (minvalue) to ('2001-01-01')")
     await installation.fetch(START_PRUNING)

@@ -39,6 +39,7 @@ def take(relay, endpoint, count):
 
 
 @pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.slow
 async def test_a_hung_handler_releases_its_batch_and_later_loses_its_lease(running, relay, endpoint, is_async):
     stop, seen = threading.Event(), []
     options = {"stop": stop, "visibility_seconds": 2, "max_handler_seconds": 1.9}

@@ -114,6 +114,7 @@ def results(request):
             yield [pair for batch in batches for pair in zip(batch, accepts(api, batch), strict=True)]
 
 
+@pytest.mark.slow
 def test_enqueue_agrees_with_the_gateway(results, enqueues):
     assert [(event, accepted) for event, accepted in results if enqueues(event) != accepted] == []
 

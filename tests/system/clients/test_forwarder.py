@@ -90,6 +90,7 @@ async def until(condition):
     await eventually(lambda: asyncio.to_thread(condition), 60, "the forwarder has made progress")
 
 
+@pytest.mark.slow
 async def test_a_late_customer_gets_its_events_in_order_from_two_forwarders(db, shared_dsn, relay):
     for number in range(30):
         outbox.enqueue(db, "a", number, tenant="late", ordering_key="k")

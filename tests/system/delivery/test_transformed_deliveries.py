@@ -56,6 +56,7 @@ class Endpoint:
         return await eventually(check, DEADLINE, f"the delivery is {status} after {attempts} attempts")
 
 
+@pytest.mark.slow
 async def test_retries_are_identical_across_edits_dispatchers_and_a_crash(installation, vendors, receiver):
     gateway, first = installation.gateway(), installation.dispatcher()
     cases = []
@@ -147,6 +148,7 @@ async def test_runaway_script_makes_a_dead_letter(running, receiver, statements)
     assert not receiver.received()
 
 
+@pytest.mark.slow
 async def test_waiting_for_a_worker_is_not_a_failure(installation, receiver):
     large = json.dumps({"text": "x" * 140_000}).encode()  # Only the workers for slow scripts take this size.
     gateway = installation.gateway()
@@ -227,6 +229,7 @@ async def test_lost_or_stalled_worker_costs_no_attempt(installation, receiver, n
     assert dispatcher.stop() == 0
 
 
+@pytest.mark.slow
 async def test_every_outcome_settles_its_broker_message(installation, receiver, tmp_path):
     with StreamServer(valkey(), tmp_path / "broker") as broker:
         gateway, dispatcher = installation.gateway(), installation.dispatcher(broker_url=broker.url)
@@ -278,6 +281,7 @@ async def test_removed_payload_leaves_no_trace(installation, receiver, removal):
     assert [each for each in traces if each in after] == []
 
 
+@pytest.mark.slow
 async def test_undecryptable_variables_send_nothing(installation, receiver):
     endpoint = Endpoint(installation.gateway(), receiver.url(), script("w.payload = []", KEY=PRIVATE))
     swap = "update secrets set ciphertext = $1 where id = (select secret_id from transformations)"

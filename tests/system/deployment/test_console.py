@@ -45,6 +45,7 @@ def is_signed_in(browser: httpx.Client) -> bool:
     return 'action="/console/sign-out"' in browser.get("/console/").text
 
 
+@pytest.mark.slow
 def test_session_is_valid_on_every_worker(production: Production) -> None:
     assert not is_signed_in(new_browser(production.gateway))
     browser = signed_in(production.gateway, production.admin_key)

@@ -110,6 +110,7 @@ def test_gateway_ignores_service_links_and_client_settings(installation):
     assert installation.gateway().started
 
 
+@pytest.mark.slow
 def test_head_matches_get(installation):
     with api(installation.gateway()) as client:
         documented = [path for path, item in client.get("/openapi.json").json()["paths"].items() if "get" in item]

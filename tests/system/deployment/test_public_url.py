@@ -113,6 +113,7 @@ def submit(browser, page, action, **fields):
     return browser.post(origin + form[1], data={"csrf": form[2], **fields}, headers={"origin": origin})
 
 
+@pytest.mark.slow
 def test_console_stays_under_the_prefix(relay, browser):
     assert "console/static//ui.css" in crawl(browser, "console")
     form = browser.get("/", headers={"accept": "text/html"})

@@ -16,6 +16,7 @@ from tests.system.conftest import SharedRelay
 DEADLINE = 60.0
 
 
+@pytest.mark.slow
 async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(gateways_only: SharedRelay) -> None:
     installation, gateway = gateways_only.installation, gateways_only.gateway
     async with ManualReceiver() as receiver:

@@ -3,12 +3,15 @@
 import json
 import shlex
 
+import pytest
+
 from tests.support.installation import LOOPBACK, api, eventually, free_port
 from tests.system.deployment.test_public_url import submit
 
 EVENTS, DEADLINE = 1000, 90.0
 
 
+@pytest.mark.slow
 async def test_customers_backlog_is_explained_and_the_command_drains_it(installation, receiver):
     binds = {f"RELAY_{name}": f"{LOOPBACK}:{free_port()}" for name in ("BIND", "METRICS_BIND", "TESTKIT_BIND")}
     gateway = installation.gateway(bind=binds["RELAY_BIND"])

@@ -129,6 +129,7 @@ async def test_replay_of_an_unconfirmed_event_waits_for_the_quorum(cluster, shar
     assert len(await shared.installation.fetch(written, event.key)) == 1
 
 
+@pytest.mark.slow
 async def test_backlog_is_delivered_while_standbys_are_frozen(cluster, shared, receiver):
     gateway = shared.gateway
     backlog = numbered_events(10, prefix="backlog", event_type="backlog.item")

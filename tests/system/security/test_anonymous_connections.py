@@ -157,6 +157,7 @@ async def test_burst_of_signed_events_that_fits_the_append_queue_is_not_shed(ins
     assert {reply.status for reply in replies} == {202}
 
 
+@pytest.mark.slow
 async def test_every_kind_of_client_keeps_its_connection_under_a_low_file_limit(installation):
     gateway, authorization = start_gateway(installation, "prlimit", "--nofile=200", portal_url="ignored")
     async with AsyncExitStack() as stack:

@@ -155,6 +155,7 @@ def test_a_configuration_file_follows_the_same_rules(client, aws):
     assert rejected(settings={"endpoint_defaults": {"aws": OWN}}) == {"/settings/endpoint_defaults/aws"}
 
 
+@pytest.mark.slow
 def test_a_portal_user_sees_and_uses_its_own_external_id(client, aws):
     organization = add_tenant(client, "acct_org", kind="organization", portal={"transports": ["http", "sqs"]})
     client.post("/v1/tenants", json={"uid": "cus_1", "name": "Customer"}, headers=organization).raise_for_status()

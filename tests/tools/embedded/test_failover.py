@@ -121,6 +121,7 @@ def test_standby_with_missing_directory_is_rebuilt(folder: Path, servers: Embedd
     assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in lines)
 
 
+@pytest.mark.slow
 def test_killed_servers_restart_and_corrupt_standby_is_rebuilt(folder, servers) -> None:
     write(folder)
     intact = mark(folder, "r2")
@@ -237,6 +238,7 @@ def test_standby_missing_wal_is_rebuilt(folder: Path, servers: EmbeddedReplicas)
 
 
 @pytest.mark.parametrize("servers", [{"standstill": 0.5}], indirect=True, ids=["short-standstill"])
+@pytest.mark.slow
 def test_stalled_standby_is_restarted_then_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     marker, first = mark(folder, "r2"), pid_of(folder, "r2")
     rows(servers.superuser_dsn("r2"), "ALTER SYSTEM SET primary_conninfo = 'host=/nowhere'")
@@ -387,6 +389,7 @@ def test_orphaned_servers_are_adopted(folder: Path) -> None:
     servers.stop()
 
 
+@pytest.mark.slow
 def test_orphaned_primary_without_directory_is_stopped_before_promotion(folder: Path) -> None:
     with replicas_process(folder) as relay:
         assert wait_for_output(relay, "<up>")

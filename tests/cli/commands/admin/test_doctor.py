@@ -116,6 +116,7 @@ def test_database_command_in_a_client_shell_names_the_service_settings(offline, 
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.slow
 def test_hanging_check_times_out(offline: Shell, tmp_path: Path) -> None:
     never_written = tmp_path / "certificate.pem"
     os.mkfifo(never_written)
@@ -138,6 +139,7 @@ def test_invalid_settings_are_findings(offline: Shell) -> None:
     assert ("RELAY_BINDD" in checks[0]["text"], "RELAY_WORKERS" in checks[1]["text"]) == (True, True)
 
 
+@pytest.mark.slow
 def test_import_error_is_a_finding_and_other_checks_run(offline: Shell, tmp_path: Path) -> None:
     """On Debian 12's Python, the broker client needs a library that later versions do not."""
     write_broken_library("redis", tmp_path)
