@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import sys
 
 import pytest
@@ -12,6 +13,7 @@ from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
 from scripts.dump_schema import SCHEMA, dump
 from tests.store.harness import Harness
+from tests.support.postgres import SELECTED_MAJOR
 
 pytestmark = pytest.mark.own_database
 
@@ -43,7 +45,10 @@ async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
 
 
 def test_migrations_produce_committed_schema(database_dsn: str) -> None:
-    assert dump(database_dsn) == SCHEMA.read_text(encoding="utf-8")
+    produced, committed = dump(database_dsn), SCHEMA.read_text(encoding="utf-8")
+    if SELECTED_MAJOR == "15":  # It prints the table's alias even in a view of a single table.
+        produced, committed = (re.sub(r"\b[a-z]\.(?=[a-z\"])", "", each) for each in (produced, committed))
+    assert produced == committed
 
 
 async def test_new_database_gets_each_migration_once(empty_database: Database) -> None:

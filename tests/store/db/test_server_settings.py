@@ -13,7 +13,7 @@ WITHOUT_IDENTITY = """
 select c.relname from pg_class c
 where c.relnamespace = 'public'::regnamespace and c.relkind = 'r' and c.relreplident <> 'f'
   and not exists (select from pg_index i where i.indrelid = c.oid and i.indisprimary and i.indimmediate)"""
-SETTINGS = "select current_setting('transaction_isolation'), current_setting('transaction_timeout')"
+SETTINGS = "select current_setting('transaction_isolation'), current_setting('transaction_timeout', true)"
 
 
 async def test_every_table_can_be_published(empty_database):
@@ -30,7 +30,9 @@ async def test_isolation_and_transaction_timeout_are_overridden(request, empty_d
     admin = await asyncpg.connect(empty_dsn)
     name = await admin.fetchval("select current_database()")
     await admin.execute(f"alter database {name} set default_transaction_isolation = serializable")
-    await admin.execute(f"alter role current_user in database {name} set transaction_timeout = '1h'")
+    own, others = ("0", "1h") if admin.get_server_version().major >= 17 else (None, None)  # The timeout is new in 17.
+    if others:
+        await admin.execute(f"alter role current_user in database {name} set transaction_timeout = '{others}'")
     await admin.close()
     with ExitStack() as stack:
         dsn = empty_dsn
@@ -47,4 +49,4 @@ async def test_isolation_and_transaction_timeout_are_overridden(request, empty_d
         async with other.transaction():
             found.append(tuple(await other.fetchrow(SETTINGS)))
         await other.close()
-    assert found == [("read committed", "0"), ("read committed", "0"), ("repeatable read", "0"), ("serializable", "1h")]
+    assert found == [("read committed", own), ("read committed", own), ("repeatable read", own), ("serializable", others)]
