@@ -7,9 +7,9 @@ import pytest
 
 from relay.cli.output.blocked import next_commands
 from relay.domain import ids
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
-from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.receipts.models import DeliveryShown
 from relay.store.queue.acks import AckStore
 from relay.ui.wording import has_failed

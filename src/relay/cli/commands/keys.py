@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from typing import Any
@@ -10,7 +9,6 @@ from uuid import uuid4
 
 import click
 
-from relay.admin.local_key import create_local_key
 from relay.api_client import ApiClient, connect
 from relay.cli.api.command import api_command, remove
 from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
@@ -170,6 +168,10 @@ def _create_locally(
         check_tenant_id(tenant)
     except InvalidName as error:
         raise CommandFailed(str(error), WRONG_USAGE) from error
+    import asyncio  # noqa: PLC0415 - only --local needs it
+
+    from relay.admin.local_key import create_local_key  # noqa: PLC0415 - it loads the store
+
     settings = read_settings(DATABASE)
     with startup_errors():
         key, secret = asyncio.run(

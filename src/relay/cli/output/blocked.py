@@ -15,7 +15,7 @@ from relay.cli.api.customers import name_owner
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.command_errors import CommandFailed
-from relay.services.receipts.diagnosis_codes import DiagnosisCode
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.web.wording.limits import DISABLED, PAUSED, blocked_note
 from relay.web.wording.stages import has_no_endpoint, is_outstanding
 

@@ -11,13 +11,13 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from relay.domain import ids
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, find_run
-from relay.services.receipts.diagnosis_codes import DiagnosisCode as Code
 from relay.services.receipts.models import Diagnosis
 from relay.services.receipts.views import next_attempt_at
 from relay.store.history.evidence import DeliveryEvidence, Evidence, LastAttempt, SkippedEndpoint

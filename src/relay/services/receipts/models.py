@@ -6,6 +6,7 @@ from typing import Literal, Self
 
 from pydantic import Field, field_validator, model_validator
 
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.events.receipt import Boundary, ReceiptOutcome, TimelineWhat
@@ -21,7 +22,6 @@ from relay.services.fields import (
     reject_null,
     request_config,
 )
-from relay.services.receipts.diagnosis_codes import DiagnosisCode
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 

@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from relay.console.pages.receipts.loader import ReceiptSnapshot
 from relay.domain.auth.credentials import Scope
+from relay.domain.delivery.diagnosis_codes import DiagnosisCode as Code
 from relay.services.receipts.diagnosis import Explanation
-from relay.services.receipts.diagnosis_codes import DiagnosisCode as Code
 from relay.services.receipts.models import AwaitedEventShown, DeliveryShown, ReceiptShown
 from relay.ui import wording
 from relay.ui.payloads import escape_controls

@@ -1,0 +1,82 @@
+"""A client command starts quickly because it loads none of the server. A new command counts as a client command."""
+
+import ast
+import subprocess
+import sys
+from importlib import import_module
+from pathlib import Path
+
+SERVER_MODULES = {
+    *("relay.store", "relay.services", "relay.gateway", "relay.dispatcher", "relay.net", "relay.sandbox"),
+    *("asyncpg", "fastapi", "jinja2", "jsonschema_rs", "opentelemetry", "pycurl", "pydantic", "starlette", "uvloop"),
+}
+ON_FIRST_USE = {"aiokafka", "aiormq", "botocore", "cryptography", "psycopg", "redis"}
+
+SERVER_COMMANDS = {
+    *("up", "gateway", "dispatcher", "testkit", "loadtest"),
+    *("migrate", "doctor", "backup", "restore", "mark-restored", "verify", "secret-key", "reencrypt"),
+}
+"""These run a service, or open Relay's database or encryption keys."""
+
+ALLOWED_LATE_IMPORTS = {
+    "relay.admin.local_key",  # `keys create --local` writes to the database.
+    "relay.cli.config_file.field_types",  # `apply` needs the request models for a variable that is not text.
+}
+
+
+def test_client_commands_load_no_server_module():
+    done = subprocess.run([sys.executable, "-P", __file__], capture_output=True, text=True, timeout=120, check=False)
+
+    assert done.returncode == 0, done.stderr
+    assert {"relay events list", "relay admin tenants list", "relay dlq redrive"} <= set(done.stdout.splitlines())
+
+
+class Forbid:
+    """An import hook that fails with the chain of imports that led to one of `modules`."""
+
+    def __init__(self, modules):
+        self.modules = modules
+
+    def find_spec(self, name, *_):
+        assert name not in self.modules, f"A client command imports {name}."
+
+
+def load_commands(context):
+    """Load a group's client commands and their old spellings, and print their names."""
+    for name in sorted(set(context.command.list_commands(context)) - SERVER_COMMANDS):
+        child = type(context)(context.command.get_command(context, name), context, name)
+        sys.stdout.write(f"{child.command_path}\n")
+        if hasattr(child.command, "list_commands"):
+            load_commands(child)
+
+
+def late_imports(module):
+    """Yield the modules that a module imports in its functions or by name."""
+    for node in ast.walk(ast.parse(Path(module.__file__).read_bytes())):
+        match node:
+            case ast.Call(func=ast.Name(id="import_module" | "LazyModule"), args=[ast.Constant(value=name)]):
+                yield name
+            case ast.FunctionDef() | ast.AsyncFunctionDef():
+                for each in ast.walk(node):
+                    if isinstance(each, ast.Import):
+                        yield from (alias.name for alias in each.names)
+                    elif isinstance(each, ast.ImportFrom):
+                        yield each.module
+
+
+def load_late_imports():
+    """Load what the commands' own code could import while they run."""
+    read, packages = set(), ("relay.cli", "relay.api_client", "relay.settings", "relay.svix_import", "relay.web")
+    while unread := {name for name in sys.modules if name.startswith(packages)} - read:
+        read |= unread
+        for name in {late for each in unread for late in late_imports(sys.modules[each])} - ALLOWED_LATE_IMPORTS:
+            if name.partition(".")[0] in {"relay", *SERVER_MODULES}:
+                import_module(name)
+
+
+if __name__ == "__main__":
+    sys.meta_path.insert(0, hook := Forbid(SERVER_MODULES | ON_FIRST_USE))
+    root = import_module("relay.cli.main").relay
+    load_commands(root.context_class(root, info_name="relay"))
+    hook.modules = SERVER_MODULES
+    load_late_imports()
