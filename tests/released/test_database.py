@@ -91,7 +91,8 @@ def recording(recorded_files, receiver):
 
 
 @pytest.fixture(scope="module")
-def inbox():
+def inbox(release):
+    """A mail server of the release's own."""
     with Inbox().serving() as inbox:
         yield inbox
 
