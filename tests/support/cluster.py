@@ -36,7 +36,7 @@ from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from tests.support.installation import WaitTimeout, children, eventually, kill
-from tests.support.postgres import throwaway_directory
+from tests.support.postgres import selected_bin_dir, start_server, throwaway_directory
 from tests.support.reused_database import SavedRows, without_triggers
 from tests.support.servers import DATABASE, ServerGroup
 
@@ -65,7 +65,7 @@ class Cluster(ServerGroup):
     def __init__(self, directory: Path) -> None:
         self.primary = NAMES[0]
         self._directory = directory
-        self._programs = find_programs()
+        self._programs = find_programs(selected_bin_dir())
         self._servers: dict[str, EmbeddedServer] = {}
         self._frozen: dict[str, list[int]] = {}
         self._database_counter = count(1)
@@ -162,8 +162,7 @@ class Cluster(ServerGroup):
 
     async def start(self, name: str) -> None:
         """Restart a killed server, as a standby unless it is the primary."""
-        server = EmbeddedServer(self._directory, name, settings=self._settings(name))
-        await asyncio.to_thread(server.start)
+        server = await asyncio.to_thread(start_server, self._directory, name, settings=self._settings(name))
         self._servers[name] = server
 
     async def rebuild(self, name: str) -> None:
