@@ -43,6 +43,7 @@ from relay.transports.aws.responses import read_response
 from relay.transports.http.redirects import mask_location
 from relay.transports.kafka.url import KafkaUrl, parse_kafka_url
 from relay.web.problems import ProblemError
+from relay.web.source_types import read_source_type
 
 MAX_PAYLOAD_BYTES = 1_000
 
@@ -117,7 +118,7 @@ def cloudevents_batch(data):
 def source_type(data):
     setting, _, rest = data.partition(b"\n")
     with suppress(InvalidTypeFrom, ProblemError):
-        payload.read_source_type(parse_type_from(_text(setting)), *_request(rest))
+        read_source_type(parse_type_from(_text(setting)), *_request(rest))
 
 
 def input_file(data):

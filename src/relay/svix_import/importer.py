@@ -15,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 
 from relay.command_errors import CommandFailed
-from relay.store.catalog.event_types import MAX_EVENT_TYPES
+from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.svix_import import fields
 from relay.svix_import.client import PAGE_SIZE, Json, Rejected, SvixClient
 from relay.svix_import.copies import Copies, Options

@@ -4,8 +4,8 @@ import pytest
 
 from relay.domain.events.type_from import TypeField
 from relay.gateway.parsing.cloudevents import read_structured_event
-from relay.gateway.parsing.payload import read_source_type
 from relay.web.problems import ErrorCode, ProblemError
+from relay.web.source_types import read_source_type
 
 EVENT = b'{"x":[],"specversion":"1.0","id":"1","source":"/a",%b"type":"a.b",%%b}' % b"".join(
     b'"k%d":0,' % each for each in range(8_000)

@@ -49,4 +49,9 @@ async def test_isolation_and_transaction_timeout_are_overridden(request, empty_d
         async with other.transaction():
             found.append(tuple(await other.fetchrow(SETTINGS)))
         await other.close()
-    assert found == [("read committed", own), ("read committed", own), ("repeatable read", own), ("serializable", others)]
+    assert found == [
+        ("read committed", own),
+        ("read committed", own),
+        ("repeatable read", own),
+        ("serializable", others),
+    ]

@@ -25,6 +25,9 @@ from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
 
 ALL = "*"
+MAX_EVENT_TYPES = 10_000
+"""Maximum number of entries in one catalog."""
+
 MAX_EVENT_TYPE_LENGTH = 256
 
 TEST_EVENT_TYPE = "relay.test"

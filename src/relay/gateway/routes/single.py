@@ -28,7 +28,7 @@ from relay.gateway.parsing.headers import (
     read_idempotency_key,
     read_options,
 )
-from relay.gateway.parsing.payload import read_event_type, read_source_type
+from relay.gateway.parsing.payload import read_event_type
 from relay.gateway.routes.handler import IngestDeps, IngestHandler
 from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
@@ -39,6 +39,7 @@ from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.responses import JSON, HttpResponse
+from relay.web.source_types import read_source_type
 
 PATH = "/v1/events"
 

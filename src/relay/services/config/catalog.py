@@ -7,6 +7,7 @@ from functools import partial
 
 import msgspec
 
+from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.domain.schemas.name import SchemaName, format_version
 from relay.services import event_types, schemas
 from relay.services.config.models import MAX_CONFIG_BYTES, Fields
@@ -14,7 +15,6 @@ from relay.services.config.plan import Plan, diff, differing
 from relay.services.context import Context
 from relay.services.event_types import EventTypeGiven, EventTypeShown
 from relay.services.parsing import parse_body
-from relay.store.catalog.event_types import MAX_EVENT_TYPES
 from relay.store.catalog.schemas import MAX_SCHEMAS
 from relay.web.problems import ErrorCode, reject
 

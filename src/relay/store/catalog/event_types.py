@@ -9,14 +9,12 @@ from datetime import datetime
 import asyncpg
 
 from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.events.routing import MAX_EVENT_TYPES
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import LimitReached
-
-MAX_EVENT_TYPES = 10_000
-"""Maximum number of entries in one catalog."""
 
 
 class CatalogInherited(Exception):
