@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import pytest_asyncio
 
-from relay.domain.transformations.mistakes import BODY_FOR_PAYLOAD, property_warnings
+from relay.domain.transformations.mistakes import property_warnings
 from relay.domain.transformations.script import MAX_LOG_LINES, MAX_MESSAGE_LENGTH, Canceled, FailureKind, Script
 from relay.sandbox.scripts import DEFAULT_LIMITS, script_pool
 from relay.sandbox.workers import WorkerBusy, WorkerUnavailable
@@ -148,27 +148,21 @@ async def test_no_state_survives_a_call(pool):
         assert await evaluate(pool, "Array.prototype.calls = ([].calls ?? 0) + 1") == 1
 
 
-@pytest.mark.parametrize(
-    "statements",
-    ["webhook.body = {id: 7}", "webhook.body = 'id=7'", "return {...webhook, body: [1]}", "return {body: [1]}"],
-)
-async def test_body_in_place_of_payload_fails(pool, statements):
-    assert (await run(pool, statements, payload=b'{"id": 7, "email": "a"}')).outcome == BODY_FOR_PAYLOAD
+async def test_setting_body_does_not_fail_a_delivery(pool):
+    assert (await run(pool, "webhook.body = {}", payload=b'{"id": 7}')).outcome.body == b'{"id": 7}'
 
 
 @pytest.mark.parametrize(
     ("statements", "names"),
     [
-        ("webhook.body = JSON.stringify(webhook.payload, null, 2)", ["body"]),
+        ("webhook.body = {id: 7}", ["body"]),
         ("webhook.body = 1; webhook.payload = 2", ["body"]),
-        ("webhook.body = 1; delete webhook.payload.missing", ["body"]),
-        ("webhook.body = 'a'; webhook.headers.A = webhook.body", ["body"]),
         ("return {...webhook, ...webhook.payload}", ["body"]),
         ("return {...webhook, eventType: 'a', path: '/b'}", ["eventType", "path"]),
         ("return {...webhook, payload: {body: 1}}", []),
     ],
 )
-async def test_other_ignored_properties_get_warnings(pool, statements, names):
+async def test_ignored_properties_get_warnings(pool, statements, names):
     given = script_input(payload=b'{"body": "text"}')
     result = await pool.run("acme", Script(handler(statements)), given, max_body_bytes=100, is_preview=True)
     assert result.outcome.body

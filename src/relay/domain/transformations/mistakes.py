@@ -3,21 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
-from functools import lru_cache
+from collections.abc import Iterable, Iterator
+from itertools import islice
 
-from relay.domain.transformations.script import FailureKind, ScriptFailure
-
-BODY_FOR_PAYLOAD = ScriptFailure(
-    FailureKind.INVALID_OUTPUT, "The script sets `body`, which Relay does not send. Set `payload` instead."
-)
 ENCODED_TWICE = "The body is a JSON string that contains JSON. To send an object, set `payload` without JSON.stringify."
 
 _MAX_WARNINGS = 10
 # A script may give its own inputs a default, so changes to the last two are no mistake.
 _EXPECTED = {"payload", "method", "url", "headers", "cancel", "env", "transformationsParams"}
 _REMEDIES = {
-    **dict.fromkeys(("body", "data", "json", "payload", "rawbody", "text", "content"), "Set `payload` instead."),
+    **dict.fromkeys(
+        ("body", "data", "json", "payload", "rawbody", "text", "content"),
+        "Set `payload` instead, or the endpoint gets the whole original event.",
+    ),
     **dict.fromkeys(("path", "query", "parsedquery", "params", "uri", "url"), "Change `url` instead."),
     **dict.fromkeys(("header", "headers", "contenttype"), "Change `headers` instead."),
     **dict.fromkeys(("canceled", "cancelled", "skip", "drop"), "Set `cancel` instead."),
@@ -31,8 +29,11 @@ _CHANGE = re.compile(
     r"(?<![\w$.])(?P<delete>delete\s++)?(?P<owner>[\w$]++)\.(?P<name>[\w$]{1,64}+)"
     r"(?(delete)|(?:\.[\w$]++|\[[^\[\]]*+\])*+\s*+(?:\+|\|\||\?\?)?=(?!=))"
 )
-_READS_BODY = re.compile(rb"""(?<!payload)(?:\.body\b|\[["']body["']\])(?!\s*+=(?!=))|\bbody\b[\w\s,:]{0,200}+}\s*+=""")
-_WRITES_PAYLOAD = re.compile(rb"""\bdelete\s++[\w$]++\.payload\b|\.payload\b[\w$.\[\]"']{0,200}+\s*+=(?!=)""")
+_QUOTED_MEMBER = re.compile(r"""\[(["'])(\w++)\1\]""")
+_QUOTED_KEY = re.compile(r"""([{,]\s*+)(["'])(\w++)\2(?=\s*+:)""")
+# These end where the keys start in `return {...webhook, a: 1}` and in `Object.assign(webhook, {a: 1})`.
+_EXTENSION = re.compile(r"(?:\breturn|=>)[\s(]*+\{\s*+\.\.\.([\w$]++)\s*+,|\bObject\.assign\(\s*+([\w$]++)\s*+,\s*+\{")
+_KEY_OR_BRACKET = re.compile(r"(?<=[{,])\s*+(?P<key>[\w$]{1,64}+)(?=\s*+[:,}])|(?P<open>[(\[{])|[)\]}]")
 
 
 def property_warnings(changed: Iterable[str]) -> list[str]:
@@ -47,14 +48,24 @@ def property_warnings(changed: Iterable[str]) -> list[str]:
 
 def code_warnings(code: str) -> list[str]:
     """Find ignored properties without running the script. Only direct changes to the handler's parameter show."""
-    code = _NOT_CODE.sub(" ", code)
+    code = _NOT_CODE.sub(" ", _QUOTED_KEY.sub(r"\1\3", _QUOTED_MEMBER.sub(r".\2", code)))
     parameter = _PARAMETER.search(code)
     if parameter is None:
         return []
-    return property_warnings(each["name"] for each in _CHANGE.finditer(code) if each["owner"] == parameter[1])
+    names = [each["name"] for each in _CHANGE.finditer(code) if each["owner"] == parameter[1]]
+    for each in islice(_EXTENSION.finditer(code), _MAX_WARNINGS):
+        if parameter[1] in each.groups():
+            names += _object_keys(code, each.end())
+    return property_warnings(names)
 
 
-@lru_cache(maxsize=64)
-def only_writes_body(code: bytes) -> bool:
-    """Return whether a script names `body`, but neither reads it as a variable nor visibly changes `payload`."""
-    return b"body" in code and not (_READS_BODY.search(code) or _WRITES_PAYLOAD.search(code))
+def _object_keys(code: str, start: int) -> Iterator[str]:
+    """Yield an object literal's own keys, from `start` to its closing brace."""
+    depth = 0
+    for token in _KEY_OR_BRACKET.finditer(code, start):
+        if not token["key"]:
+            depth += 1 if token["open"] else -1
+        elif depth == 0:
+            yield token["key"]
+        if depth < 0:
+            return

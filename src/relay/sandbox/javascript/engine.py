@@ -10,7 +10,7 @@ from contextlib import suppress
 import _quickjs  # The `quickjs` wrapper would start a thread, which the seccomp filter would not cover.
 import msgspec
 
-from relay.domain.transformations.mistakes import BODY_FOR_PAYLOAD, only_writes_body, property_warnings
+from relay.domain.transformations.mistakes import property_warnings
 from relay.domain.transformations.script import (
     MAX_LOG_LINES,
     MAX_MEMORY_BYTES,
@@ -155,7 +155,8 @@ def _run(request: Request, added: frozenset[str], *, prefers_doubles: bool) -> R
             response = Response(failure=_ROUNDED)
         elif response.body and _is_unchanged(call, response.body):
             response.body = None
-        _find_mistakes(context, request, response)
+        if call.is_preview and not response.failure and response.properties != _CANCELED:
+            response.warnings = _ignored_properties(context, call)
         if (expects_doubles or not prefers_doubles) and _is_set(context, "__mixed"):
             response.warnings += (_CAUGHT_BIGINT,)
     except (_quickjs.JSException, TypeError, ValueError) as error:
@@ -175,15 +176,10 @@ def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bo
     return response
 
 
-def _find_mistakes(context: _quickjs.Context, request: Request, response: Response) -> None:
-    """Add warnings about ignored properties to `response`. Fail it if `body` was meant to replace the payload."""
-    if response.failure or response.properties == _CANCELED:
-        return
-    if not response.body and only_writes_body(request.code) and context.eval(SOURCES["has_other_body"]):
-        response.failure = BODY_FOR_PAYLOAD
-    elif response.body != b"" and request.call and request.call.is_preview:
-        context.eval(SOURCES["changed_properties"])(request.call.properties.decode())
-        response.warnings += tuple(property_warnings(_read_lines(context, "__changed")))
+def _ignored_properties(context: _quickjs.Context, call: Call) -> tuple[str, ...]:
+    """Return warnings about the properties of the handler's result that Relay does not read."""
+    context.eval(SOURCES["changed_properties"])(call.properties.decode())
+    return tuple(property_warnings(_read_lines(context, "__changed")))
 
 
 def _is_set(context: _quickjs.Context, flag: str) -> bool:
