@@ -127,6 +127,7 @@ SAME = [
     ),
     # An event's data as an argument.
     "['SGD', 'KWD', 'CLP'].map((currency) => p.total.toLocaleString('en-US', {style: 'currency', currency}))",
+    "['PST', 'cst', 'EST', 'IST', 'JST'].map((timeZone) => new Date(15e11).toLocaleString('en-US', {timeZone}))",
     "new Date('1965-07-01T02:00Z').toLocaleString('en-US', {timeZone: 'America/New_York'})",
     "new Date(0).toLocaleString(String('en'), JSON.parse(atob('eyJ0aW1lWm9uZSI6IkFzaWEvVG9reW8ifQ==')))",
     "try { return new Date(0).toLocaleString('en', {timeZone: p.status}) } catch (error) { return error.name }",
@@ -156,6 +157,13 @@ SAME_WITH_IDS = [
     "Number(p.id) === 900000000000000123",
     "const id = parseInt(String(p.id)); return !isNaN(id) && id === p.id",
     # Scripts that calculate with a long integer as a double.
+    "try { return p.nanos / 1e6 } catch { return 0 }",
+    "try { return p.wei.toPrecision(3) } catch { return 0 }",
+    "[p.id / p.wei, p.id/p.wei, p.wei * 1e-18, p.wei / 10 ** 18, p.wei / 1000000000000000000]",
+    "new Date(Math.floor(p.nanos / 1e6)).toLocaleString('en-US', {timeZone: 'Asia/Tokyo'})",
+    "(p.wei / 1e18 || 0).toFixed(2) + '% & more'.replace(/^a|[^b]$/, '')",
+    "typeof p.nanos === 'number' ? p.nanos / 1e6 : null",
+    "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id === p.id]",
     "new Date(JSON.parse(JSON.stringify(p)).nanos / 1e6)",
     "try { return Math.floor(JSON.parse(p.nested).id / 1e9) } catch { return null }",
     "JSON.parse(JSON.stringify(p)).wei.toFixed(0)",
@@ -203,6 +211,9 @@ EXACT = {
     "[600000000000000011, ' 600000000000000012', ` 600000000000000013 ${600000000000000014}`]": (
         '[600000000000000011," 600000000000000012"," 600000000000000013 600000000000000014"]'
     ),
+    "[p.id / 1e17 > 8, p.id, `${p.id}`, '#' + p.next]": f'[true,{ID},"{ID}","#{ID + 1}"]',
+    "const copy = JSON.parse(JSON.stringify(p)); return [copy.id / 1e17 > 8, copy.id]": f"[true,{ID}]",
+    "structuredClone([p.wei / 1e18, p.id, p.coin])": f"[2.5,{ID},{COIN}]",
     "Number(String(p.id))": f"{ID}",
     "[JSON.parse(p.nested).id / 1e17 > 6, p.id, `#${p.id}`]": f'[true,{ID},"#{ID}"]',
     "[p.id].map((value) => typeof value == 'number' ? Math.round(value) : value)": f"[{ID}]",
@@ -220,12 +231,13 @@ FAILING = {
     "Number('123456789012345678901234567')": "BigInt(value)",
     "webhook.url += '/' + Number(p.text); return 1": "BigInt(value)",
     "['BigQuery', 600000000000000011, +p.text]": "BigInt(value)",
-    "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id]": "BigInts",
     "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id, String(1n)]": "BigInts",
-    "p.id / p.wei": "BigInts",
-    "p.id/p.wei": "BigInts",
-    "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id === p.id]": "BigInts",
-    "typeof p.nanos === 'number' ? p.nanos / 1e6 : null": "BigInts",
+    "try { return p.id + 1 } catch { return 0 }": "BigInts",
+    "try { return p.id % 10 } catch { return 0 }": "BigInts",
+    "try { return p.id >>> 22 } catch { return 0 }": "bigint",
+    "try { return (p.next - p.id) / 2 } catch { return 0 }": "BigInts",
+    "p.id - 1": "BigInts",
+    "p.wei - 21000": "BigInts",
     "p.id + 1": "BigInts",
     "[p.next, p.id].sort((a, b) => a - b)": "BigInts",
     "new Intl.NumberFormat('en-US').format(1)": "toLocaleString",
@@ -268,7 +280,6 @@ FALLBACKS = {
     "'ä'.localeCompare('z', 'sv')": -1,
     "'가'.localeCompare('나')": -1,
     "'ά'.toLocaleUpperCase('el')": "Ά",
-    "try { return p.nanos / 1e6 } catch { return 'caught' }": "caught",
     "try { return new TextDecoder('macintosh') } catch { return 'caught' }": "caught",
 }
 """Scripts on `IDS` that get a warning, with the new payload."""

@@ -22,10 +22,14 @@ from relay.domain.transformations.script import (
 )
 from relay.sandbox.javascript.features import SOURCES, exact_prelude, needs_python, prepare, used_features
 from relay.sandbox.javascript.long_numbers import (
+    Integers,
     differ_only_by_rounding,
+    has_new_long_integer,
     has_rounded_integer,
     knows_bigints,
+    needs_last_digits,
     with_bigints_as_numbers,
+    with_boxes_as_numbers,
     with_checked_division,
     with_exact_literals,
 )
@@ -56,7 +60,6 @@ _ROUNDED = ScriptFailure(
 _BIGINT_ERRORS = ("TypeError: cannot convert BigInt to number", "TypeError: bigint argument with unary +")
 _BIGINT_REMEDY = ". Large integers are BigInts. Compare them with < and >, and write 1n for 1, or use Number(value)."
 _NEEDS_DOUBLE = re.compile(r"TypeError: (not a function|.*bigint)", re.IGNORECASE)
-_CAUGHT_BIGINT = f"The script caught an error from calculating with a large integer{_BIGINT_REMEDY}"
 _INVALID_FORMAT = re.compile(r"(Range|Type)Error: Invalid [\w ]+ for formatting: ")
 _NEEDS_PYTHON = ScriptFailure(FailureKind.EXCEPTION, "The script changed a global that starts with two underscores.")
 _ENGINE_LIMITS = {
@@ -97,21 +100,33 @@ def _run_exactly(request: Request, added: frozenset[str], deadline: float) -> Re
     def remaining() -> Request:
         return msgspec.structs.replace(request, seconds=max(deadline - time.process_time(), 0.001))
 
-    exact = _run(remaining(), added, prefers_doubles=False)
-    if not (_CAUGHT_BIGINT in exact.warnings or (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message))):
+    exact = _run(remaining(), added, Integers.EXACT)
+    if not (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message)):
         return exact
-    mixed = _run(remaining(), added, prefers_doubles=True)
-    if mixed.failure or knows_bigints(request.code):
+    mixed = _run(remaining(), added, Integers.MIXED)
+    if knows_bigints(request.code):
         return exact if mixed.failure is _ROUNDED else mixed
-    # A double never equals a BigInt, so mixing them can change the script's decisions.
-    if _agrees_with_doubles(remaining(), added, mixed):
+    # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
+    if _is_final(mixed) or _agrees_with_doubles(remaining(), added, mixed):
         return mixed
+    if not needs_last_digits(request.code):
+        boxed = _run(remaining(), added, Integers.BOXED)
+        if _is_final(boxed) or _agrees_with_doubles(remaining(), added, boxed):
+            return boxed
     # A retry must give the same result, so an interrupted comparison decides nothing.
     return exact if time.process_time() < deadline else Response(failure=OUT_OF_TIME)
 
 
+def _is_final(response: Response) -> bool:
+    """Return whether a run failed for a reason other than large integers."""
+    failure = response.failure
+    return failure is not None and failure is not _ROUNDED and not _NEEDS_DOUBLE.match(failure.message)
+
+
 def _agrees_with_doubles(request: Request, added: frozenset[str], response: Response) -> bool:
     """Return whether a run without any BigInts, as in Node.js, gives `response` apart from rounding."""
+    if response.failure:
+        return False
     call, used = request.call or _NO_CALL, used_features(request.code) | added
     context = _new_context(used, request.seconds)
     try:
@@ -125,18 +140,21 @@ def _agrees_with_doubles(request: Request, added: frozenset[str], response: Resp
     return all(differ_only_by_rounding(*pair) for pair in pairs)
 
 
-def _run(request: Request, added: frozenset[str], *, prefers_doubles: bool) -> Response:
+def _run(request: Request, added: frozenset[str], integers: Integers) -> Response:
     call = request.call or _NO_CALL
     data = call.properties + b" " + call.payload
-    code, literals = with_exact_literals(request.code, data, only_in_data=prefers_doubles)
+    code, literals = request.code, tuple[str, ...]()
+    if integers is not Integers.BOXED:
+        code, literals = with_exact_literals(code, data, only_in_data=integers is Integers.MIXED)
     used = used_features(code) | added
     given = data + b" " + code
-    exact = exact_prelude(given, used, literals, prefers_doubles=prefers_doubles)
+    exact = exact_prelude(given, used, literals, integers)
     expects_doubles = exact is not None and not knows_bigints(request.code)
     if expects_doubles:
-        code = with_checked_division(code if prefers_doubles else with_bigints_as_numbers(code))
+        code = _adapt(code, integers)
     # Exact arithmetic can produce the same digits as rounding.
-    may_round = exact is not None and (expects_doubles or prefers_doubles or "conversion" in used)
+    may_round = exact is not None and (expects_doubles or integers is Integers.MIXED or "conversion" in used)
+    is_rounded = has_new_long_integer if integers is Integers.BOXED else has_rounded_integer
     context = _new_context(used, request.seconds)
     try:
         call_handler = _set_up(context, call, prepare(context, used, call), exact)
@@ -149,20 +167,28 @@ def _run(request: Request, added: frozenset[str], *, prefers_doubles: bool) -> R
             context.eval(SOURCES["check"])
             return Response()
         response = _read_output(call_handler(), call.max_body_bytes)
+        if "catch" in used and (expects_doubles or integers is Integers.EXACT):
+            # A `catch` that was written for bad input must not turn a large integer into its default.
+            context.eval("if (__mixed) throw __mixed")
         if failure := _hidden_failure(context, used, deadline):
             response = Response(failure=failure)
-        elif may_round and has_rounded_integer(given, response.properties + b" " + (response.body or b"")):
+        elif may_round and is_rounded(given, response.properties + b" " + (response.body or b"")):
             response = Response(failure=_ROUNDED)
         elif response.body and _is_unchanged(call, response.body):
             response.body = None
         if call.is_preview and not response.failure and response.properties != _CANCELED:
             response.warnings = _ignored_properties(context, call)
-        if (expects_doubles or not prefers_doubles) and _is_set(context, "__mixed"):
-            response.warnings += (_CAUGHT_BIGINT,)
     except (_quickjs.JSException, TypeError, ValueError) as error:
         is_late = time.process_time() >= deadline
         response = Response(failure=OUT_OF_TIME if is_late else _describe(str(error), request.code))
     return _with_reports(context, response, has_logs="console" in used, has_warnings=call.is_preview)
+
+
+def _adapt(code: bytes, integers: Integers) -> bytes:
+    """Rewrite a script whose author expects only doubles."""
+    if integers is Integers.BOXED:
+        return with_boxes_as_numbers(code)
+    return with_checked_division(code if integers is Integers.MIXED else with_bigints_as_numbers(code))
 
 
 def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bool, has_warnings: bool) -> Response:

@@ -16,7 +16,7 @@ import msgspec
 from relay.domain.transformations.script import MAX_LOG_LINES, MAX_MESSAGE_LENGTH
 from relay.sandbox.javascript.charsets import decode, find_charset
 from relay.sandbox.javascript.hostnames import ascii_hostname
-from relay.sandbox.javascript.long_numbers import may_round, may_round_decimal
+from relay.sandbox.javascript.long_numbers import Integers, may_round, may_round_decimal
 from relay.sandbox.javascript.messages import Call
 from relay.sandbox.javascript.time_zones import utc_offset
 
@@ -119,24 +119,30 @@ def _constant_prelude(used: frozenset[str]) -> str:
 
 
 def exact_prelude(
-    given: bytes, used: frozenset[str] = frozenset(), literals: tuple[str, ...] = (), *, prefers_doubles: bool = False
+    given: bytes,
+    used: frozenset[str] = frozenset(),
+    literals: tuple[str, ...] = (),
+    integers: Integers = Integers.EXACT,
 ) -> str | None:
     """Return code that keeps the digits of long numbers, or None if a script with `given` text cannot meet one.
 
     The code's value replaces `JSON` for the input and the output. It is several times slower.
-    With `prefers_doubles`, the script's own parsing and conversions make BigInts only of the `literals`.
+    In a mixed run, the script's own parsing and conversions make BigInts only of the `literals`.
     """
     parses_new_digits = used >= {"parse", "new digits"}
     if not (parses_new_digits or literals or may_round(given)):
         return None
     has_decimals = parses_new_digits or may_round_decimal(given)
     source = SOURCES["bigint"] + SOURCES["exact_numbers" if has_decimals else "exact_integers"]
+    if integers is Integers.BOXED:
+        source += SOURCES["boxed_integers"]
     if "rounding" in used:
         source += "var __rounds = true;"
     if "JSON" in used or "conversion" in used:
-        source += f"var __literals = {msgspec.json.encode(literals).decode()}, __doubles = {int(prefers_doubles)};"
+        source += f"var __literals = {msgspec.json.encode(literals).decode()};"
+        source += f"var __doubles = {int(integers is Integers.MIXED)};"
     if "JSON" in used:
         source += SOURCES["exact_json"]
-    if "conversion" in used:
+    if "conversion" in used and integers is not Integers.BOXED:
         source += SOURCES["exact_conversions"]
     return f"{source} __exact"

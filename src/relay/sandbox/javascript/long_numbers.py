@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from decimal import Decimal
+from enum import Enum, auto
 from functools import lru_cache
 
 import _quickjs
@@ -24,12 +25,24 @@ _LITERAL = re.compile(rb"""(?<![\w$.'"`])(?<!\d[eE][+-])[1-9](?:_?\d){15,}+(?![\
 _INTEGER_LIMITS = (2**53, 2**63 - 1, 2**63, 2**64 - 1, 2**64)
 _SCALING = (b"*", b"/", b"%", b"*=", b"/=", b"%=")
 _GROUP = rb"\((?:[^()]|\([^()]*+\))*+\)|\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]"
-_TYPEOF = re.compile(rb"(?<![\w$.])typeof\b\s*+(?:[\w$]++|%s)(?:\s*+(?:\??\.[\w$]*+|%s))*+" % (_GROUP, _GROUP))
+_TYPEOF = re.compile(rb"(?<![\w$.])typeof\b\s*+((?:[\w$]++|%s)(?:\s*+(?:\??\.[\w$]*+|%s))*+)" % (_GROUP, _GROUP))
 _DIVIDEND = re.compile(rb"[\w$)\]](?=\s*+/\s*+[A-Za-z_$(])")
+_NEEDS_LAST_DIGITS = re.compile(rb"[%^~]|<<|>>|(?<!&)&(?!&)|(?<!\|)\|(?!\|)")
 _ROUNDABLE = re.compile(rb"\d[\d.]{15,}+(?:e\+?\d++)?")
 _KNOWS_BIGINTS = re.compile(rb"(?i:bigint)|\b(\d[\d_]*|0[xXoObB][\da-fA-F_]+)n\b")
 _MAX_COMPILED_BYTES = 200_000
 _COMPILES = "((run) => (code) => { try { run('throw 0;' + code); } catch (error) { return error === 0; } })(eval)"
+
+
+class Integers(Enum):
+    """How a run represents the integers that a double cannot hold."""
+
+    EXACT = auto()
+    """All are BigInts."""
+    MIXED = auto()
+    """The input has BigInts, but the script's own parsing and conversions give doubles."""
+    BOXED = auto()
+    """All are objects that become doubles in arithmetic."""
 
 
 def may_round(text: bytes) -> bool:
@@ -64,6 +77,19 @@ def with_exact_literals(code: bytes, data: bytes, *, only_in_data: bool) -> tupl
 def with_bigints_as_numbers(code: bytes) -> bytes:
     """Make `typeof` report a BigInt as a number."""
     return _rewrite(code, _TYPEOF, rb'(\g<0>).replace("bigint","number")')
+
+
+@lru_cache(maxsize=64)
+def with_boxes_as_numbers(code: bytes) -> bytes:
+    """Make `typeof` report a boxed integer as a number."""
+    return _rewrite(code, _TYPEOF, rb'(\g<0>=="object"&&__exact.isBoxed(\1)?"number":\g<0>)')
+
+
+@lru_cache(maxsize=64)
+def needs_last_digits(code: bytes) -> bool:
+    """Return whether `code` has a remainder or bitwise operator, whose result is meaningless after rounding."""
+    # An `@` is a syntax error, except in a string, a comment or a regular expression.
+    return not _compiler()(_NEEDS_LAST_DIGITS.sub(b"@", code).decode())
 
 
 @lru_cache(maxsize=64)
@@ -180,6 +206,12 @@ def has_rounded_integer(given: bytes, output: bytes) -> bool:
     numbers = (Decimal(text.decode()) for text in new.difference(_PRINTED_DOUBLE.findall(inputs)))
     printed = {float(number): number for number in numbers if _is_double(number)}
     return any(printed.get(float(integer), integer) != integer for integer in map(int, _DIGITS.findall(inputs)))
+
+
+def has_new_long_integer(given: bytes, output: bytes) -> bool:
+    """Return whether `output` has an unsafe integer that `given` lacks."""
+    new = set(_PRINTED_DOUBLE.findall(output)).difference(_PRINTED_DOUBLE.findall(given))
+    return any(float(each) > _MAX_SAFE_INTEGER for each in new)
 
 
 def _long_runs(text: bytes) -> set[bytes]:

@@ -12,6 +12,8 @@ from zoneinfo import ZoneInfo
 import tzdata  # type: ignore[import-untyped]  # Only its path is used.
 
 _NOT_ZONES = {"__pycache__", "Factory"}
+# Node.js accepts these too. Its other aliases mislead: BST is Dhaka, for example.
+_ALIASES = {"pst": "america/los_angeles", "cst": "america/chicago", "ist": "asia/kolkata", "jst": "asia/tokyo"}
 _YEAR_2 = -62_104_060_800_000
 _YEAR_9999 = 253_370_764_800_000
 
@@ -43,5 +45,5 @@ def utc_offset(name: str, epoch_milliseconds: float) -> int | None:
 
 @lru_cache(maxsize=64)
 def _zone(name: str) -> ZoneInfo | None:
-    data = _FILES.get(name, b"")
+    data = _FILES.get(_ALIASES.get(name, name), b"")
     return ZoneInfo.from_file(BytesIO(data)) if data.startswith(b"TZif") else None

@@ -21,7 +21,7 @@
     const copies = new Map(), byPlace = globalThis.__exact?.byPlace;
     const copy = (value) => {
       if (typeof value == "symbol") throw new DOMException("A Symbol cannot be cloned.", "DataCloneError");
-      if (Object(value) !== value) return value;
+      if (Object(value) !== value || globalThis.__exact?.isBoxed?.(value)) return value;
       if (copies.has(value)) return copies.get(value);
       const type = Object.prototype.toString.call(value).slice(8, -1), result = shell(value, type, copy);
       copies.set(value, result);

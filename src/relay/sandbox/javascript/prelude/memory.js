@@ -3,9 +3,11 @@
 var __outOfMemory = false, __mixed;
 Error.prepareStackTrace = (error, frames) => {
   __outOfMemory ||= error instanceof InternalError && error.message.startsWith("out of memory");
-  if (error instanceof TypeError && /^(cannot convert BigInt to n|bigint arg)/.test(error.message)) __mixed = true;
+  if (error instanceof TypeError && /^(cannot convert BigInt to n|bigint )/.test(error.message)) __mixed ??= error;
   return frames.map((frame) => {
     const place = frame.isNative() ? "native" : `<input>:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
     return `    at ${frame.getFunctionName() ?? "<anonymous>"} (${place})\n`;
   }).join("");
 };
+// Calling a missing method would throw an error that does not mention BigInts.
+BigInt.prototype.toFixed = BigInt.prototype.toPrecision = BigInt.prototype.toExponential = function () { return +this; };

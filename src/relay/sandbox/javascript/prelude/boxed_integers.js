@@ -1,0 +1,27 @@
+// Replace each large integer with an object that is a double in arithmetic, and keeps its digits in text and JSON.
+class __Integer extends Number {
+  static #byDouble = new Map();
+  #exact;
+  constructor(exact) { super(exact); this.#exact = exact; }
+  [Symbol.toPrimitive](hint) {
+    // The + operator may be joining text.
+    if (hint != "number") return this.#exact;
+    const double = this.valueOf(), earlier = __Integer.#byDouble.get(double) ?? this;
+    __Integer.#byDouble.set(double, this);
+    // Two different integers must not become equal. Converting the BigInt throws.
+    return earlier === this ? double : +this.#exact;
+  }
+  toString(radix) { return this.#exact.toString(radix); }
+  toLocaleString(locales, options) { return this.#exact.toLocaleString(locales, options); }
+  toJSON() { return this.#exact.toJSON(); }
+}
+(({ parse, revive }, boxes) => {
+  __exact.revive = function (key, value, context) {
+    value = revive.call(this, key, value, context);
+    if (typeof value != "bigint") return value;
+    if (!boxes.has(context.source)) boxes.set(context.source, new __Integer(value));
+    return boxes.get(context.source);
+  };
+  __exact.parse = (text, reviver = __exact.revive) => parse(text, reviver);
+  __exact.isBoxed = (value) => value instanceof __Integer;
+})(__exact, new Map());
