@@ -47,6 +47,21 @@ async def test_message_is_sent_as_written(output, has_parameter, warnings):
     assert await send(output) == (output, has_parameter, warnings)
 
 
+@pytest.mark.parametrize(
+    "components",
+    [
+        *(row(LINK | {"url": url}) for url in (None, "", "/a", "https://undefined/a", LINK["url"] + "a" * 512)),
+        row(LINK | {"label": " "}),
+        row(LINK | {"emoji": "a"}),
+        row(),
+        row(*[LINK] * 6),
+        {"components": [LINK]},
+    ],
+)
+async def test_invalid_button_does_not_cost_the_text(components):
+    assert (await send({"content": "Paid", **components}))[1:] == (False, 1)
+
+
 async def test_long_label_is_truncated():
     body, _, _ = await send(row(LINK | {"label": "a" * 81}))
     assert len(body["components"][0]["components"][0]["label"]) == 80

@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Callable, Mapping
+
 from relay.transports.chat.text import LengthUnit, truncate
 
-_BUTTON, _TEXT_DISPLAY = 2, 10
+_ROW, _BUTTON, _TEXT_DISPLAY = 1, 2, 10
+_LINK_STYLE = 5
+_MAX_ITEMS = 5
+_MAX_URL_LENGTH = 512
+_URL = re.compile(r"https?://[^\s/?#]+\.[^\s/?#.]+(?:[/?#]\S*)?|discord://\S+", re.IGNORECASE)
 _MAX_LENGTHS = {(_BUTTON, "label"): 80, (_TEXT_DISPLAY, "content"): 4000}
 
 
@@ -12,18 +19,33 @@ def are_components(value: object) -> bool:
     return isinstance(value, list) and bool(value) and all(map(_type, value))
 
 
-def is_interactive(value: object) -> bool:
-    """Return whether any component reports to an application, unlike a link button or text."""
-    pending = [value]
-    while pending:
-        part = pending.pop()
-        if isinstance(part, list):
-            pending += part
-        elif isinstance(part, dict):
-            if part.get("custom_id"):
-                return True
-            pending += part.values()
-    return False
+def can_enable_components(message: Mapping[str, object]) -> bool:
+    """Return whether a channel's webhook can show a message's components without risking its other content.
+
+    Discord ignores them unless the request enables them. It then rejects the whole message if one is invalid.
+    """
+    components = message.get("components")
+    if any(map(message.get, ("content", "embeds", "poll"))):
+        return _is_list_of(_is_link_row, components)
+    return are_components(components)
+
+
+def _is_list_of(test: Callable[[Mapping[str, object]], bool], value: object) -> bool:
+    if not isinstance(value, list) or not 0 < len(value) <= _MAX_ITEMS:
+        return False
+    return all(isinstance(each, dict) and test(each) for each in value)
+
+
+def _is_link_row(row: Mapping[str, object]) -> bool:
+    return _type(row) == _ROW and _is_list_of(_is_link_button, row.get("components"))
+
+
+def _is_link_button(button: Mapping[str, object]) -> bool:
+    url, label, emoji = button.get("url"), button.get("label"), button.get("emoji")
+    is_link = _type(button) == _BUTTON and button.get("style") == _LINK_STYLE and not button.get("custom_id")
+    has_url = isinstance(url, str) and len(url) <= _MAX_URL_LENGTH and _URL.fullmatch(url) is not None
+    has_caption = isinstance(emoji, dict) or (emoji is None and str(label or "").strip() != "")
+    return is_link and has_url and has_caption
 
 
 def shorten_components(value: object, limit: int | None = None) -> object:

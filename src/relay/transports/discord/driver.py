@@ -11,7 +11,7 @@ from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import MAX_RETRY_AFTER_SECONDS, json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
-from relay.transports.discord.components import are_components, is_interactive
+from relay.transports.discord.components import can_enable_components
 from relay.transports.discord.message import FIELDS, MAX_CONTENT_LENGTH, finish_message
 from relay.transports.interface import Platforms
 
@@ -30,9 +30,9 @@ _TOKEN_PATH = re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<id>[^/]+)/+[^/]+", re.I
 _FENCE = "```"
 _FENCES = re.compile("`{3,}")
 
-_INTERACTIVE = (
-    "A component has a `custom_id`, so Discord drops all components unless an application owns the webhook. "
-    "For a channel's webhook, use only link buttons."
+_DROPPED_COMPONENTS = (
+    "Discord drops these `components` unless an application owns the webhook. Use up to five rows of up to five link "
+    "buttons. Each needs a `label` and a complete `url` of at most 512 characters, and no `custom_id`."
 )
 
 _BLOCKED_CODE = 40333
@@ -163,13 +163,10 @@ class DiscordDriver(ChatDriver):
         return f"/webhooks/{chat.id}/{token}?wait=true{thread}"
 
     def message_query(self, message: Mapping[str, object]) -> str:
-        # A channel's webhook ignores components without this parameter, and cannot send interactive ones with it.
-        # An application's webhook never needs it.
-        components = message.get("components")
-        return "&with_components=true" if are_components(components) and not is_interactive(components) else ""
+        return "&with_components=true" if can_enable_components(message) else ""
 
     def message_warnings(self, message: Mapping[str, object]) -> list[str]:
-        return [_INTERACTIVE] if is_interactive(message.get("components")) else []
+        return [_DROPPED_COMPONENTS] if message.get("components") and not can_enable_components(message) else []
 
     def message(self, claimed: ClaimedDelivery) -> Mapping[str, object]:
         # An empty `allowed_mentions` prevents an event's text from pinging anyone.
