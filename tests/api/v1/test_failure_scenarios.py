@@ -7,6 +7,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.svix.endpoints import LIMITS as SVIX_OPTIONS
+from tests.api.v1.test_recoveries import recover
 from tests.support.credentials import bearer
 from tests.support.harness_vendor import create_vendor
 from tests.support.simulated_endpoint import SimulatedEndpoint
@@ -51,11 +52,41 @@ async def second_bad_event(endpoint):
 
 
 async def resent_bad_event(endpoint):
-    await post(endpoint, "bad", then=4 * DAY)
+    await post(endpoint, "bad")
+    await resend_later(endpoint)
+
+
+async def resend_later(endpoint):
+    await endpoint.run(4 * DAY)
     (delivery,) = endpoint.requests
     assert (await endpoint.harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status < 300
     await endpoint.run(4 * DAY)
     await post(endpoint, "good")
+
+
+async def resent_after_blip(endpoint):
+    endpoint.outage = ErrorClass.CONNECT_REFUSED
+    await post(endpoint, "bad")
+    endpoint.outage = None
+    await resend_later(endpoint)
+
+
+async def resent_timeout(endpoint):
+    endpoint.bad_status = ErrorClass.TOTAL_TIMEOUT
+    await resent_bad_event(endpoint)
+
+
+async def resent_reset(endpoint):
+    endpoint.bad_status = ErrorClass.RESET
+    await resent_bad_event(endpoint)
+
+
+async def requested_probes(endpoint):
+    """A resume adds one request to the eight attempts."""
+    await post(endpoint, "bad", then=MINUTE)
+    assert (await endpoint.harness.send("POST", f"{endpoint.path}/resume")).status < 300
+    await endpoint.run(DAY)
+    assert endpoint.requests.total() == 9
 
 
 async def bad_event_then_blip(endpoint):
@@ -126,6 +157,16 @@ async def week_of_503(endpoint):
     await outage(endpoint, 503, events=7, seconds_apart=27 * HOUR)
 
 
+async def hour_of_timeouts(endpoint):
+    await outage(endpoint, ErrorClass.TOTAL_TIMEOUT, events=3, seconds_apart=20 * MINUTE)
+
+
+async def recovered_week_of_timeouts(endpoint):
+    await outage(endpoint, ErrorClass.TOTAL_TIMEOUT, events=7, seconds_apart=27 * HOUR)
+    await recover(endpoint.harness)
+    await endpoint.run(HOUR)
+
+
 async def week_unreachable(endpoint):
     await outage(endpoint, ErrorClass.CONNECT_REFUSED, events=3, seconds_apart=56 * HOUR)
 
@@ -156,6 +197,10 @@ SCENARIOS = [
     (lone_bad_event, ("customer", "standard", "svix", *VENDORS), {}, "active", {"exhausted": 1, "delivered": 1}),
     (second_bad_event, CUSTOMERS, {}, "active", {"exhausted": 2, "delivered": 1}),
     (resent_bad_event, CUSTOMERS, {}, "active", {"exhausted": 1, "delivered": 1}),
+    (resent_after_blip, CUSTOMERS, {}, "active", {"exhausted": 1, "delivered": 1}),
+    (resent_timeout, ("customer",), {}, "active", {"exhausted": 1, "delivered": 1}),
+    (resent_reset, ("customer",), {}, "active", {"exhausted": 1, "delivered": 1}),
+    (requested_probes, ("customer", "standard"), attempts(8), "active", {"exhausted": 1}),
     (bad_event_then_blip, CUSTOMERS, {}, "active", {"exhausted": 1, "delivered": 3}),
     (bad_event_from_0_4_0, CUSTOMERS, {}, "active", {"exhausted": 1, "delivered": 1}),
     (bad_before_good, ALL, SKIP, "active", {"exhausted": 1, "delivered": 1}),
@@ -172,6 +217,9 @@ SCENARIOS = [
     (hour_unreachable, LONG_RETRIES, {}, "active", {"delivered": 3}),
     (week_of_503, ("customer",), {}, "disabled", {"exhausted": 3, "endpoint_disabled": 3}),
     (week_of_503, ("customer", "vendor"), BLOCK, "active", {"exhausted": 1, "pending": 6}),
+    (hour_of_timeouts, ("customer", "vendor"), SKIP, "active", {"delivered": 3}),
+    (recovered_week_of_timeouts, ("customer", "standard"), {}, "active", {"delivered": 7}),
+    (recovered_week_of_timeouts, ("customer", "vendor"), BLOCK, "active", {"delivered": 7}),
     (week_unreachable, ("vendor",), {}, "active", {"exhausted": 2, "delivered": 1}),
     (week_unreachable, ("customer",), {}, "disabled", {"exhausted": 1, "endpoint_disabled": 2}),
     (week_unreachable, ("customer",), SKIP, "disabled", {"exhausted": 1, "endpoint_disabled": 2}),
@@ -179,6 +227,7 @@ SCENARIOS = [
     (outage_without_retries, ("customer",), attempts(1), "active", {"exhausted": 20}),
     (outage_without_retries, ("standard",), attempts(1), "active", {"exhausted": 5, "delivered": 15}),
     (relapse, ALL, {}, "active", {"delivered": 20}),
+    (relapse, ("customer", "standard"), BLOCK, "active", {"delivered": 20}),
     (relapse, ("customer", "standard"), attempts(4), "active", {"delivered": 20}),
 ]
 

@@ -215,6 +215,7 @@ for no key update;
 -- index: endpoint_state_pkey
 -- Unblock a resumed endpoint: end any pause that it requested, and let an open circuit breaker probe immediately.
 -- Setting the times to now also keeps the backlog from counting as late. The failure period ends too.
+-- An empty `probe_requests` makes the probe free.
 update endpoint_state s
 set held_until = now(), cooldown_until = case when s.breaker = 'open' or s.cooldown_until > now() then now()
                                               else s.cooldown_until end,
@@ -230,7 +231,7 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
     probe_token = null, probe_until = null, answered_at = null, first_failed_at = null, last_error = null,
-    recovered_at = null, failing_since = null, failed_attempts = null, failed_delivery = null
+    recovered_at = null, probes_new_events = null, failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: longest_timeouts

@@ -5,10 +5,12 @@
 -- period's first and last failures are `disable_after_seconds` apart. The period of an endpoint that is no longer
 -- active ends, so that later calls do not examine it. Locked endpoints are left for the next call.
 --
--- A limit of five days or more is meant to outlast one event's retries, so it counts from `outage_since` instead.
+-- With the default limit or a longer one, one bad event must not disable an endpoint, so the period counts from
+-- `outage_since`. A user who chooses a shorter limit wants it to cut even one event's retries short.
 create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
 returns table (consumer text, reason text) language plpgsql as $$
 declare
+    default_limit constant integer := 5 * 86400;
     due record;
     events jsonb := '[]';
     overdue uuid[] := '{}';
@@ -23,7 +25,7 @@ begin
             from endpoints e0 where e0.id = s.endpoint_id offset 0
         ) e
         cross join lateral (
-            select case when e.disable_after_seconds < 5 * 86400 then s.failing_since else s.outage_since end
+            select case when e.disable_after_seconds < default_limit then s.failing_since else s.outage_since end
                        + e.disable_after_seconds * interval '1 second' <= s.last_failed_at as is_overdue,
                    s.failed_delivery is not null and coalesce(s.failing_reported_at < s.failing_since, true)
                        and s.failing_since + least(p_report_seconds, e.disable_after_seconds) * interval '1 second'

@@ -10,8 +10,8 @@
 -- Silence is no evidence. At an endpoint with `disable_after_seconds`, a failure starts a new period if the previous
 -- failure is older than that limit, and older than two days, which exceeds the delays of every retry preset.
 --
--- One bad event is no evidence either. `outage_since` is the period's first failure that its first event,
--- `failing_receipt`, cannot have caused.
+-- One bad event is no evidence either. `failing_receipt` is the period's only event, until a second one fails.
+-- `outage_since` is the time of that failure. Until then, it is set only while Relay cannot connect.
 --
 -- A script's failure is reported too, but is no evidence against the receiver. A period that it starts has no
 -- `last_failed_at`, and the receiver's first failure then starts a new period.
@@ -72,10 +72,13 @@ begin
                     s.failing_receipt := null;
                     s.outage_since := null;
                 end if;
-                s.failing_receipt := coalesce(s.failing_receipt, o_receipt[ordinal]);
-                if s.failing_receipt <> o_receipt[ordinal] or not is_connected(o_error_class[ordinal]) then
-                    s.outage_since := coalesce(s.outage_since, now());
+                if s.failing_receipt is null and s.outage_since is null then
+                    s.failing_receipt := o_receipt[ordinal];
+                elsif s.failing_receipt <> o_receipt[ordinal] then
+                    s.failing_receipt := null;
                 end if;
+                s.outage_since := case when s.failing_receipt is null or not is_connected(o_error_class[ordinal])
+                                       then coalesce(s.outage_since, now()) end;
                 s.failing_since := coalesce(s.failing_since, now());
                 s.last_failed_at := now();
             end if;
