@@ -45,6 +45,8 @@ def read_payload(file: str | None, content_type: str | None, streams: Streams) -
     payload = Payload(data, content_type) if content_type else _detect_type(data, name, streams)
     if is_leftover:
         streams.warn(f"stdin is the rest of a file that another command is reading. {_STRAY_STDIN}")
+    elif data.isspace():
+        streams.warn(f"{name} has only white space. Check the command or variable that produced it.")
     elif payload.content_type == JSON and is_encoded_twice(payload.body):
         streams.warn(f"{name} is a JSON string that contains JSON, so endpoints get a string. Encode it only once.")
     elif file is None and content_type in (None, JSON) and not _is_structured(payload):
