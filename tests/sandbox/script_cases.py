@@ -158,6 +158,8 @@ SAME_WITH_IDS = [
     "const id = parseInt(String(p.id)); return !isNaN(id) && id === p.id",
     # Scripts that calculate with a long integer as a double.
     "try { return p.nanos / 1e6 } catch { return 0 }",
+    "try { return [p.nanos / 1e6, String(1n)] } catch { return 0 }",
+    "try { return p.nanos / 1e6 } catch { throw Error('no time') }",
     "try { return p.wei.toPrecision(3) } catch { return 0 }",
     "[p.id / p.wei, p.id/p.wei, p.wei * 1e-18, p.wei / 10 ** 18, p.wei / 1000000000000000000]",
     "new Date(Math.floor(p.nanos / 1e6)).toLocaleString('en-US', {timeZone: 'Asia/Tokyo'})",
@@ -231,10 +233,10 @@ FAILING = {
     "Number('123456789012345678901234567')": "BigInt(value)",
     "webhook.url += '/' + Number(p.text); return 1": "BigInt(value)",
     "['BigQuery', 600000000000000011, +p.text]": "BigInt(value)",
-    "const copy = JSON.parse(JSON.stringify(p)); return [copy.nanos / 1e6, copy.id, String(1n)]": "BigInts",
+    "[p.nanos / 1e6, String(BigInt(p.id) - 900000000000000000n)]": "BigInts",
     "try { return p.id + 1 } catch { return 0 }": "BigInts",
     "try { return p.id % 10 } catch { return 0 }": "BigInts",
-    "try { return p.id >>> 22 } catch { return 0 }": "bigint",
+    "try { return p.id >>> 22 } catch { return 0 }": "BigInt",
     "try { return (p.next - p.id) / 2 } catch { return 0 }": "BigInts",
     "p.id - 1": "BigInts",
     "p.wei - 21000": "BigInts",
@@ -280,6 +282,7 @@ FALLBACKS = {
     "'ä'.localeCompare('z', 'sv')": -1,
     "'가'.localeCompare('나')": -1,
     "'ά'.toLocaleUpperCase('el')": "Ά",
+    "try { return p.id + 1 } catch { return p.id + 1n }": ID + 1,
     "try { return new TextDecoder('macintosh') } catch { return 'caught' }": "caught",
 }
 """Scripts on `IDS` that get a warning, with the new payload."""

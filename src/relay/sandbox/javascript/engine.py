@@ -27,7 +27,7 @@ from relay.sandbox.javascript.long_numbers import (
     has_new_long_integer,
     has_rounded_integer,
     knows_bigints,
-    needs_last_digits,
+    needs_bigints,
     with_bigints_as_numbers,
     with_boxes_as_numbers,
     with_checked_division,
@@ -60,6 +60,7 @@ _ROUNDED = ScriptFailure(
 _BIGINT_ERRORS = ("TypeError: cannot convert BigInt to number", "TypeError: bigint argument with unary +")
 _BIGINT_REMEDY = ". Large integers are BigInts. Compare them with < and >, and write 1n for 1, or use Number(value)."
 _NEEDS_DOUBLE = re.compile(r"TypeError: (not a function|.*bigint)", re.IGNORECASE)
+_CAUGHT_BIGINT = f"The script caught an error from calculating with a large integer{_BIGINT_REMEDY}"
 _INVALID_FORMAT = re.compile(r"(Range|Type)Error: Invalid [\w ]+ for formatting: ")
 _NEEDS_PYTHON = ScriptFailure(FailureKind.EXCEPTION, "The script changed a global that starts with two underscores.")
 _ENGINE_LIMITS = {
@@ -104,17 +105,21 @@ def _run_exactly(request: Request, added: frozenset[str], deadline: float) -> Re
     if not (exact.failure and _NEEDS_DOUBLE.match(exact.failure.message)):
         return exact
     mixed = _run(remaining(), added, Integers.MIXED)
-    if knows_bigints(request.code):
-        return exact if mixed.failure is _ROUNDED else mixed
-    # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
-    if _is_final(mixed) or _agrees_with_doubles(remaining(), added, mixed):
+    # A script that knows BigInts may differ from Node.js on purpose, and may catch their errors.
+    is_deliberate = knows_bigints(request.code) and not mixed.failure
+    if _is_final(mixed) or (is_deliberate and _CAUGHT_BIGINT not in mixed.warnings):
         return mixed
-    if not needs_last_digits(request.code):
+    # A double never equals a BigInt or a box, so mixing them can change the script's decisions.
+    if _agrees_with_doubles(remaining(), added, mixed):
+        return mixed
+    if not needs_bigints(request.code):
         boxed = _run(remaining(), added, Integers.BOXED)
-        if _is_final(boxed) or _agrees_with_doubles(remaining(), added, boxed):
+        if (_is_final(boxed) and not is_deliberate) or _agrees_with_doubles(remaining(), added, boxed):
             return boxed
     # A retry must give the same result, so an interrupted comparison decides nothing.
-    return exact if time.process_time() < deadline else Response(failure=OUT_OF_TIME)
+    if time.process_time() >= deadline:
+        return Response(failure=OUT_OF_TIME)
+    return mixed if is_deliberate else exact
 
 
 def _is_final(response: Response) -> bool:
@@ -143,13 +148,11 @@ def _agrees_with_doubles(request: Request, added: frozenset[str], response: Resp
 def _run(request: Request, added: frozenset[str], integers: Integers) -> Response:
     call = request.call or _NO_CALL
     data = call.properties + b" " + call.payload
-    code, literals = request.code, tuple[str, ...]()
-    if integers is not Integers.BOXED:
-        code, literals = with_exact_literals(code, data, only_in_data=integers is Integers.MIXED)
+    code, literals = with_exact_literals(request.code, data, integers)
     used = used_features(code) | added
     given = data + b" " + code
     exact = exact_prelude(given, used, literals, integers)
-    expects_doubles = exact is not None and not knows_bigints(request.code)
+    expects_doubles = exact is not None and (integers is Integers.BOXED or not knows_bigints(request.code))
     if expects_doubles:
         code = _adapt(code, integers)
     # Exact arithmetic can produce the same digits as rounding.
@@ -166,10 +169,9 @@ def _run(request: Request, added: frozenset[str], integers: Integers) -> Respons
         if request.call is None:
             context.eval(SOURCES["check"])
             return Response()
-        response = _read_output(call_handler(), call.max_body_bytes)
-        if "catch" in used and (expects_doubles or integers is Integers.EXACT):
-            # A `catch` that was written for bad input must not turn a large integer into its default.
-            context.eval("if (__mixed) throw __mixed")
+        may_catch = integers is Integers.MIXED and not expects_doubles
+        output = _call_strictly(context, call_handler) if "catch" in used and not may_catch else call_handler()
+        response = _read_output(output, call.max_body_bytes)
         if failure := _hidden_failure(context, used, deadline):
             response = Response(failure=failure)
         elif may_round and is_rounded(given, response.properties + b" " + (response.body or b"")):
@@ -184,6 +186,15 @@ def _run(request: Request, added: frozenset[str], integers: Integers) -> Respons
     return _with_reports(context, response, has_logs="console" in used, has_warnings=call.is_preview)
 
 
+def _call_strictly(context: _quickjs.Context, call_handler: _quickjs.Object) -> object:
+    """Call the handler, and raise a BigInt error that it caught. Its `catch` was written for bad input."""
+    try:
+        return call_handler()
+    finally:
+        if _is_set(context, "__caughtBigInt"):
+            context.eval("throw __bigIntError")
+
+
 def _adapt(code: bytes, integers: Integers) -> bytes:
     """Rewrite a script whose author expects only doubles."""
     if integers is Integers.BOXED:
@@ -195,6 +206,8 @@ def _with_reports(context: _quickjs.Context, response: Response, *, has_logs: bo
     """Add the logs and warnings that the prelude recorded. Discard a response that lacked the worker's functions."""
     if _is_set(context, "__needsPython"):
         return Response(failure=_NEEDS_PYTHON)
+    if _is_set(context, "__caughtBigInt") and not response.failure:
+        response.warnings += (_CAUGHT_BIGINT,)
     if has_logs:
         response.logs = _read_lines(context, "__logs")
     if has_warnings:

@@ -63,12 +63,12 @@ def knows_bigints(code: bytes) -> bool:
     return _KNOWS_BIGINTS.search(code) is not None
 
 
-def with_exact_literals(code: bytes, data: bytes, *, only_in_data: bool) -> tuple[bytes, tuple[str, ...]]:
+def with_exact_literals(code: bytes, data: bytes, integers: Integers) -> tuple[bytes, tuple[str, ...]]:
     """Make BigInts of the long IDs in `code`, so that they equal those in `data`. Return the code and the IDs."""
     literals = _long_literals(code)
-    if not literals:
+    if not literals or integers is Integers.BOXED:
         return code, ()
-    in_data = _unquoted_integers(data)
+    in_data, only_in_data = _unquoted_integers(data), integers is Integers.MIXED
     chosen = [match for match in literals if int(match[0]) in in_data or not (only_in_data or _is_constant(match))]
     return _append(code, chosen, b"n"), tuple(str(int(match[0])) for match in chosen)
 
@@ -86,10 +86,10 @@ def with_boxes_as_numbers(code: bytes) -> bytes:
 
 
 @lru_cache(maxsize=64)
-def needs_last_digits(code: bytes) -> bool:
-    """Return whether `code` has a remainder or bitwise operator, whose result is meaningless after rounding."""
+def needs_bigints(code: bytes) -> bool:
+    """Return whether `code` tests for their type, or has a remainder or bitwise operator, which needs every digit."""
     # An `@` is a syntax error, except in a string, a comment or a regular expression.
-    return not _compiler()(_NEEDS_LAST_DIGITS.sub(b"@", code).decode())
+    return b"bigint" in code or not _compiler()(_NEEDS_LAST_DIGITS.sub(b"@", code).decode())
 
 
 @lru_cache(maxsize=64)

@@ -24,4 +24,5 @@ class __Integer extends Number {
   };
   __exact.parse = (text, reviver = __exact.revive) => parse(text, reviver);
   __exact.isBoxed = (value) => value instanceof __Integer;
+  BigInt = new Proxy(BigInt, { apply: (convert, _, [value]) => convert(__exact.isBoxed(value) ? `${value}` : value) });
 })(__exact, new Map());
