@@ -78,7 +78,7 @@ def _copy_project(copy: Path) -> Path:
     return python
 
 
-def _hunt(mutant: Path, seeds: int) -> tuple[bool, str]:
+def _hunt(mutant: Path, seeds: range) -> tuple[bool, str]:
     """Run one seed after another until a check fails. Return whether one did, and the report."""
     with tempfile.TemporaryDirectory(prefix="relay-mutant-") as directory:
         copy = Path(directory)
@@ -90,7 +90,7 @@ def _hunt(mutant: Path, seeds: int) -> tuple[bool, str]:
         for path, text in changed.items():
             path.write_text(text)
         log = LOGS / f"{mutant.stem}.log"
-        for seed in range(1, seeds + 1):
+        for seed in seeds:
             command = [str(python), "-m", "pytest", "-q", "--tb", "short", _TEST]
             with log.open("w") as output:
                 environment = os.environ | {"RELAY_CHAOS_SEED": str(seed)}
@@ -100,7 +100,7 @@ def _hunt(mutant: Path, seeds: int) -> tuple[bool, str]:
                     return True, f"found at seed {seed} by {check}"
             except ValueError as error:
                 return False, f"ERROR at seed {seed}: {error}; see {log.relative_to(ROOT)}"
-    return False, f"MISSED by {seeds} seeds"
+    return False, f"MISSED by {len(seeds)} seeds"
 
 
 def main() -> int:
@@ -108,13 +108,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("names", nargs="*", help="the mutants to plant (default: all)")
     parser.add_argument("--seeds", type=int, default=10, help="the number of seeds after which a mutant is missed")
+    parser.add_argument("--first-seed", type=int, default=1, help="the seed to start with")
     arguments = parser.parse_args()
     if unknown := sorted(set(arguments.names) - mutants.keys()):
         parser.error(f"Unknown mutant {unknown[0]!r}. Choose from: {', '.join(mutants)}")
     LOGS.mkdir(parents=True, exist_ok=True)
     names, found = arguments.names or list(mutants), 0
+    seeds = range(arguments.first_seed, arguments.first_seed + arguments.seeds)
     for name in names:
-        is_found, report = _hunt(mutants[name], arguments.seeds)
+        is_found, report = _hunt(mutants[name], seeds)
         found += is_found
         print(f"{name:<{max(map(len, names))}}  {report}", flush=True)
     print(f"Found {found} of {len(names)} planted bugs.")

@@ -119,6 +119,11 @@ class Generation:
         return VENDOR_MAX_ATTEMPTS if self.endpoint.has_vendor_retries(self.event) else self.endpoint.max_attempts
 
     @property
+    def extra_arrivals(self):
+        """The requests beyond `max_attempts`, or negative while some remain. A lost last attempt is repeated."""
+        return len(self.arrivals) - self.max_attempts - self.lost_attempts
+
+    @property
     def last_class(self):
         arrivals = self.arrivals
         return responses.classify(self.endpoint, self.event, arrivals[-1].status) if arrivals else None
@@ -153,6 +158,11 @@ class Endpoint:
     success_statuses: tuple[int, ...] = ()
     max_attempts: int = MAX_ATTEMPTS
     max_in_flight: int = 64
+    has_rate_limit: bool = False
+    long_limits: set[str] = field(default_factory=set, repr=False)
+    """The limits that an operation has set to outlast the test."""
+    requested_probes: int = field(default=0, repr=False)
+    """A test event, a resume, a resend, a replay and a recovery each ask for one."""
     test_status: int = OK
     dispatchers: int = field(default=1, repr=False)
     """Each dispatcher applies `max_in_flight` separately."""
@@ -192,6 +202,10 @@ class Endpoint:
         return self.state.current == "disabled" and self.when_disabled == "skip"
 
     @property
+    def was_stopped(self):
+        return not {"paused", "disabled"}.isdisjoint(self.state.values(-1))
+
+    @property
     def is_seen_late(self):
         """Whether the test reads the arrivals from a real broker, some time after Relay has sent them."""
         return self.consumer not in ("push", "pull", "sqs")
@@ -203,6 +217,10 @@ class Endpoint:
     @property
     def all_arrivals(self):
         return [each for arrivals in list(self.arrivals.values()) for each in arrivals]
+
+    @property
+    def free_probes(self):
+        return self.requested_probes if self.breaker_may_have_opened() else 0
 
     def arrivals_of(self, event):
         return list(self.arrivals.get(event.id, ()))
@@ -251,6 +269,7 @@ class Endpoint:
     def changing_state(self, state, by=None):
         with self.state.changing(state), self.revision.changing(None):
             self.disabled_by = by
+            self.requested_probes += state == "active"
             if state == "removed" or self.is_skipping:
                 for event in self.deliveries:
                     self.latest(event).excuse(f"endpoint_{state}")
@@ -260,6 +279,9 @@ class Endpoint:
 @dataclass(eq=False)
 class Customer:
     uid: str
+    uses_ordering: bool = True
+    """One ordered endpoint keeps an event off the fast paths, so some customers have none."""
+    ingest_key: str | None = field(default=None, repr=False)
     all_endpoints: list[Endpoint] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
     """In the order of their acceptance."""

@@ -54,7 +54,9 @@ class Hold:
 
     def takes(self, endpoint, arrival, respond):
         """Keep the function that responds, if this is the awaited arrival."""
-        is_awaited = endpoint is self.endpoint and endpoint.arrivals_of(self.event) == [arrival]
+        is_first = endpoint is self.endpoint and endpoint.arrivals[arrival.event_id] == [arrival]
+        # An event can arrive before the response that names its ID.
+        is_awaited = is_first and self.event.private.encode() in arrival.body
         if is_awaited:
             self._respond = respond
         return is_awaited

@@ -1,6 +1,6 @@
 """Run one seed's operations and checks."""
 
-from tests.system.chaos import checks, operations, settling
+from tests.system.chaos import checks, fast_paths, operations, settling
 from tests.system.chaos.model import UNFINISHED
 from tests.system.chaos.operations import steps
 
@@ -14,25 +14,33 @@ _NOT_YET_PURGED = """
 def run(world, *, repeat_with):
     try:
         with world.connected():
-            for name, operation in operations.plan(world.rng):
-                world.begin(name)
+            for name, operation, uses_batches in operations.plan(world.seed, world.rng):
+                world.begin(f"{name}, with {'batches' if uses_batches else 'single posts'}")
+                world.uses_batches = uses_batches
                 operation(world)
-            world.begin("resume and drain every endpoint")
-            _finish_all_work(world)
+            world.begin("let every endpoint settle without help")
+            unfinished = [each for each in world.endpoints if _has_backlog(world, each)]
+            world.begin("resume and drain the endpoints that have a reason to wait")
+            _finish_all_work(world, unfinished)
             world.begin("check")
             for endpoint in world.all_endpoints.values():
                 checks.run(endpoint, *checks.OF_AN_ENDPOINT)
             checks.run(world, *checks.AT_THE_END)
+            fast_paths.assert_reached(world)
     except BaseException as error:  # pytest's timeout is no `Exception`.
         error.add_note("\n".join(["\nOperations:", *world.log, f"Repeat it with: {repeat_with}"]))
         raise
 
 
-def _finish_all_work(world):
+def _has_backlog(world, endpoint):
+    return any(row["status"] in UNFINISHED for row in settling.settle(world, endpoint).values())
+
+
+def _finish_all_work(world, endpoints):
     """Drain the endpoints, and stop the dispatcher, so that it has recorded every attempt and can send no more."""
-    for endpoint in world.endpoints:
+    for endpoint in endpoints:
         steps.resume(world, endpoint)
-    for endpoint in world.endpoints:
+    for endpoint in endpoints:
         steps.drain(world, endpoint)
     for customer in world.customers:
         _wait_for_removed_endpoints(world, customer)

@@ -8,7 +8,7 @@ from datetime import UTC, datetime, timedelta
 from itertools import count
 
 from tests.system.chaos import checks, consumers
-from tests.system.chaos.checks import outcomes
+from tests.system.chaos.checks import liveness, outcomes
 from tests.system.chaos.model import BLOCKING_REASONS, UNFINISHED
 from tests.system.chaos.responses import RETRY_TOO_LATE
 
@@ -35,6 +35,7 @@ def observe(world, endpoint, rows):
     checks.run((endpoint, rows), outcomes.events_are_routed_once, outcomes.only_operations_stop_endpoints)
     shown = {event: rows[event.id] for event in endpoint.deliveries}
     checks.run((endpoint, shown), outcomes.only_operations_redrive, outcomes.outcomes_are_true)
+    checks.run((endpoint, shown), liveness.waits_have_a_cause, liveness.attempts_are_scheduled)
     for event, row in shown.items():
         if row["status"] not in UNFINISHED:
             endpoint.latest(event).finish(outcomes.outcome_of(row))
@@ -43,9 +44,14 @@ def observe(world, endpoint, rows):
 
 def is_postponed(endpoint, event, row):
     """Return whether a delivery waits for a `Retry-After` that outlasts the test."""
-    arrivals, due_at = endpoint.latest(event).arrivals, row["next_attempt_at"]
-    is_far = due_at is not None and datetime.fromisoformat(due_at) > datetime.now(UTC) + timedelta(minutes=30)
-    return is_far and bool(arrivals) and arrivals[-1].status == RETRY_TOO_LATE
+    latest = endpoint.latest(event)
+    has_retries = bool(latest.arrivals) and latest.extra_arrivals < endpoint.free_probes
+    return _is_due_after_the_test(row) and has_retries and latest.arrivals[-1].status == RETRY_TOO_LATE
+
+
+def _is_due_after_the_test(row):
+    due_at = row["next_attempt_at"]
+    return due_at is not None and datetime.fromisoformat(due_at) > datetime.now(UTC) + timedelta(minutes=10)
 
 
 def _is_at_rest(world, endpoint, event, shown):
@@ -55,6 +61,8 @@ def _is_at_rest(world, endpoint, event, shown):
         return row["status"] != "in_flight" or is_held
     if endpoint.state.current != "active":
         return not endpoint.is_skipping
+    if row["waiting_for"] in endpoint.long_limits and _is_due_after_the_test(row):
+        return True
     return is_postponed(endpoint, event, row) or _is_held_up(world, endpoint, event, shown)
 
 

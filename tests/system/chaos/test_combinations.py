@@ -1,7 +1,8 @@
 """Relay agrees with a small model after random operations over several customers.
 
 A seed fixes the operations and their arguments, but not their timing. Even seeds use the broker. Seeds take turns
-to run one process, separate processes, and one process beside a separate dispatcher.
+to run one process, separate processes, and one process beside a separate dispatcher. Every seed publishes in batches
+and in single posts, and any twelve in a row run each operation both ways in each of these installations.
 """
 
 import os

@@ -9,7 +9,7 @@ _CODE = """
 function handler(w) {
   if (%s && w.payload.script === 'throws') throw new Error(w.payload.private);
   if (w.payload.script === 'cancels') w.cancel = true;
-  w.payload = {...w.payload, version: %d, type: w.eventType, random: Math.random()};
+  w.payload = {...w.payload, version: %d, eventType: w.eventType, random: Math.random()};
   return w;
 }
 """
@@ -34,5 +34,5 @@ def produces(script, event, body):
     if script is None:
         return body == event.body
     output = json.loads(body)
-    added = {"version": script.version, "type": event.type, "random": output.get("random")}
+    added = {"version": script.version, "eventType": event.type, "random": output.get("random")}
     return script.outcome(event) is None and output == json.loads(event.body) | added

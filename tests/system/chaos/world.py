@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from enum import Enum
 
 from tests.support.installation import LOOPBACK, api, free_port
-from tests.system.chaos import model
+from tests.system.chaos import fast_paths, model
 from tests.system.chaos.receiver import Receiver
 from tests.system.chaos.violation import Violation
 
@@ -47,6 +47,7 @@ class World:
         self.queue_consumers = tuple(queues or ["sqs"])
         self.queues = {}
         self.installation = installation
+        fast_paths.trace(self)
         self._gateway_settings = SETTINGS | {"bind": f"{LOOPBACK}:{free_port()}"}
         if mode is Mode.SEPARATE:
             self.gateway, self.dispatchers = installation.gateway(**self._gateway_settings), []
@@ -55,7 +56,10 @@ class World:
             self.dispatchers = [self.gateway]
         if mode is not Mode.SINGLE:
             self.dispatchers.append(installation.dispatcher(**SETTINGS))
+        self.offers_leases = mode is not Mode.SEPARATE and "RELAY_BROKER_URL" not in installation.environment
         self.killed_at = -1
+        self.seed = seed
+        self.uses_batches = False
         self.rng = random.Random(seed)
         self.numbers = itertools.count(1)
         self.all_customers = []

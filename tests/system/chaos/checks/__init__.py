@@ -2,7 +2,7 @@
 
 from itertools import islice
 
-from tests.system.chaos.checks import erasure, ordering, records, requests, retries
+from tests.system.chaos.checks import erasure, liveness, ordering, records, requests, retries
 from tests.system.chaos.violation import Violation
 
 MAX_VIOLATIONS_SHOWN = 5
@@ -29,6 +29,7 @@ AT_THE_END = (
     records.diagnoses_are_true,
     records.dead_letters_are_listed,
     records.attempts_match_arrivals,
+    liveness.deferrals_have_a_cause,
     erasure.only_erased_data_is_gone,
     records.verify_passes,
 )

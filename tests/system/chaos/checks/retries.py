@@ -22,11 +22,11 @@ def duplicates_have_a_cause(endpoint):
 
 
 def attempts_are_limited(endpoint):
-    """An attempt behind an open circuit breaker may not count, and a lost last attempt is repeated."""
-    for generation in endpoint.generations:
-        arrivals, limit = generation.arrivals, generation.max_attempts + generation.lost_attempts
-        if len(arrivals) > limit and not endpoint.breaker_may_have_opened(arrivals[-1].at):
-            yield f"{generation} had more than {limit} attempts: {arrivals}"
+    """Every request counts, even behind an open circuit breaker. Only a probe that a user asked for is free."""
+    excessive = [each for each in endpoint.generations if each.extra_arrivals > 0]
+    if sum(each.extra_arrivals for each in excessive) > endpoint.free_probes:
+        for generation in excessive:
+            yield f"{generation} had more than {generation.max_attempts} attempts: {generation.arrivals}"
 
 
 def attempts_are_numbered(endpoint):

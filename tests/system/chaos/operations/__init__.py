@@ -16,8 +16,16 @@ from tests.system.chaos.operations import (  # noqa: F401 - importing a module r
 )
 from tests.system.chaos.operations.registry import OPERATIONS
 
+INSTALLATIONS = 6
+"""Seeds cycle through three process modes, with and without the broker."""
 
-def plan(rng):
-    """Return the name and the function of each operation, in this seed's order."""
-    shuffled = rng.sample(sorted(OPERATIONS, key=lambda each: each[0]), len(OPERATIONS))
-    return [("add_customer", customers.add_customer)] * 3 + shuffled
+
+def plan(seed, rng):
+    """Return each operation's name, its function and whether it publishes in batches, in this seed's order.
+
+    The runs of one operation alternate between batches and single posts. The next seed swaps the two ways, and so does
+    each new cycle of installations.
+    """
+    by_name = enumerate(sorted(OPERATIONS, key=lambda each: each[0]), start=seed + seed // INSTALLATIONS)
+    runs = [(name, function, index % 2 == 0) for index, (name, function) in by_name]
+    return [("add_customers", customers.add_customers, False), *rng.sample(runs, len(runs))]

@@ -3,17 +3,23 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from functools import partial
 
 import httpx
 
 from tests.system.chaos import consumers
-from tests.system.chaos.operations import events, steps
+from tests.system.chaos.operations import events, publishing
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.responses import OK
 from tests.system.chaos.timeline import now
 
 _DISPATCHER_SESSIONS = """
     select pid from pg_stat_activity where datname = current_database() and application_name like '%dispatcher%'
+"""
+_LEASES = """
+    select e.name, 'rcp_' || replace(d.receipt_id::text, '-', ''), d.lease_token
+    from deliveries d join endpoints e on e.id = d.endpoint_id
+    where d.lease_token is not null and not is_pulled(e.transport)
 """
 _END_LEASES = """
     with keys as (update order_marks set held_until = now() where held_until is not null),
@@ -27,9 +33,18 @@ _END_LEASES = """
 @endpoint_operation(times=0, races=[(OK, {"ordering": "key"})])
 def kill_dispatcher(world, *_):
     """Kill every dispatcher while it has work."""
-    events.batch(world)
+    _wait_for_earlier_leases(world)
+    events.publish(world)
     assert world.fetch(_DISPATCHER_SESSIONS), "the query must find a running dispatcher"
     _restart_dispatchers(world)
+
+
+def _wait_for_earlier_leases(world):
+    """A restart ends every lease, and must not rescue a delivery that a dispatcher had leased and forgotten."""
+    hold = world.receiver.hold
+    held = hold.endpoint and (hold.endpoint.name, hold.event.receipt)
+    earlier = [row for row in world.fetch(_LEASES) if row[:2] != held]
+    world.wait_for_no("forgotten leases", lambda: [row for row in world.fetch(_LEASES) if row in earlier])
 
 
 def _restart_dispatchers(world):
@@ -58,21 +73,22 @@ def _restart_dispatchers(world):
 
 @operation(times=1)
 def kill_gateway(world):
-    """Kill the gateway before, during or after an append, and then post the same batch again."""
-    items = events.random_batch(world)
+    """Kill the gateway before, during or after an append, and then post the same events again."""
+    _wait_for_earlier_leases(world)
+    send = partial(publishing.send, world, events.accept_random_events(world), is_repeatable=True)
     with ThreadPoolExecutor(1) as pool:
-        posting = pool.submit(steps.send_batch, world, items)
+        posting = pool.submit(send)
         time.sleep(world.rng.uniform(0, 0.01))
         world.gateway.kill()
         with suppress(httpx.TransportError):
             posting.result()
     if world.gateway in world.dispatchers:
-        # The model needs the batch's receipts before it can account for the attempts that the kill lost.
+        # The model needs the events' receipts before it can account for the attempts that the kill lost.
         gateway = world.start_gateway_only()
-        steps.send_batch(world, items)
+        send()
         gateway.kill()
         _restart_dispatchers(world)
     else:
         world.gateway.start()
         assert world.gateway.started
-        steps.send_batch(world, items)
+        send()

@@ -1,18 +1,27 @@
 """Operations on customers and the organization."""
 
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
 
 from tests.system.chaos import checks
 from tests.system.chaos.checks.erasure import only_erased_data_is_gone
-from tests.system.chaos.operations import steps
+from tests.system.chaos.checks.outcomes import outcome_of
+from tests.system.chaos.model import UNFINISHED, Customer
+from tests.system.chaos.operations import publishing, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
-from tests.system.chaos.responses import OK
+from tests.system.chaos.receiver import SLOW_SECONDS
+from tests.system.chaos.responses import OK, SLOW_OK
 from tests.system.chaos.settling import settle
 from tests.system.chaos.violation import expect
 
 
-def add_customer(world):
-    customer = steps.create_customer(world)
+def add_customers(world):
+    for uses_ordering in (True, True, False):
+        _add_customer(world, uses_ordering)
+
+
+def _add_customer(world, uses_ordering):
+    customer = steps.create_customer(world, uses_ordering=uses_ordering)
     for _ in range(3):
         steps.create_random_endpoint(world, customer)
     steps.post(world, customer, [steps.random_event(world) for _ in range(5)])
@@ -41,7 +50,7 @@ def delete_customer(world, endpoint, _):
     customer.is_deleted = True
     refused = world.request(customer, "POST", "events", {"type": "order.paid"})
     expect("tenants_are_isolated", refused.status_code, 404, "posting to a deleted customer")
-    add_customer(world)
+    _add_customer(world, customer.uses_ordering)
 
 
 @endpoint_operation(times=2)
@@ -82,3 +91,41 @@ def apply_config(world):
     for config, action in ((extended, "create"), (exported, "remove")):
         applied = world.call(None, "POST", "config/apply", {"config": config, "prune": True})
         expect("tenants_are_isolated", [change["action"] for change in applied["changes"]], [action], "applying")
+
+
+@operation(times=1)
+def prune_busy_endpoint(world):
+    """Prune the organization's own endpoint while it gets events. Each delivery arrives or becomes a dead letter."""
+    organization, exported = Customer("acct_acme"), world.call(None, "GET", "config")
+    organization.ingest_key = steps.create_ingest_key(world, organization)
+    endpoint = steps.create_endpoint(world, organization, consumer="push", types=["audit.logged"])
+    steps.post(world, organization, [steps.event_for(world, endpoint)])
+    settle(world, endpoint)  # The apply would not wait for a dispatcher that is still starting.
+    events = [steps.event_for(world, endpoint, statuses=(SLOW_OK,)) for _ in range(6)]
+    for event in events:
+        steps.accept(world, organization, event)
+    publishing.send(world, [(organization, events[0])])
+    with endpoint.changing_state("removed"), ThreadPoolExecutor(1) as pool:
+        applying = pool.submit(world.call, None, "POST", "config/apply", {"config": exported, "prune": True})
+        for event in events[1:]:
+            wait([applying], timeout=SLOW_SECONDS / 2)
+            publishing.send(world, [(organization, event)])
+    expect("pruning_loses_nothing", [each["action"] for each in applying.result()["changes"]], ["remove"], "applying")
+    for event in events:
+        outcome = _wait_for_outcome(world, endpoint, event)
+        has_arrived = event is events[0] or bool(endpoint.arrivals_of(event))
+        allowed = ("delivered",) if has_arrived else ("endpoint_removed", None)
+        expect("pruning_loses_nothing", outcome in allowed, True, f"the outcome {outcome} of {event.id}")
+
+
+def _wait_for_outcome(world, endpoint, event):
+    """Return how the event's delivery to a removed endpoint ended, or None if the event came after the removal."""
+    rows = []
+
+    def unfinished():
+        receipt = world.call(endpoint.customer, "GET", f"receipts/{event.receipt}")
+        rows[:] = [row for row in receipt["deliveries"] if row["endpoint_id"] == endpoint.id]
+        return [row for row in rows if row["status"] in UNFINISHED]
+
+    world.wait_for_no(f"unfinished deliveries at {endpoint}", unfinished)
+    return outcome_of(rows[0]) if rows else None

@@ -32,9 +32,17 @@ def change_filter(world, endpoint, _):
 
 @endpoint_operation(times=2, races=[(RETRY, {})])
 def change_ordering(world, endpoint, _):
-    settle(world, endpoint)
     others = [each for each in steps.ORDERINGS if each != (endpoint.ordering, endpoint.on_dead_letter)]
-    endpoint.ordering, endpoint.on_dead_letter = world.rng.choice(others)
+    _set_ordering(world, endpoint, *world.rng.choice(others))
+    if not endpoint.customer.uses_ordering:
+        if world.receiver.hold.endpoint is None:  # A held request can fill the only slot.
+            steps.post(world, endpoint.customer, [steps.random_event(world, endpoint, key="a") for _ in range(2)])
+        _set_ordering(world, endpoint, "none", "skip")
+
+
+def _set_ordering(world, endpoint, ordering, on_dead_letter):
+    settle(world, endpoint)
+    endpoint.ordering, endpoint.on_dead_letter = ordering, on_dead_letter
     world.note(f"{endpoint.ordering} {endpoint.on_dead_letter}")
     endpoint.reorder(now())
     world.edit(endpoint, ordering=endpoint.ordering, on_dead_letter=endpoint.on_dead_letter)

@@ -20,7 +20,7 @@ def erase_payload(world, endpoint, event):
     expect("only_erased_data_is_gone", response.status_code, 410, f"reading the payload of {event.id}")
 
 
-@endpoint_operation(times=1, races=[(RETRY, {})])
+@endpoint_operation(times=1, races=[(RETRY, {"subject": steps.SUBJECTS[1]})])
 def erase_subject(world, endpoint, event):
     """Erase a subject's events in one customer or in all of them."""
     subject = event.subject or steps.SUBJECTS[0]
@@ -42,7 +42,7 @@ def erase_subject(world, endpoint, event):
 @operation(times=1)
 def expire_payloads(world):
     """Expire a new customer's payloads. A dead letter keeps its own, and a paused endpoint's last until it resumes."""
-    customer = steps.create_customer(world, payload_retention_seconds=1)
+    customer = steps.create_customer(world, uses_ordering=False, payload_retention_seconds=1)
     active = steps.create_endpoint(world, customer, consumer="push", types=["order.*"], has_script=True)
     paused = steps.create_endpoint(world, customer, consumer=world.rng.choice(("push", "pull")), types=["order.paid"])
     steps.pause(world, paused)

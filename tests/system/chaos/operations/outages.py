@@ -9,6 +9,7 @@ from tests.system.chaos.responses import (
     GONE,
     NOT_READY,
     OK,
+    RESET,
     RETRY,
     RETRY_AFTER_SECONDS,
     RETRY_SOON,
@@ -19,6 +20,11 @@ from tests.system.chaos.responses import (
 from tests.system.chaos.settling import settle
 from tests.system.chaos.violation import expect
 
+_EXTEND_COOLDOWN = """
+    update endpoint_state s set cooldown_until = now() + interval '1 hour' from endpoints e
+    where e.id = s.endpoint_id and e.name = $1 and s.breaker = 'open' returning true
+"""
+
 
 @operation(times=1)
 def recover_from_410(world):
@@ -27,7 +33,9 @@ def recover_from_410(world):
     customer = endpoint.customer
     redrives.add_history(world, endpoint)
     settle(world, endpoint)
+    steps.pause(world, endpoint)  # All three events must precede the 410.
     _post(world, endpoint, (GONE, OK), (OK,), (OK,))
+    steps.resume(world, endpoint)
     with endpoint.changing_state("disabled", by="gone"):
         world.wait_for_state(endpoint, "disabled")
     steps.erase(world, customer, _post(world, endpoint, (OK,), (SLOW_OK,), (OK,))[0])
@@ -57,40 +65,71 @@ def recover_from_failing(world):
 
 @operation(times=1)
 def exhaust_retries(world):
-    """A re-drive gets a whole new schedule. A 408 never opens the circuit breaker, so every attempt counts."""
+    """A re-drive gets a whole new schedule."""
     endpoint = _create(world, ordering="key")
     event, _ = _post(world, endpoint, (*[NOT_READY] * (2 * endpoint.max_attempts - 1), OK), (OK,))
     steps.resend(world, endpoint, event, settle(world, endpoint)[event])
     _finish(world, endpoint)
 
 
-@operation(times=1)
+@operation(times=2)
 def open_breaker(world):
+    """Bad events open the breaker, and run out of attempts behind it. It then holds retries, but no first attempt."""
     endpoint = _create(world, max_in_flight=2)
-    _post(world, endpoint, *[(RETRY, SLOW_OK)] * 7, (OK,))
+    _post(world, endpoint, (RETRY,), (RESET,), (RETRY,))
+    settle(world, endpoint)
+    expect("breakers_open", bool(world.fetch(_EXTEND_COOLDOWN, endpoint.name)), True, "failing every request")
+    endpoint.long_limits.add("breaker")
+    retried = _post(world, endpoint, (RETRY, SLOW_OK), (RETRY, OK))
+    settle(world, endpoint)
+    expect("breakers_open", [len(endpoint.arrivals_of(each)) for each in retried], [1, 1], "counting the requests")
+    _post(world, endpoint, (OK,))
+    settle(world, endpoint)
+    endpoint.long_limits.clear()
     _finish(world, endpoint)
 
 
-@operation(times=1)
+@operation(times=2)
+def use_free_slot(world):
+    """While the receiver holds one request, other events take turns in the endpoint's second slot."""
+    endpoint = _create(world, max_in_flight=2)
+    _post(world, endpoint, (OK,))  # A new endpoint has only one slot until it responds.
+    settle(world, endpoint)
+    with steps.holding(world, endpoint, steps.event_for(world, endpoint)):
+        _post(world, endpoint, (SLOW_OK,), (SLOW_OK,), (OK,))
+        settle(world, endpoint)
+    _finish(world, endpoint)
+
+
+@operation(times=2)
 def throttle(world):
-    """Once Relay has recorded a 429, other events wait for its `Retry-After` too."""
+    """Once Relay has recorded a 429, other events wait for its `Retry-After` too. Other endpoints do not."""
     endpoint = _create(world)
+    neighbor = _create(world, endpoint.customer)
     (first,) = _post(world, endpoint, (THROTTLED, OK))
     world.wait_for_no(
         "unrecorded 429", lambda: [row for row in world.deliveries(endpoint).values() if _is_untried(row)]
     )
     (second,) = _post(world, endpoint, (OK,))
+    _post(world, neighbor, (OK,))
+    _finish(world, neighbor)
     _finish(world, endpoint)
     waited = endpoint.arrivals_of(second)[0].seconds - endpoint.arrivals_of(first)[0].responded_seconds
     _expect_wait("throttling_holds_the_endpoint", waited, RETRY_AFTER_SECONDS[THROTTLED])
 
 
-@operation(times=1)
+@operation(times=2)
 def limit_rate(world):
-    endpoint, rate, burst, count = _create(world), 10, 2, 8
-    world.edit(endpoint, rate_per_second=rate, burst=burst)
+    """A bucket that hardly refills lets exactly its burst through. The rest follows once the rate is raised."""
+    endpoint, rate, burst, count = _create(world, has_rate_limit=True, long_limits={"rate_limit"}), 10, 5, 8
+    world.edit(endpoint, rate_per_second=0.001, burst=burst)
     started = time.monotonic()
-    _post(world, endpoint, *[(OK,)] * count)
+    for size in (*[1] * (burst - 1), count - burst + 1):  # The first events find the dispatcher idle.
+        _post(world, endpoint, *[(OK,)] * size)
+        settle(world, endpoint)
+    expect("rate_limits_hold", len(endpoint.all_arrivals), burst, "counting the requests of a burst")
+    world.edit(endpoint, rate_per_second=rate)
+    endpoint.long_limits.clear()
     _finish(world, endpoint)
     _expect_wait(
         "rate_limits_hold", max(each.seconds for each in endpoint.all_arrivals) - started, (count - burst) / rate
@@ -114,15 +153,14 @@ def exceed_max_age(world):
     _finish(world, endpoint)
 
 
-def _create(world, **options):
-    event_type = f"stock{next(world.numbers)}.low"
-    return steps.create_endpoint(
-        world, world.rng.choice(world.customers), consumer="push", types=[event_type], **options
-    )
+def _create(world, customer=None, **options):
+    customer, event_type = customer or world.rng.choice(world.customers), f"stock{next(world.numbers)}.low"
+    return steps.create_endpoint(world, customer, consumer="push", types=[event_type], **options)
 
 
 def _post(world, endpoint, *statuses):
-    events = [steps.event_for(world, endpoint, key="a", statuses=each) for each in statuses]
+    key = "a" if endpoint.is_ordered else None
+    events = [steps.event_for(world, endpoint, key=key, statuses=each) for each in statuses]
     return steps.post(world, endpoint.customer, events)
 
 

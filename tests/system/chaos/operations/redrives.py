@@ -3,7 +3,7 @@
 from contextlib import contextmanager, nullcontext
 from datetime import UTC, datetime, timedelta
 
-from tests.system.chaos.operations import selection, steps
+from tests.system.chaos.operations import publishing, selection, steps
 from tests.system.chaos.operations.registry import endpoint_operation, operation
 from tests.system.chaos.operations.selection import Selection
 from tests.system.chaos.responses import OK, REJECTED, RETRY, RETRY_TOO_LATE
@@ -115,7 +115,7 @@ def backfill(world):
     world.note(f"{events[0].id} to {events[-1].id}")
     for event in events:
         customer.accept(event)
-    steps.send_batch(world, [(customer, event) for event in events])
+    publishing.send_batch(world, [(customer, event) for event in events])
     endpoint = steps.create_endpoint(world, customer, consumer="push", types=["row.*"], min_amount=92, ordering="key")
     _replay(world, endpoint, "missing", events[0])
     settle(world, endpoint)

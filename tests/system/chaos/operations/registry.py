@@ -4,7 +4,6 @@ from functools import partial
 
 from tests.system.chaos.model import TEST_TYPE
 from tests.system.chaos.operations import steps
-from tests.system.chaos.receiver import Hold
 from tests.system.chaos.responses import OK
 from tests.system.chaos.settling import settle
 
@@ -25,7 +24,8 @@ def endpoint_operation(times, *, needs=None, races=()):
     """Run `function(world, endpoint, event)` this many times amid ordinary traffic, and once for each race.
 
     `needs` is a function that selects the endpoints that the operation applies to. A race is a status and the options
-    of an endpoint. The consumer holds `event` while the function runs, and then responds with that status.
+    of an endpoint. The consumer holds `event` while the function runs, and then responds with that status. The option
+    `subject` belongs to the event.
     """
 
     def register(function):
@@ -51,21 +51,16 @@ def _run_amid_traffic(function, needs, world):
 
 def _run_during_request(function, status, options, world):
     options = {"consumer": "push"} | options
+    subject = options.pop("subject", None)
     if options["consumer"] == "sqs" and "sqs" not in world.queue_consumers:
         options["consumer"] = "push"  # A real broker cannot hold a request.
     endpoint = steps.find_or_create_endpoint(world, options)
     steps.resume(world, endpoint)
     steps.drain(world, endpoint)
     key = f"race{next(world.numbers)}"
-    held = steps.event_for(
-        world, endpoint, key=key, subject=world.deal("subject", steps.SUBJECTS), statuses=(status, OK)
-    )
+    held = steps.event_for(world, endpoint, key=key, subject=subject, statuses=(status, OK))
     followers = [steps.event_for(world, endpoint, key=key)] if endpoint.is_ordered else []
-    world.receiver.hold = hold = Hold(endpoint, held)
-    steps.post(world, endpoint.customer, [held, *followers])
-    settle(world, endpoint)
-    function(world, endpoint, held)
-    hold.release()
-    world.receiver.hold = Hold()
+    with steps.holding(world, endpoint, held, *followers):
+        function(world, endpoint, held)
     if endpoint in world.endpoints:
         settle(world, endpoint)

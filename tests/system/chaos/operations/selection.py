@@ -16,7 +16,7 @@ class Selection:
     optional: list = field(default_factory=list)
 
     def add_if_waiting_for_retry(self, event, row):
-        """Attempts behind an open breaker may not count. A lost attempt counts, but may not have arrived."""
+        """A requested probe does not count. A lost attempt counts, but may not have arrived."""
         latest = self.endpoint.latest(event)
         if row["status"] == "pending" and latest.attempts:
             is_certain = (
@@ -26,6 +26,7 @@ class Selection:
 
     def queue_required(self, at):
         """Update the model for a job that starts at `at`."""
+        self.endpoint.requested_probes += 1
         self.endpoint.replayed |= set(self.required) - self.endpoint.deliveries.keys()
         for event in self.required:
             self.endpoint.queue(event, at)

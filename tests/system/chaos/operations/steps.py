@@ -1,12 +1,13 @@
 """The steps that operations share."""
 
-import json
 from base64 import b64encode
-from datetime import datetime
+from contextlib import contextmanager
 from fnmatch import fnmatchcase
 
 from tests.support.installation import UNLIMITED
 from tests.system.chaos.model import UNFINISHED, Customer, Endpoint, Event
+from tests.system.chaos.operations import publishing
+from tests.system.chaos.receiver import Hold
 from tests.system.chaos.responses import (
     GONE,
     NOT_READY,
@@ -23,18 +24,18 @@ from tests.system.chaos.settling import is_postponed, settle
 from tests.system.chaos.svix import native_id, svix_id
 from tests.system.chaos.timeline import Timeline, now
 from tests.system.chaos.transformations import CANCELS, THROWS, Script
-from tests.system.chaos.violation import expect
 
 TYPES = ("order.created", "order.paid", "invoice.sent")
 SUBSCRIPTIONS = (["order.*"], ["order.*", "invoice.*"], ["*.paid", "invoice.sent"])
 MIN_AMOUNTS = (0, 0, 30, 60)
 ORDERINGS = (("none", "block"), ("key", "block"), ("key", "skip"), ("endpoint", "block"), ("endpoint", "skip"))
 SIGNATURES = ("relay", "standard", "svix", "stripe", "github", "ed25519")
-SUBJECTS = tuple(f"subject-{name}" for name in ("ada", "bob", "cyd", "dee", "eve", "fay", "gus", "hal"))
+SUBJECTS = tuple(f"subject-{name}" for name in ("ada", "bob", "cyd", "dee"))
 STATUSES = (
     *[(OK,)] * 12,
     *[(SLOW_OK,)] * 3,
     (RETRY, OK),
+    (RETRY,),
     (RESET, OK),
     (NOT_READY, SLOW_OK),
     (RETRY_SOON, OK),
@@ -49,11 +50,16 @@ STATUSES = (
 # Customers and endpoints
 
 
-def create_customer(world, **fields):
-    customer = Customer(f"customer{next(world.numbers)}")
+def create_customer(world, *, uses_ordering, **fields):
+    customer = Customer(f"customer{next(world.numbers)}", uses_ordering)
     world.all_customers.append(customer)
     world.call(None, "PUT", f"tenants/{customer.uid}", fields)
+    customer.ingest_key = create_ingest_key(world, customer)
     return customer
+
+
+def create_ingest_key(world, customer):
+    return world.call(customer, "POST", "keys", {"name": "app", "scopes": ["ingest"]})["secret"]
 
 
 def choose_endpoint(world, needs=None):
@@ -80,7 +86,10 @@ def create_random_endpoint(world, customer=None, **given):
         "when_disabled": deal("when_disabled", ("hold", "skip")),
         "test_status": deal("test_status", (OK, GONE)),
     }
-    options["ordering"], options["on_dead_letter"] = deal("ordering", ORDERINGS)
+    customers = [each for each in world.customers if each.uses_ordering or "ordering" not in given]
+    customer = customer or min(customers, key=lambda each: len(each.endpoints))
+    if customer.uses_ordering:
+        options["ordering"], options["on_dead_letter"] = deal("ordering", ORDERINGS)
     if consumer != "pull":
         options["has_script"] = deal(f"has_script {consumer}", (True, False))
         options["max_in_flight"] = deal("max_in_flight", (1, 2, 64))
@@ -90,7 +99,6 @@ def create_random_endpoint(world, customer=None, **given):
         options["ack"] = deal("ack", ("response", "response", "response", "explicit"))
         options["retry_on"] = deal("retry_on", ("transient", "transient", "transient", "any"))
         options["success_statuses"] = deal("success_statuses", ((), (), (REDIRECTED,)))
-    customer = customer or min(world.customers, key=lambda each: len(each.endpoints))
     return create_endpoint(world, customer, **options | given)
 
 
@@ -196,7 +204,7 @@ def event_for(world, endpoint, **fields):
 def random_event(world, endpoint=None, **given):
     fields = {
         "key": world.rng.choice(("a", "b", "c", None)),
-        "subject": world.rng.choice(SUBJECTS),
+        "subject": world.rng.choice(SUBJECTS) if world.deal("has_subject", (True, False, False)) else None,
         "statuses": world.deal("statuses", STATUSES),
         "script": world.deal("script", (*[None] * 10, THROWS, THROWS, CANCELS)),
     } | given
@@ -211,29 +219,22 @@ def accept(world, customer, event):
     world.note(f"{customer.uid} {event}")
 
 
-def remember_receipt(event, accepted):
-    if event.receipt:
-        expect("idempotency_holds", accepted["receipt_id"], event.receipt, f"repeating {event.id}")
-    event.receipt, event.received_at = accepted["receipt_id"], datetime.fromisoformat(accepted["received_at"])
-
-
-def post(world, customer, events):
+def post(world, customer, events, **options):
     for event in events:
         accept(world, customer, event)
-    send_batch(world, [(customer, event) for event in events])
+    publishing.send(world, [(customer, event) for event in events], **options)
     return events
 
 
-def send_batch(world, items):
-    entries = []
-    for customer, event in items:
-        fields = {"tenant": customer.uid, "event_id": event.id, "type": event.type}
-        head = json.dumps(fields | {"ordering_key": event.key, "subject": event.subject})
-        entries.append(b'%b, "payload": %b}' % (head[:-1].encode(), event.body))
-    results = world.call(None, "POST", "events/batch", b"[%b]" % b",".join(entries))["data"]
-    for (_, event), result in zip(items, results, strict=True):
-        expect("valid_requests_succeed", result.get("error"), None, event.id)
-        remember_receipt(event, result)
+@contextmanager
+def holding(world, endpoint, held, *followers):
+    """Post events, and withhold the response to the first until the block ends."""
+    world.receiver.hold = Hold(endpoint, held)
+    post(world, endpoint.customer, [held, *followers])
+    settle(world, endpoint)
+    yield
+    world.receiver.hold.release()
+    world.receiver.hold = Hold()
 
 
 def erase(world, customer, event):
@@ -245,6 +246,7 @@ def erase(world, customer, event):
 
 
 def resend(world, endpoint, event, row, **options):
+    endpoint.requested_probes += 1
     generation = endpoint.queue(event, now())
     world.call(endpoint.customer, "POST", f"deliveries/{row['id']}/redrive", **options)
     generation.confirmed_at = now()
