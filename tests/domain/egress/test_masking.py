@@ -125,6 +125,7 @@ def test_masked_path_keeps_only_its_conventional_start(path, exported):
         "example.com/wp-json/wc/v3/hook.php",
         "example.com/realms/acme/protocol/openid-connect/token",
         "example.com/monkey/2026-01-01/42",
+        "example.com/v1beta1/auth0/s3/b2b-orders/office365/ordersV2/graphql/healthchecks/password-reset",
         "remake.com/slack.com",
         "[::1]:3000/billing",
     ],
@@ -146,6 +147,20 @@ def test_export_keeps_an_ordinary_path(address):
         ("hook.eu1.make.com", "sesame"),
         ("n8n.example.com/webhook", "orders"),
         ("example.com:8123/api/webhook", "open-garage"),
+        ("example.com/api/webhook", "open_garage"),
+        ("ha.example.com/api/webhook", "garage"),
+        ("me.duckdns.org/api/webhook", "garage"),
+        ("my-n8n.example.com/webhook", "orders"),
+        ("example.com:5678/webhook", "orders"),
+        ("push.ntfy.example.com", "alerts"),
+        ("acme.cloud.mattermost.com/hooks", "sesame"),
+        ("maker.ifttt.com", "trigger/door/with/key/sesame"),
+        ("acme.webhook.office.com", "webhookb2/sesame"),
+        ("example.com/api", "push/sesame"),
+        *(
+            ("example.com/hooks", token)
+            for token in ("s3cret", "abc123", "48151623", "xkvbtwap", "my-secret-path", "token-sesame", "ada:sesame")
+        ),
     ],
 )
 def test_export_masks_a_path_with_a_token(start, rest):

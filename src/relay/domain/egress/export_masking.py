@@ -1,7 +1,7 @@
 """Mask a URL for an export, which is meant to be committed.
 
-An ordinary path stays, so that the file applies elsewhere. A path that holds a token is masked from its conventional
-start to the end of the URL, because the token can span several segments.
+A path of plain words stays, so that the file applies elsewhere. Any other may hold a token. It is masked from its
+conventional start to the end of the URL, because the token can span several segments.
 """
 
 from __future__ import annotations
@@ -15,30 +15,60 @@ from relay.domain.egress.masking import MASK, mask_url, url_credentials
 _TOKEN_DOMAINS = (
     "api.day.app",
     "api.telegram.org",
+    "betterstack.com",
+    "bitrix24.com",
     "cronitor.link",
     "discord.com",
     "discordapp.com",
+    "ftqq.com",
     "hc-ping.com",
     "hkdk.events",
     "hooks.airtable.com",
     "integromat.com",
+    "make.celonis.com",
     "make.com",
     "maker.ifttt.com",
-    "n8n.cloud",
     "nabu.casa",
     "nosnch.in",
-    "ntfy.sh",
     "office.com",
+    "office365.com",
     "pagerduty.com",
+    "pushcut.io",
     "slack-gov.com",
     "slack.com",
     "smee.io",
+    "svix.com",
+    "tines.com",
+    "trigger.macrodroid.com",
     "webhook.site",
     "zapier.com",
 )
-# The usual hostnames of such services when they are self-hosted, and Home Assistant's port.
-_TOKEN_HOST = re.compile(r"^(?:home-?assistant|mattermost|n8n|ntfy)\b|:8123$")
-_NAMED_TOKEN = re.compile(r"[/;_-](?:(?:api)?key|password|secret|token)[/=:][^/]", re.IGNORECASE)
+# The usual names and ports of such services, which can also be self-hosted.
+_TOKEN_HOST = re.compile(
+    r"\b(?:ha|hass|hassio|home-?assistant|huginn|mattermost|n8n|ntfy|uptime-?kuma)[0-9]*\b|:(?:5678|8065|8123)$"
+)
+_TOKEN_URL = re.compile(
+    r"""
+      /api/webhook/[^/]*[_-]                         # Home Assistant. Applications use one word, such as `stripe`.
+    | (?://home\.|\.duckdns\.org).*/api/webhook/.    # Home Assistant on a home server
+    | /api/push/.                                    # Uptime Kuma
+    | /web_requests/[0-9]                            # Huginn
+    | /webhook-test/.                                # n8n
+    """,
+    re.VERBOSE,
+)
+_NAMED_TOKEN = re.compile(r"secret|whsec_|token[/_-].|(?:[/_-]|api)(?:key|password)/.", re.IGNORECASE)
+
+_PLAIN_WORD = re.compile(
+    r"""
+      [A-Z]{0,4} [a-z]{2,} (?:[A-Z][a-z]{2,})* V?[0-9]?    # stripe, orderCreated, SMSStatus, auth0, ordersV2
+    | [a-z]+ (?:24|256|360|365)                            # office365
+    | v[0-9] (?:alpha|beta) [0-9]?                         # v1beta1
+    | [A-Za-z0-9]{0,4} | [0-9]{5}                          # s3, b2b, CRM, 2026
+    """,
+    re.VERBOSE,
+)
+_UNPRONOUNCEABLE = re.compile(r"[b-df-gj-np-tv-xz]{5}|q[^ulrs][a-z]")
 
 _CONVENTIONAL_START = re.compile(
     r"[^/?]*//[^/?]*"
@@ -53,8 +83,10 @@ def mask_for_export(url: str) -> str:
     host = f".{parts.hostname}".rstrip(".")
     has_token = (
         url_credentials(url.partition("?")[0])
+        or not all(map(_is_plain_word, re.split("[/._-]", parts.path)))
         or _NAMED_TOKEN.search(parts.path)
         or _TOKEN_HOST.search(parts.netloc.lower())
+        or _TOKEN_URL.search(url)
         or any(host.endswith(f".{domain}") for domain in _TOKEN_DOMAINS)
     )
     return mask_path(url) if has_token else mask_url(url)
@@ -68,3 +100,7 @@ def mask_path(url: str) -> str:
     address = url.partition("?")[0]
     start = _CONVENTIONAL_START.match(address)
     return f"{start[0]}/{MASK}" if start and start[0] != address else mask_url(url)
+
+
+def _is_plain_word(text: str) -> bool:
+    return bool(_PLAIN_WORD.fullmatch(text)) and not _UNPRONOUNCEABLE.search(text)
