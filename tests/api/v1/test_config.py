@@ -1,6 +1,7 @@
 """Tests for exporting and applying a configuration, and for withdrawing schemas."""
 
 import asyncio
+import re
 from dataclasses import replace
 
 import pytest
@@ -10,6 +11,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.config.writing import MAX_ATOMIC_CHANGES
 from relay.services.credentials.tenant_models import TenantChange
 from relay.services.endpoints.models import EndpointNew
+from tests.api.v1.test_replays import replay
 from tests.support.credentials import bearer
 
 URL = "https://example.com/hooks"
@@ -190,11 +192,11 @@ async def wait_until_blocked(task, holder):
         assert not task.done()
 
 
-async def prune_while_an_event_arrives(harness, locked="endpoints"):
+async def prune_while_an_event_arrives(harness, locked="endpoints", **kept):
     """Prune endpoints, and post an event while the apply waits for the rows of a locked table."""
     async with asyncio.timeout(30), harness.database.transaction() as holder:
         await holder.execute(f"select from {locked} for no key update")
-        body = {"config": {"endpoints": {}}, "prune": True}
+        body = {"config": {"endpoints": kept}, "prune": True}
         pruning = asyncio.create_task(harness.send("POST", "/v1/config/apply", body))
         await wait_until_blocked(pruning, holder)
         await harness.post_event()
@@ -207,6 +209,27 @@ async def test_prune_removes_and_names_an_endpoint_that_gets_an_event_after_plan
     reply = await prune_while_an_event_arrives(harness)
     assert [each.split()[0] for each in reply.json()["warnings"]] == ["b"]
     assert (await export(harness))["endpoints"] == {}
+
+
+async def test_warning_of_a_rename_resends_only_the_missed_event(harness):
+    await harness.create(name="old")
+    await harness.post_event()
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    reply = await prune_while_an_event_arrives(harness, new={"url": URL, "secret": SECRET})
+    mode, since = re.search(r"--status (\w+) --since (\S+)", reply.json()["warnings"][-1]).groups()
+    (new,) = (await harness.get("/v1/endpoints")).json()["data"]
+    assert await replay(harness, new, mode, since=since) == 1
+
+
+async def test_dead_letters_of_an_earlier_endpoint_with_the_name_do_not_block_a_prune(harness):
+    earlier = await harness.create(name="a")
+    await harness.post_event()
+    await harness.attempt(
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    await harness.send("DELETE", f"/v1/endpoints/{earlier['id']}")
+    await harness.create(name="a")
+    assert await apply(harness, {"endpoints": {}}, prune=True) == ["remove endpoints a"]
 
 
 async def test_apply_that_fails_at_a_removal_changes_nothing(harness):

@@ -28,7 +28,10 @@ async def write_plan(client: Client, plan: Plan) -> None:
                 raise
             progress = f"The first {done:,} of {len(plan.steps):,} changes were made."
             if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in plan.steps[:done]):
-                progress += " Check the dead-letter queue for the last events of the removed endpoints."
+                progress += (
+                    " Check the dead-letter queue for the last events of the removed endpoints. "
+                    "`relay events resend --status missing` sends them to another endpoint."
+                )
             raise _prefixed(error, progress) from None
     for check in plan.final_checks:
         await check(client)
