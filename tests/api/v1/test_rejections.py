@@ -5,7 +5,7 @@ import gzip
 import json
 import time
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
@@ -180,6 +180,18 @@ async def test_copies_without_an_id_become_one_event_even_if_an_older_release_st
     await asyncio.gather(*[send_as_postmark(harness, source) for _ in range(4)])
     await patch(harness, source, secret="a:b")
     assert await retry(harness, source) == {"accepted": 1, "duplicates": 2}
+
+
+async def test_identical_copies_rewrite_their_row_once_a_minute(harness):
+    source = await create_source(harness, provider="postmark", secret="a:wrong")
+    for _ in range(2):
+        await send_as_postmark(harness, source)
+    for age, is_rewritten in ((timedelta(), False), (timedelta(minutes=2), True)):
+        ((version,),) = await harness.sql(
+            "update rejections set repeated_at = now() - $1::interval returning xmin", age
+        )
+        await send_as_postmark(harness, source)
+        assert (await sql(harness, "select xmin from rejections") != version) is is_rewritten
 
 
 async def test_events_with_the_same_body_stay_apart(harness):

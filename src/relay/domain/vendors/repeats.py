@@ -19,7 +19,7 @@ from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.rejections import KeptRequest, NewRejection
 
 MAX_REPEATS = 100
-MAX_REPEAT_BYTES = 128 * 1024
+MAX_REPEAT_BYTES = 64 * 1024
 MAX_VERIFIED_BYTES = 64 * 1024 * 1024
 """The bounds for one rejection's repeats. A retry may hash the body for each of them."""
 

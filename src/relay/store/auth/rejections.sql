@@ -25,8 +25,9 @@ order by r.received_at desc, r.id desc limit 1 for update of r skip locked;
 -- name: repeat_rejection
 -- parameters: id, received at, cause, repeats or null to keep them
 -- index: rejections_pkey
+-- A copy that adds nothing is noted once a minute, so that a flood of them does not bloat the table.
 update rejections r set repeated_at = greatest(r.received_at, r.repeated_at, $2), cause = $3, repeats = coalesce($4, r.repeats)
-where r.id = $1;
+where r.id = $1 and ($4::bytea is not null or r.cause <> $3 or r.repeated_at + interval '1 minute' < $2);
 
 -- name: insert_rejection
 -- parameters: id, tenant, source_id, received_at, cause, body_bytes, subject_digest, request, fingerprint
