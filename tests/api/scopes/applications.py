@@ -93,6 +93,8 @@ class Site:
         if method == "GET":
             return await call(self.app, method, f"{path}?{urlencode(fields)}", headers=headers, stays_connected=True)
         kind, body = (FORM, urlencode(fields)) if path.startswith("/portal") else (JSON, json.dumps(fields))
+        if path == "/v1/events/batch":
+            body = f"[{body}]"
         return await call(self.app, method, path, headers=[*headers, kind], body=body.encode())
 
     async def admin(self, route, /, **fields):

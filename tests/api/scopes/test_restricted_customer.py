@@ -7,11 +7,22 @@ import pytest
 
 from tests.api.scopes.applications import CREDENTIAL, SESSIONS, Site
 from tests.api.scopes.test_every_route import ALLOWED, outcome, valid_fields
+from tests.console.harness import Page
+from tests.console.pages.test_endpoint_forms import form_fields
 
 PRIVATE = "zebra"
 """A word in the organization's key name, and in the header, script and variable that it sets on the endpoint."""
 
 SCRIPT = f"function handler(webhook) {{ /* {PRIVATE} */ return webhook }}"
+URL = "https://example.com/own"
+
+NEVER_SERVED = {
+    r"GET .*/\{rest\}": 404,
+    r"POST /v1/endpoints/\{id\}/(receive|ack|nack|extend|release)": 422,  # It is not a pull endpoint.
+    r"POST /console/settings/sources/\{id\}/change": 422,  # This form is not for a vendor source.
+    # The sweep has already deleted the resource through another route.
+    r"DELETE /v1/(keys|endpoints)/\{id\}|POST .*/(endpoints|sources)/\{id\}/(remove|delete)": 404,
+}
 
 
 @pytest.fixture
@@ -28,9 +39,40 @@ async def site(organization):
 
 
 def sweep_order(route):
-    """Read first, then change, then delete, and sign out last."""
+    """Read first, then change, then delete the parts before their resources, and sign out last."""
     deletes = re.search(r"^DELETE|^POST.*/(remove|delete|erase|discard)$", route) is not None
-    return route.endswith("out"), deletes, not route.startswith("GET"), route
+    deletes_resource = deletes and re.search(r"\}(/remove|/delete)?$", route) is not None
+    return route.endswith("out"), deletes_resource, deletes, not route.startswith("GET"), route
+
+
+async def sweep_fields(site, who, route):
+    """Return the fields with which a route passes validation."""
+    if re.fullmatch(r"POST /console/endpoints/\{id\}/(edit|rotate)", route):
+        return form_fields(Page(await site.send(who, "GET /console/endpoints/{id}/edit")))
+    name = re.sub(r"\W+", "-", route).strip("-").lower()
+    needed = {
+        r".*/filter/test": {"filter": {}},
+        r"POST /v1/(listen|.*/transformation/test)": {"receipt_id": site.ids["receipts"]},
+        r"POST .*/receipts/.*/acks?": {"delivery_id": str(site.ids["deliveries"])},
+        r"POST .*/endpoint(s|s/new)?": {"url": URL},
+        r"PUT .*/endpoint/\{endpoint\}": {"url": URL, "uid": "shop"},
+        r"P.*/headers": {"headers": {"X-Own": "1"}},
+        r".*/simulate": {"code": "function handler(w) { return w }", "eventType": "invoice.paid", "payload": {}},
+        r"POST .*/erasures": {"subject": "nobody"},
+        r"POST .*/(events|event-types)": {"type": "invoice.paid"},
+        r"POST /v1/events/batch": {"type": "invoice.paid", "payload": {}},
+        r"POST .*/schemas": {"type": "own", "version": "v1", "schema": "{}"},
+        r"POST .*/(tenants|new/\{provider\})": {"name": name},
+        r"POST /v1/keys": {"name": name, "scopes": ["read"]},
+        r"POST /v1/sources": {"name": name, "provider": "token"},
+        r"POST /v1/config/apply": {"config": {}},
+        r"POST /console/settings/keys": {"name": name, "scopes": "read"},
+        r"POST /console/settings/sources": {"name": name, "auth": "hmac"},
+        r"POST /console/dead-letters/discard": {"as_of": site.since, "sure": "on"},
+        r"POST /portal/.*/replay": {"since": site.since},
+        r"POST /console/receipts/.*/discard": {"until": site.since},
+    }
+    return next((each for pattern, each in needed.items() if re.fullmatch(pattern, route)), valid_fields(site, route))
 
 
 @pytest.mark.parametrize("who", ["customer", pytest.param("session", marks=pytest.mark.slow)])
@@ -38,18 +80,16 @@ async def test_no_route_shows_the_organizations_private_values(site, who):
     private = re.compile("|".join(map(re.escape, (PRIVATE, CREDENTIAL, site.tokens["admin"]))))
     for route in ("GET /v1/audit", "GET /v1/receipts/{id}", "GET /v1/endpoints/{id}"):
         assert PRIVATE in str(await site.admin(route))
-    fields = {
-        "POST /v1/endpoints/{id}/filter/test": {"filter": {}},
-        "POST /v1/endpoints/{id}/transformation/test": {"receipt_id": site.ids["receipts"]},
-        "POST /v1/listen": {"receipt_id": site.ids["receipts"]},
-        "POST /v1/receipts/{id}/acks": {"delivery_id": str(site.ids["deliveries"])},
-    }
+    ingest_token = (await site.admin("GET /v1/sources/{id}"))["ingest_url"].rpartition("/")[2]
     wrong, served = {}, set()
     public = {route for route, allowed in ALLOWED.items() if "public" in allowed}
     for route in sorted(site.routes() - public, key=sweep_order):
-        reply = await site.send(who, route, **fields.get(route, valid_fields(site, route)))
-        if private.search(f"{reply.headers} {reply.body}") or reply.status in (429, 500):
+        reply = await site.send(who, route, **await sweep_fields(site, who, route))
+        expected = [status for pattern, status in NEVER_SERVED.items() if re.fullmatch(pattern, route)]
+        if private.search(f"{reply.headers} {reply.body}") or outcome(reply) not in ("served", "refused", *expected):
             wrong[route] = reply.status
+        if route.startswith("GET"):  # Later, the key changes the source, which makes it the customer's.
+            assert ingest_token not in str(reply.body), route
         if outcome(reply) == "served":
             served.add(route)
     assert wrong == {}

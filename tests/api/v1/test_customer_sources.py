@@ -1,6 +1,7 @@
 """A restricted key's vendor sources stay within the tenant's rate limit and the operator's size limit."""
 
 import gzip
+from dataclasses import replace
 from importlib.resources import files
 from urllib.parse import urlsplit
 
@@ -54,6 +55,44 @@ async def test_organizations_source_is_exempt_until_the_key_changes_it(
     await use_own_key(harness, organization)
     assert (await harness.send(method, f"{SOURCES}/{source['id']}{suffix}", body)).status == 200
     assert await statuses(harness, source) == expected
+
+
+@pytest.mark.parametrize("provider", ["token", "github"])
+async def test_restricted_key_sees_a_url_only_once_the_limits_apply_to_it(harness, organization, provider):
+    await restrict(harness, organization.id)
+    source = await create(harness, tenant="ada", provider=provider)
+    await use_own_key(harness, organization)
+    path = f"{SOURCES}/{source['id']}"
+    assert (await harness.get(path)).json()["ingest_url"] is None
+    for change in ({}, {"type_prefix": "mine"}):
+        shown = (await harness.send("PATCH", path, change)).json()
+        assert shown["ingest_url"] == (source["ingest_url"] if shown["by_customer"] else None)
+    assert shown["by_customer"]
+
+
+async def test_key_cannot_borrow_the_name_of_an_exempt_source(harness, organization):
+    await restrict(harness, organization.id)
+    await create(harness, tenant="ada")
+    await use_own_key(harness, organization)
+    reply = await harness.send("POST", "/v1/keys", {"name": "own", "source": "shop", "scopes": ["ingest"]})
+    assert [each["pointer"] for each in reply.json()["errors"]] == ["/source"]
+
+
+async def test_rate_limited_events_are_kept_and_a_retry_waits_for_the_limit(harness, organization):
+    await restrict(harness, organization.id)
+    await use_own_key(harness, organization)
+    source = await create(harness)
+    assert await statuses(harness, source) == LIMITED
+    path, deps = f"{SOURCES}/{source['id']}/rejections", harness.api.state.deps
+    assert [each["cause"] for each in (await harness.get(path)).json()["data"]] == ["rate_limited"]
+
+    harness.api.state.deps = replace(deps, rejection_retry_seconds=0)
+    waiting = (await harness.send("POST", f"{path}/retry")).json()
+    assert (waiting["accepted"], waiting["rejected"]) == (0, 0)
+    await harness.sql("update event_buckets set tokens = 1")
+    assert (await harness.send("POST", f"{path}/retry?cursor={waiting['next_cursor']}")).json()["accepted"] == 1
+    payloads = await harness.sql("select payload from journal where source = 'shop' order by number")
+    assert [row["payload"] for row in payloads] == [b"1", b"2"]
 
 
 async def test_restricted_key_can_only_lower_the_size_limit(harness, organization):

@@ -142,7 +142,12 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
         await call(harness.relay.app, "POST", request.url, headers=request.headers.items(), body=request.body)
     assert "kept" in (await browser.get(path)).values("data-fact")
     await browser.post(f"{path}/secret", {"secret": "right"})
-    assert {"retried", "kept"} <= set((await browser.post(f"{path}/rejections/retry")).values("data-fact"))
+    await harness.relay.sql(
+        "update sources set not_kept = jsonb_build_object('count', 738, 'since', now(), 'until', now())"
+    )
+    retried = await browser.post(f"{path}/rejections/retry")
+    assert {"retried", "kept"} <= set(retried.values("data-fact"))
+    assert " 738," in retried.texts('data-fact="not-kept"')[0]
     assert len(await harness.relay.sql("select from receipts")) == 1
     assert (await browser.post(f"{path}/rejections/discard")).status == 303
     assert "kept" not in (await browser.get(path)).values("data-fact")

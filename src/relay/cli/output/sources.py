@@ -87,7 +87,7 @@ def _summary(source: Document, setup: Setup) -> dict[str, object]:
     return {
         "name": source["name"],
         "status": setup.status,
-        "ingest_url": source["ingest_url"] or "shown only with the admin scope",
+        "ingest_url": source["ingest_url"] or "shown only to an unrestricted key with the admin scope",
         "verify_token": source["verify_token"],
         "last_event": "{type} at {at} ({receipt_id})".format_map(event) if event else "none yet",
         "last_duplicate": duplicate and _describe_duplicate(duplicate),

@@ -22,6 +22,7 @@ class Rejection(StrEnum):
     FORM_TOO_LARGE = "form_too_large"
     VERIFY_TOKEN_MISMATCH = "verify_token_mismatch"  # noqa: S105 - a code, not a secret
     HANDSHAKE_INVALID = "handshake_invalid"
+    RATE_LIMITED = "rate_limited"
 
     @property
     def status(self) -> int:
@@ -38,6 +39,7 @@ _STATUSES = {
     Rejection.HANDSHAKE_INVALID: 400,
     Rejection.METHOD_NOT_ALLOWED: 405,
     Rejection.FORM_TOO_LARGE: 413,
+    Rejection.RATE_LIMITED: 429,
     Rejection.SECRET_MISSING: 503,
     Rejection.SECRET_UNREADABLE: 503,
 }
@@ -68,6 +70,7 @@ _MESSAGES = {
     Rejection.FORM_TOO_LARGE: "The form is too large to verify. Send at most 1,000 fields and 128 KiB.",
     Rejection.VERIFY_TOKEN_MISMATCH: "The verify token does not match. Enter the source's verify token at the vendor.",
     Rejection.HANDSHAKE_INVALID: "The handshake has no valid challenge. Verify the URL again from the vendor.",
+    Rejection.RATE_LIMITED: "The tenant exceeded its events_per_second. Retry the source's rejections, or resend.",
 }
 
 

@@ -25,6 +25,7 @@ _CODES = {
     401: ErrorCode.SIGNATURE_INVALID,
     405: ErrorCode.METHOD_NOT_ALLOWED,
     413: ErrorCode.PAYLOAD_TOO_LARGE,
+    429: ErrorCode.RATE_LIMITED,
     503: ErrorCode.SOURCE_NOT_READY,
 }
 
@@ -46,6 +47,8 @@ def last_rejection(problem: Problem, source: VendorSource, at: datetime) -> Last
         detail += " Raise the source's max_payload_bytes, then resend the event from the vendor."
         if source.revision.is_restricted:
             detail += " A restricted customer's source cannot exceed RELAY_MAX_PAYLOAD_BYTES."
+    elif cause == Rejection.RATE_LIMITED:
+        detail = Rejection.RATE_LIMITED.message
     elif cause == Rejection.METHOD_NOT_ALLOWED:
         detail += " If the vendor is testing the URL, set the source's challenge option, such as query:challenge."
     elif source.provider == "hmac" and problem.code is ErrorCode.SIGNATURE_INVALID:

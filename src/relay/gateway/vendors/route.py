@@ -33,7 +33,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.web.anonymous import mark_authenticated
 from relay.web.bodies import RequestBody
 from relay.web.outages import outage_problem
-from relay.web.problems import Problem, ProblemError
+from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.public_url import base_url
 from relay.web.responses import HttpResponse
 
@@ -112,7 +112,13 @@ class VendorHandler(IngestHandler):
             if isinstance(outcome, Reply):
                 return responses.reply_response(outcome)
             mark_authenticated(scope)
-            if await self._events.append(request, source, outcome):
+            try:
+                appended = await self._events.append(request, source, outcome)
+            except ProblemError as error:
+                if error.problem.code is ErrorCode.RATE_LIMITED:  # The vendor may never retry.
+                    await self._keep(scope, request, source, sent.body, Rejection.RATE_LIMITED)
+                raise
+            if appended:
                 return responses.reply_response(outcome.reply) if outcome.reply else _SUCCESS[source.provider]
             source = self._find_source(request, await self._cache.latest())
         raise ProblemError(STALE)

@@ -236,7 +236,8 @@ class SourceShown(ResponseModel):
     has_secret: bool = Field(description="False if the source has no secret, or its vendor's cannot be decrypted.")
     provider: str | None = Field(description="The vendor. Without one, the following fields are null.")
     ingest_url: str | None = Field(
-        description="The URL to give the vendor. For the provider `token`, it is null without the `admin` scope."
+        description="The URL to give the vendor. For the provider `token`, it is null without the `admin` scope. "
+        "A restricted customer key gets it only if `by_customer` is true."
     )
     verify_token: str | None = Field(description="The token for Meta's handshake. Null without the `admin` scope.")
     id_from: str | None
@@ -260,12 +261,23 @@ class SourceShown(ResponseModel):
     secret_version: SkipJsonSchema[str] = Field("", exclude=True)  # Only the console's forms use it.
 
     @classmethod
-    def of(cls, source: SourceRow, base_url: str, *, is_admin: bool, secret: Secret | None = None) -> Self:
-        """Describe a source. `secret` is one that Relay has just generated."""
+    def of(
+        cls,
+        source: SourceRow,
+        base_url: str,
+        *,
+        is_admin: bool,
+        is_restricted: bool = False,
+        secret: Secret | None = None,
+    ) -> Self:
+        """Describe a source to the caller. `secret` is one that Relay has just generated."""
         fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _source(source)
         fields["secret_version"] = source.secret_version
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)
+            if is_restricted and not source.vendor.by_customer:
+                # The customer's limits do not apply to this source, so its URL would be a way around them.
+                fields |= {"ingest_url": None, "verify_token": None}
         if secret is not None:
             fields["secret"] = secret.expose()
         return cls(**fields)

@@ -19,12 +19,14 @@ from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.rejections import START, Position, RejectionRow
 from relay.store.auth.source_rows import SourceRow
 from relay.web import paging, timestamps
+from relay.web.problems import ErrorCode, ProblemError
 
 _POSITIONS = paging.by_timestamp(Position)
+_RATE_LIMIT_PAUSE_SECONDS = 0.5
 
 
 class RejectionShown(ResponseModel):
-    """A request that failed verification. Its content is never shown."""
+    """A request that failed verification or exceeded a rate limit. Its content is never shown."""
 
     id: str = Field(json_schema_extra=id_schema("rej_019ad4e0aa107c5d8e9f0a1b2c3d4e63"))
     received_at: Timestamp
@@ -85,14 +87,26 @@ async def list_rejections(ctx: Context, source_id: UUID, params: PageQuery) -> R
 
 @command(Scope.ADMIN, Scope.SUPPORT)
 async def retry_rejections(ctx: Context, source_id: UUID, cursor: str | None, base_url: str) -> RejectionsRetried:
-    """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up."""
+    """Verify the rejections again, one at a time and oldest first, until none is left or the call's time is up.
+
+    A restricted source's retry goes at its tenant's rate limit.
+    """
     deps, source, pages = ctx.deps, await _find_source(ctx, source_id), _paginator(source_id)
     after = START if cursor is None else pages.read_cursor(cursor)
     await deps.rejections.audit_retry(source, ctx.author)
     verify = await deps.retrier.for_source(source_id, base_url)
     deadline = deps.runtime.monotonic() + deps.rejection_retry_seconds
     results: Counter[str] = Counter()
-    while step := await deps.rejections.retry_next(source, after, verify):
+    while True:
+        try:
+            step = await deps.rejections.retry_next(source, after, verify)
+        except ProblemError as error:
+            if error.problem.code is not ErrorCode.RATE_LIMITED:
+                raise
+            await deps.runtime.sleep(_RATE_LIMIT_PAUSE_SECONDS)
+            step = after, ()
+        if step is None:
+            break
         after, outcomes = step
         results.update(each if isinstance(each, Retried) else "rejected" for each in outcomes)
         if deps.runtime.monotonic() >= deadline:

@@ -78,7 +78,7 @@ async def change_source(
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
             if change.secret is not None:
                 await forwarding.share_secret(ctx, source, 0.0)
-    return SourceChanged.of(source, base_url, is_admin=True, secret=secret)
+    return SourceChanged.of(source, base_url, is_admin=True, is_restricted=ctx.is_restricted, secret=secret)
 
 
 @command()
@@ -205,7 +205,7 @@ async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> 
 
 
 def _shown(ctx: Context, source: SourceRow, base_url: str) -> SourceShown:
-    return SourceShown.of(source, base_url, is_admin=Scope.ADMIN in ctx.caller.scopes)
+    return SourceShown.of(source, base_url, is_admin=Scope.ADMIN in ctx.caller.scopes, is_restricted=ctx.is_restricted)
 
 
 def _generate_secret(ctx: Context) -> Secret:
