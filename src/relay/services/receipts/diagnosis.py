@@ -225,7 +225,7 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
     if delivery.discarded_at:
         return _given_up(receipt, cause)
     if delivery.endpoint_removed:
-        remedy = "You cannot resend it to a removed endpoint, so discard it."
+        remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
         is_script = reason is DeadReason.TRANSFORMATION_FAILED
         remedy = "Fix the script, then resend it." if is_script else "Resend it to try again."
