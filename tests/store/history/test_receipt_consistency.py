@@ -22,9 +22,9 @@ def is_consistent(view: ReceiptView) -> bool:
 async def test_receipt_is_consistent_with_its_deliveries(database_dsn: str, database: Database) -> None:
     house = DispatchHarness(database_dsn, database)
     endpoint = await house.endpoint("http://127.0.0.1:1/")
-    receipts = await house.events(200, endpoint)
+    await house.events(200, endpoint)
     claim = await claim_due(house.queue, batch=200, token=new_id(), lease_seconds=60.0)
-    by_receipt = {delivery.receipt_id: delivery for delivery in claim.deliveries}
+    assert claim.deliveries
 
     async def read_until_closed(receipt: UUID) -> list[ReceiptView]:
         views = [await house.receipt(receipt)]
@@ -33,9 +33,9 @@ async def test_receipt_is_consistent_with_its_deliveries(database_dsn: str, data
         return views
 
     views: list[ReceiptView] = []
-    for receipt in receipts[: len(by_receipt)]:
+    for delivery in claim.deliveries:
         async with asyncio.timeout(10):
-            reading = asyncio.create_task(read_until_closed(receipt))
-            await asyncio.gather(reading, house.queue.record([delivered(by_receipt[receipt])]))
+            reading = asyncio.create_task(read_until_closed(delivery.receipt_id))
+            await asyncio.gather(reading, house.queue.record([delivered(delivery)]))
         views += reading.result()
     assert [view for view in views if not is_consistent(view)] == []
