@@ -32,6 +32,7 @@ from tests.support.vendors import VendorReceivers
 ROLE = "relay_system_tests"
 PASSWORD = "not-a-secret"
 _database_counter = count(1)
+_templates: dict[Server, str] = {}
 _failed = pytest.StashKey[bool]()
 
 
@@ -56,8 +57,11 @@ def owner_dsn(server: Server, database: str) -> str:
 def template_database(database_server: Server, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """The name of a template database that `relay migrate` has migrated.
 
-    The name is unique because tests/ops imports this fixture, which gives one worker two instances.
+    Each package that imports this fixture gets its own instance, so later instances reuse the first one's template.
     """
+    if database_server in _templates:
+        yield _templates[database_server]
+        return
     template = f"relay_system_{os.getpid()}_{next(_database_counter)}"
 
     async def create() -> None:
@@ -71,6 +75,7 @@ def template_database(database_server: Server, tmp_path_factory: pytest.TempPath
     migration = Installation(tmp_path_factory.mktemp("migration"), owner_dsn(database_server, template))
     result = migration.run("migrate")
     assert result.returncode == 0, result.stderr
+    _templates[database_server] = template
     yield template
     asyncio.run(database_server.drop(template))
 
