@@ -55,10 +55,7 @@ def test_configuration_and_rules_are_valid(programs: PrometheusPrograms) -> None
     assert f"{len(RULES)} rule files found" in result.stdout
 
 
-@pytest.mark.parametrize(
-    "path",
-    [pytest.param(path, id=path.stem) for path in RULE_TESTS],
-)
+@pytest.mark.parametrize("path", RULE_TESTS, ids=lambda path: path.stem)
 @pytest.mark.slow
 def test_promtool_rule_tests_pass(programs: PrometheusPrograms, path: Path) -> None:
     result = run_promtool(programs, "test", "rules", path)

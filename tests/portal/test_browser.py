@@ -151,6 +151,7 @@ async def test_customer_fixes_an_endpoint_inside_another_site(relay, browser, ho
         assert await monitor.context.cookies() == []
 
 
+@pytest.mark.slow
 async def test_customer_tries_and_saves_a_transformation(relay, browser, receiver, axe_script):
     portal = Portal.create(relay)
     endpoint = portal.customer.endpoint("crm", receiver.url("/ok"))

@@ -23,6 +23,8 @@ from tests.support.database import TEMPLATE, Server, tables_containing
 from tests.support.partitions import backdate
 from tests.support.tenant_moves import COPIED, RETIRED, TENANT, copy_tenant, export_script, leave_tenant, run_script
 
+pytestmark = pytest.mark.slow
+
 SCRIPT = Transformation(Script("first\n\\.\nlast", {"key": "value"}))
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/", transformation=SCRIPT, headers={"X-Of": "a\tb\\\\.\n"})
 
@@ -81,7 +83,7 @@ async def test_vendor_sources_keep_their_urls_and_secrets(source, target, databa
     assert [await moved.source(TENANT, each.id) for each in vendors] == vendors
 
 
-@pytest.mark.parametrize("step", [30, pytest.param(1, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("step", [30, 1])
 async def test_truncated_script_writes_nothing(
     source: Harness, target: Harness, database_dsn: str, target_dsn: str, step: int
 ) -> None:

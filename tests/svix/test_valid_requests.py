@@ -12,6 +12,8 @@ from tests.svix import valid_requests as valid
 from tests.svix.deliveries import URL, native_endpoint
 from tests.svix.harness import DEADLINE, error_of
 
+pytestmark = pytest.mark.slow
+
 ENDPOINT = "/app/ada/endpoint/one"
 
 # Shrinking would repeat thousands of requests.
@@ -29,7 +31,6 @@ def assert_kept(sent, shown, *fields):
 
 @seeded
 @given(valid.applications, valid.event_types, valid.portal_sessions)
-@pytest.mark.slow
 def test_applications_and_event_types_round_trip(server, application, event_type, session):
     organization = server.create_organization()
     api, native = organization.api, organization.native
@@ -47,7 +48,6 @@ def test_applications_and_event_types_round_trip(server, application, event_type
 
 @seeded
 @given(data=st.data(), uid=valid.uids("app_"), name=valid.names, credentials=valid.credentials, headers=valid.headers)
-@pytest.mark.slow
 def test_endpoints_round_trip_and_receive_messages(server, receiver, data, uid, name, credentials, headers):
     organization, app = server.create_organization(), f"/app/{uid}"
     api, native = organization.api, organization.native

@@ -15,6 +15,8 @@ from tests.svix.deliveries import SECRET, URL, change_natively, eventually, nati
 from tests.svix.harness import DEADLINE
 from tests.svix_import.source import CREATED_AT, Source
 
+pytestmark = pytest.mark.slow
+
 REJECTED_URL = "ftp://127.0.0.1/hook"
 NEW_SECRET = "whsec_" + base64.b64encode(bytes(range(24))).decode()
 TRANSFORMATION = {"enabled": True, "code": "function misnamed(webhook) { return webhook; }"}
@@ -278,7 +280,6 @@ def test_later_change_in_svix_does_not_revert_an_edit(source, organization, meth
         ({"channels": ["not valid"]}, "", {"channels": ["valid"]}),
     ],
 )
-@pytest.mark.slow
 def test_filling_a_gap_is_not_an_edit(source, organization, gap, part, fill):
     path = source.add_endpoint(source.add_application(), headers={"Cookie": "old"}, **gap)
     assert [each["paused"] for each in sync(source, organization)["problems"]] == [True]
@@ -304,7 +305,6 @@ def test_skipped_endpoint_is_paused_if_its_credentials_are_outdated(source, orga
 
 
 @pytest.mark.parametrize("rejected", [{"Host": "hooks.example"}, {"Webhook-Id": "1"}, {"X-Big": "x" * 36_000}])
-@pytest.mark.slow
 def test_rejected_header_pauses_an_endpoint_until_a_user_enables_it(source, organization, rejected):
     old = source.add_endpoint(ada := source.add_application())
     sync(source, organization)
@@ -331,7 +331,6 @@ def test_rejected_header_pauses_an_endpoint_until_a_user_enables_it(source, orga
         ("key", "whsec_c2hvcnQ=", None, SECRET),
     ],
 )
-@pytest.mark.slow
 def test_rejected_value_pauses_an_endpoint_until_it_changes(source, organization, field, rejected, stored, valid):
     ada = source.add_application()
     sync(source, organization)
@@ -573,7 +572,7 @@ def interrupt_import(source, organization, requests):
     organization.api.event_hooks = {}
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
+@pytest.mark.parametrize("seed", range(12))
 def test_random_histories_match_their_dry_runs_and_their_source(source, organization, seed):
     def is_deliverable(item):
         is_valid = item["url"] != REJECTED_URL and "a b" not in item["headers"]

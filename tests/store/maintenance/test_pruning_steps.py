@@ -18,7 +18,7 @@ from tests.store.maintenance.test_retention import NOTHING, dead, delivered, row
 from tests.store.verification import redrive
 from tests.support.partitions import backdate, prune_day
 
-pytestmark = pytest.mark.own_database
+pytestmark = [pytest.mark.slow, pytest.mark.own_database]
 
 PAYLOAD_BYTES = 100_000
 ERASE = "select erase_events(array[$1::uuid])"

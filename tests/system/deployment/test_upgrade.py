@@ -351,6 +351,7 @@ async def contents(installation):
 
 
 @from_release("0.2.0")
+@pytest.mark.slow
 async def test_processes_that_reconnect_after_a_new_feature_neither_read_nor_write(old, installation, receiver):
     old_gateway, old_dispatcher = installation.services
     assert installation.run("migrate").returncode == 0

@@ -103,7 +103,6 @@ def repair_until_streaming(folder: Path, servers: EmbeddedReplicas, lines: list[
     return wait_until(check, READY_SECONDS)
 
 
-@pytest.mark.slow
 def test_killed_standby_is_restarted(folder: Path, servers: EmbeddedReplicas) -> None:
     marker = mark(folder, "r2")
     kill(folder, "r2")
@@ -113,7 +112,6 @@ def test_killed_standby_is_restarted(folder: Path, servers: EmbeddedReplicas) ->
     assert marker.exists()
 
 
-@pytest.mark.slow
 def test_standby_with_missing_directory_is_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     remove(folder, "r3")
     lines: list[str] = []
@@ -121,7 +119,6 @@ def test_standby_with_missing_directory_is_rebuilt(folder: Path, servers: Embedd
     assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in lines)
 
 
-@pytest.mark.slow
 def test_killed_servers_restart_and_corrupt_standby_is_rebuilt(folder, servers) -> None:
     write(folder)
     intact = mark(folder, "r2")
@@ -134,7 +131,6 @@ def test_killed_servers_restart_and_corrupt_standby_is_rebuilt(folder, servers) 
     assert (primary_of(folder), stored_rows(folder)) == (["r1"], [1, 2])
 
 
-@pytest.mark.slow
 def test_killed_primary_restarts_with_its_data(folder: Path, servers: EmbeddedReplicas) -> None:
     write(folder)
     kill(folder, "r1")
@@ -143,7 +139,6 @@ def test_killed_primary_restarts_with_its_data(folder: Path, servers: EmbeddedRe
     assert stored_rows(folder) == [1, 2]
 
 
-@pytest.mark.slow
 def test_all_servers_recover_after_being_killed(folder: Path, servers: EmbeddedReplicas) -> None:
     write(folder)
     kill(folder, *REPLICAS)
@@ -152,7 +147,7 @@ def test_all_servers_recover_after_being_killed(folder: Path, servers: EmbeddedR
     assert stored_rows(folder) == [1, 2]
 
 
-@pytest.mark.parametrize(("behind", "ahead"), [("r2", "r3"), pytest.param("r3", "r2", marks=pytest.mark.slow)])
+@pytest.mark.parametrize(("behind", "ahead"), [("r2", "r3"), ("r3", "r2")])
 def test_furthest_standby_is_promoted_when_primary_is_lost(
     folder: Path, servers: EmbeddedReplicas, behind: str, ahead: str
 ) -> None:
@@ -168,7 +163,6 @@ def test_furthest_standby_is_promoted_when_primary_is_lost(
     write(folder)
 
 
-@pytest.mark.slow
 def test_other_standby_follows_new_primary_without_restart(folder: Path, servers: EmbeddedReplicas) -> None:
     third = pid_of(folder, "r3")
     remove(folder, "r1")
@@ -177,7 +171,6 @@ def test_other_standby_follows_new_primary_without_restart(folder: Path, servers
     assert rows(address(folder), STREAMING) == [("r1",), ("r3",)]
 
 
-@pytest.mark.slow
 def test_primary_without_directory_is_stopped_before_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
     old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
@@ -185,7 +178,6 @@ def test_primary_without_directory_is_stopped_before_promotion(folder: Path, ser
     assert has_exited(old_primary)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("servers", [{"status_query": 1.0}], indirect=True, ids=["short-queries"])
 def test_unresponsive_standby_is_restarted_before_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
     frozen = pid_of(folder, "r3")
@@ -196,7 +188,6 @@ def test_unresponsive_standby_is_restarted_before_promotion(folder: Path, server
     assert stored_rows(folder) == [1]
 
 
-@pytest.mark.slow
 def test_second_failover_keeps_all_data(folder: Path, servers: EmbeddedReplicas) -> None:
     for _ in range(2):
         write(folder)
@@ -206,7 +197,6 @@ def test_second_failover_keeps_all_data(folder: Path, servers: EmbeddedReplicas)
     assert stored_rows(folder) == [1, 2, 3]
 
 
-@pytest.mark.slow
 def test_last_standby_requires_manual_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
     kill(folder, "r1", "r2")
     remove(folder, "r1")
@@ -221,7 +211,6 @@ def test_last_standby_requires_manual_promotion(folder: Path, servers: EmbeddedR
     assert stored_rows(folder) == [1]
 
 
-@pytest.mark.slow
 def test_standby_missing_wal_is_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     superuser = servers.superuser_dsn("r1")
     rows(superuser, "ALTER SYSTEM SET max_slot_wal_keep_size = '6MB'")
@@ -238,7 +227,6 @@ def test_standby_missing_wal_is_rebuilt(folder: Path, servers: EmbeddedReplicas)
 
 
 @pytest.mark.parametrize("servers", [{"standstill": 0.5}], indirect=True, ids=["short-standstill"])
-@pytest.mark.slow
 def test_stalled_standby_is_restarted_then_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     marker, first = mark(folder, "r2"), pid_of(folder, "r2")
     rows(servers.superuser_dsn("r2"), "ALTER SYSTEM SET primary_conninfo = 'host=/nowhere'")
@@ -256,7 +244,6 @@ def test_stalled_standby_is_restarted_then_rebuilt(folder: Path, servers: Embedd
     assert repair_until_streaming(folder, servers)
 
 
-@pytest.mark.slow
 def test_single_server_installation_gains_two_standbys(initialized: Path) -> None:
     one = EmbeddedReplicas(initialized)
     one.start()
@@ -269,7 +256,6 @@ def test_single_server_installation_gains_two_standbys(initialized: Path) -> Non
     three.stop()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("name", ["with space", "größe, it's 50% #1", "x" * 120])
 def test_data_directory_can_have_any_name(folder: Path, name: str) -> None:
     renamed = folder.rename(folder.with_name(name))
@@ -300,7 +286,6 @@ def test_single_server_is_rejected_when_r1_is_standby_or_missing(folder: Path) -
     assert not (folder / "pg" / "r1").exists()
 
 
-@pytest.mark.slow
 def test_writes_made_without_standbys_replicate_later(folder: Path) -> None:
     alone = EmbeddedReplicas(folder)
     alone.start()
@@ -326,7 +311,6 @@ def test_primary_lost_after_running_alone_is_not_replaced(folder: Path) -> None:
     assert running_dsn(folder) is None
 
 
-@pytest.mark.slow
 def test_max_connections_can_change_between_starts(folder: Path) -> None:
     for count, connections in ((3, 150), (3, 100), (1, 200), (1, 100), (3, 120)):
         servers = EmbeddedReplicas(folder, count, quorum=min(2, count), connections=connections)
@@ -339,7 +323,6 @@ def test_max_connections_can_change_between_starts(folder: Path) -> None:
         servers.stop()
 
 
-@pytest.mark.slow
 def test_lost_passwords_are_reset_on_all_servers(folder: Path) -> None:
     (folder / "pg" / "credentials.json").unlink()
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -353,6 +336,8 @@ REPLICAS_PROGRAM = """
 import sys
 from pathlib import Path
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
+
+pytestmark = pytest.mark.slow
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)
 servers.start(lambda line: print(line, flush=True))
 print("<up>", flush=True)
@@ -377,7 +362,6 @@ def wait_for_output(process: subprocess.Popen[str], text: str) -> bool:
     return any(text in line for line in process.stdout)
 
 
-@pytest.mark.slow
 def test_orphaned_servers_are_adopted(folder: Path) -> None:
     with replicas_process(folder) as relay:
         assert wait_for_output(relay, "<up>")
@@ -389,7 +373,6 @@ def test_orphaned_servers_are_adopted(folder: Path) -> None:
     servers.stop()
 
 
-@pytest.mark.slow
 def test_orphaned_primary_without_directory_is_stopped_before_promotion(folder: Path) -> None:
     with replicas_process(folder) as relay:
         assert wait_for_output(relay, "<up>")
@@ -405,7 +388,6 @@ def test_orphaned_primary_without_directory_is_stopped_before_promotion(folder: 
     servers.stop()
 
 
-@pytest.mark.slow
 def test_interrupted_base_backup_is_redone(folder: Path) -> None:
     remove(folder, "r3")
     with replicas_process(folder) as relay:
@@ -434,7 +416,6 @@ def test_directories_with_different_owners_are_rejected(folder: Path) -> None:
         EmbeddedReplicas(folder, 3, quorum=2).start()
 
 
-@pytest.mark.slow
 @as_root
 def test_an_ordinary_user_can_run_all_three(data: Path, nobody: OtherUser) -> None:
     os.chown(data.parent, nobody.uid, nobody.gid)

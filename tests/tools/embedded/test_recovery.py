@@ -178,6 +178,8 @@ from pathlib import Path
 from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.postgres import data_directory
 
+pytestmark = pytest.mark.slow
+
 def killed(*_):
     os.kill(os.getpid(), signal.SIGKILL)
 
@@ -190,8 +192,8 @@ EmbeddedServer(Path(sys.argv[1])).start()
     "step",
     [
         "initialize",
-        pytest.param("create_roles", marks=pytest.mark.slow),
-        pytest.param("publish", marks=pytest.mark.slow),
+        "create_roles",
+        "publish",
     ],
 )
 def test_interrupted_creation_is_redone(data: Path, make_server: MakeServer, step: str) -> None:

@@ -25,6 +25,8 @@ AWKWARD_JSON = ' {"b" :1.10,\t"a":"é\\u00e9 😀 + %41 \\\\ \\"",\r\n "n":1E2}\
 FIRST, SECOND = b'{"n":1}', b'{"n":2}'
 TIMEOUTS = {"connect_timeout", "silence_timeout", "total_timeout"}
 
+ONE_OF_EACH_KIND = (Http, Telegram, Sqs)
+
 
 def on_every_destination(where=lambda _: True, quick=ADAPTERS):
     """Run a test for each adapter that has the capability `where`. Those that are not in `quick` are slow tests."""
@@ -115,7 +117,7 @@ async def test_no_credential_appears_in_any_table_response_or_log(destination, c
     assert places(*encodings(destination.secret, WRONG_SECRET, SIGNING_SECRET)) == set()
 
 
-@on_every_destination()
+@on_every_destination(quick=ONE_OF_EACH_KIND)
 def test_delivery_resumes_after_an_outage(destination, create):
     endpoint = create()
     endpoint.delivered(endpoint.post(FIRST))
@@ -126,7 +128,7 @@ def test_delivery_resumes_after_an_outage(destination, create):
     assert sorted(each["n"] for each in destination.values()) == [1, 2]
 
 
-@on_every_destination(where=is_pushed, quick=(Http, Telegram, Sqs))
+@on_every_destination(where=is_pushed, quick=ONE_OF_EACH_KIND)
 def test_hanging_connection_times_out_and_is_replaced(destination, create):
     endpoint = create(timeout_seconds=1)
     endpoint.delivered(endpoint.post(FIRST))
@@ -139,7 +141,7 @@ def test_hanging_connection_times_out_and_is_replaced(destination, create):
     assert {each["n"] for each in destination.values()} == {1, 2}
 
 
-@on_every_destination()
+@on_every_destination(quick=ONE_OF_EACH_KIND)
 def test_events_with_one_key_stay_in_order_across_a_retry(destination, create):
     endpoint, values = create(ordering="key"), [{"n": number} for number in range(4)]
     key = "a key that SQS does not accept " + "k" * 128
@@ -150,7 +152,7 @@ def test_events_with_one_key_stay_in_order_across_a_retry(destination, create):
     assert destination.values() == values
 
 
-@on_every_destination()
+@on_every_destination(quick=ONE_OF_EACH_KIND)
 def test_redrive_sends_a_dead_letter_and_is_not_dropped_as_a_duplicate(destination, create):
     endpoint = create(retry={"max_attempts": 1})
     with destination.down():
@@ -164,7 +166,7 @@ def test_redrive_sends_a_dead_letter_and_is_not_dropped_as_a_duplicate(destinati
     assert endpoint.receipt(delivery)["outcome"] == "delivered_after_redrive"
 
 
-@on_every_destination()
+@on_every_destination(quick=ONE_OF_EACH_KIND)
 def test_replay_sends_an_event_again(destination, create):
     endpoint = create()
     original = endpoint.delivered(endpoint.post(FIRST))
@@ -182,7 +184,7 @@ def test_test_event_arrives(destination, create):
     assert destination.values() == [endpoint.call("GET", f"/v1/receipts/{receipt['receipt_id']}/payload")]
 
 
-@on_every_destination()
+@on_every_destination(quick=ONE_OF_EACH_KIND)
 def test_large_payload_is_carried_or_becomes_a_dead_letter(destination, create):
     check = assert_dead_letter if destination.max_bytes else assert_carried
     check(destination, create(), b'{"text":"%b"}' % (b"x" * (destination.max_bytes or MIB)), "application/json")
