@@ -156,6 +156,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "connection_parameter_ignored": ("warning", "Relay ignores or replaces a parameter of a connection string."),
     "append_failed": ("warning", "A journal append failed, and its senders received 503."),
     "append_met_bug": ("error", "A journal append raised an unexpected exception."),
+    "event_too_complex": (
+        "warning",
+        "Filters lacked the memory to examine a payload. A new event is rejected, and a replay skips a stored one.",
+    ),
     "event_refused_by_database": ("error", "The database cannot store an event, and its sender received an error."),
     "confirmation_met_bug": ("error", "The wait for a quorum raised an unexpected exception."),
     "standing_unknown": (

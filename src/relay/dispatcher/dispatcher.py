@@ -41,6 +41,7 @@ from relay.domain.telemetry.events import (
     ProcessStopped,
 )
 from relay.net.dialer import Dialer
+from relay.portability.resources import buffer_limit
 from relay.process.supervisor import LoopBody, supervise
 from relay.store.queue.claims import LeaseOffer
 
@@ -84,7 +85,7 @@ class Dispatcher:
         self._scan_requests = Wakeup(runtime.monotonic, forward_to=self._wakeup)
         self._in_flight = InFlightDeliveries(
             limit=config.concurrency,
-            budget_bytes=max(config.payload_budget_bytes, MIN_BUDGET_PAYLOADS * config.max_payload_bytes),
+            budget_bytes=max(config.payload_budget_bytes, buffer_limit(MIN_BUDGET_PAYLOADS * config.max_payload_bytes)),
         )
         self._maintenance = Maintenance(
             stores, config, scan_requests=self._scan_requests, announce=self._announce, runtime=runtime, emit=emit

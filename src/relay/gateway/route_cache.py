@@ -21,6 +21,7 @@ from relay.gateway.routes import responses
 from relay.store.catalog.schemas import SchemaCatalog, SchemaStore
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Versions
+from relay.store.journal.filtering import apply_rules
 from relay.store.journal.routing_rules import RoutingSnapshot
 
 _MAX_CACHED_ROUTES = 10_000
@@ -47,8 +48,11 @@ class EventRoute(Struct, frozen=True):
             rules if any(map(_IS_CONDITIONAL, rules)) else (),
         )
 
-    def narrowed_to(self, envelope: Envelope) -> EventRoute:
-        """Return the route without the endpoints that do not accept this event. Requires `rules`."""
+    async def narrowed_to(self, envelope: Envelope) -> EventRoute:
+        """Return the route without the endpoints that do not accept this event. Requires `rules`.
+
+        Raises `TooComplex`.
+        """
         event = FilterInput(
             envelope.event_id,
             envelope.type,
@@ -59,7 +63,7 @@ class EventRoute(Struct, frozen=True):
             content_type=envelope.content_type,
             forwarded=envelope.forwarded,
         )
-        accepted = [rule.accepts(event) for rule in self.rules]
+        accepted = await apply_rules(self.rules, event)
         if all(accepted):
             return self
         return EventRoute(tuple(compress(self.endpoints, accepted)), tuple(compress(self.targets, accepted)))

@@ -8,6 +8,7 @@ import platform
 import resource
 import sys
 from contextlib import suppress
+from functools import cache
 from pathlib import Path
 
 from relay.portability.processes import has_procfs, list_processes, run_system_tool
@@ -16,6 +17,11 @@ from relay.portability.processes import has_procfs, list_processes, run_system_t
 _CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
 
 _AMPLE_MEMORY = 2**30
+_WORKING_MEMORY = 384 * 2**20
+"""The memory that Relay and its embedded database need, apart from buffers."""
+_MIN_BUFFER = 32 * 2**20
+_MIN_SANDBOX = 160 * 2**20
+"""Enough for the interpreter and a script's whole heap."""
 # By default, glibc keeps freed blocks of up to 32 MiB. Each option has its variable, `mallopt` number and value.
 _FRUGAL_MALLOC = (("MALLOC_MMAP_THRESHOLD_", -3, 2 * 2**20), ("MALLOC_TRIM_THRESHOLD_", -1, 4 * 2**20))
 
@@ -58,9 +64,24 @@ def usable_memory(limit_files: tuple[str, ...] = _CGROUP_MEMORY_FILES) -> int:
     return min(limits)
 
 
+def is_memory_scarce() -> bool:
+    return usable_memory() < _AMPLE_MEMORY
+
+
 def buffer_limit(usual: int) -> int:
     """Return the size of a buffer for payloads. It is smaller than usual if memory is scarce."""
-    return min(usual, usable_memory() // 8)
+    return min(usual, max(_MIN_BUFFER, (usable_memory() - _WORKING_MEMORY) // 4)) if is_memory_scarce() else usual
+
+
+def sandbox_limit(usual: int) -> int:
+    """Return the heap limit of a child process, which shares this container."""
+    return min(usual, max(_MIN_SANDBOX, usable_memory() - _WORKING_MEMORY))
+
+
+@cache
+def max_json_values() -> int:
+    """Return how many JSON keys and values one request may build. Each takes up to 100 bytes."""
+    return max(2**20, usable_memory() // 512)
 
 
 def limit_memory(size: int) -> None:
@@ -77,14 +98,14 @@ def return_free_memory() -> None:
 
 def tune_allocator() -> None:
     """Make glibc return each large block to the system when it is freed, if memory is scarce."""
-    if usable_memory() < _AMPLE_MEMORY and (mallopt := getattr(ctypes.CDLL(None), "mallopt", None)) is not None:
+    if is_memory_scarce() and (mallopt := getattr(ctypes.CDLL(None), "mallopt", None)) is not None:
         for _, option, value in _FRUGAL_MALLOC:
             mallopt(option, value)
 
 
 def allocator_environment() -> dict[str, str]:
     """Return the variables that have the effect of `tune_allocator` on another program."""
-    return {name: str(value) for name, _, value in _FRUGAL_MALLOC} if usable_memory() < _AMPLE_MEMORY else {}
+    return {name: str(value) for name, _, value in _FRUGAL_MALLOC} if is_memory_scarce() else {}
 
 
 def open_file_limit() -> int:

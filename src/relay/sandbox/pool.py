@@ -37,6 +37,8 @@ from relay.sandbox.workers import (
     WorkerTimedOut,
     WorkerUnavailable,
 )
+from relay.store.db.errors import PayloadMemoryFull
+from relay.store.journal import payload_memory
 from relay.web.bodies import BodyBudget
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
@@ -98,7 +100,10 @@ class ValidatorPool:
         """
         self._waiting_payloads.reserve(0, len(payload), tenant)
         try:
-            return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
+            async with payload_memory.turn(tenant, len(payload), payload_memory.SANDBOX_WEIGHT):
+                return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
+        except PayloadMemoryFull:
+            raise ProblemError(OVERLOADED) from None
         finally:
             self._waiting_payloads.release(len(payload), tenant)
 

@@ -9,7 +9,7 @@ import traceback
 import msgspec
 
 from relay.domain.schemas.limits import InvalidSchema, analyze_schema
-from relay.portability.resources import limit_memory
+from relay.portability.resources import limit_memory, sandbox_limit
 from relay.sandbox.child import LIMIT_SIGNAL, prepare_process, serve, set_cpu_timer
 from relay.sandbox.json_schema import (
     CompiledSchema,
@@ -108,7 +108,7 @@ def main() -> None:
     prepare_process()
     sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
     compile_schema({})  # Load the library now, so that the time does not count against a request.
-    limit_memory(MAX_MEMORY_BYTES)
+    limit_memory(sandbox_limit(MAX_MEMORY_BYTES))
     serve(_respond)
 
 

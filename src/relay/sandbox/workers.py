@@ -18,6 +18,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from relay.portability.resources import allocator_environment, is_memory_scarce
 from relay.sandbox.child import LENGTH_BYTES, LIMIT_SIGNAL, frame
 from relay.store.db.fair_lock import FairLock
 
@@ -117,7 +118,7 @@ class Worker(Generic[ResponseT]):
         self._program = program
         self._limits = limits
         self._niceness = niceness
-        self._has_spare = has_spare
+        self._has_spare = has_spare and not is_memory_scarce()
         self._lock = FairLock()
         self._waiting: Counter[str] = Counter()
         self._process: Process | None = None
@@ -216,7 +217,11 @@ class Worker(Generic[ResponseT]):
         if process.stdout is not None and not process.stdout.at_eof() and process.returncode is None:
             with suppress(ProcessLookupError):  # The worker has just exited.
                 process.kill()
-        return await process.wait()
+        code = await process.wait()
+        if process.stdin is not None:
+            with suppress(OSError):  # The pipe broke during a request. asyncio would log that as unretrieved.
+                await asyncio.shield(process.stdin.wait_closed())
+        return code
 
 
 def _has_ended(process: Process) -> bool:
@@ -225,6 +230,7 @@ def _has_ended(process: Process) -> bool:
 
 async def _start(module: str, niceness: int) -> Process:
     environment = {name: os.environ[name] for name in _INHERITED_VARIABLES if name in os.environ} | {"TZ": "UTC0"}
+    environment |= allocator_environment()
     command = (sys.executable, "-m", module, str(niceness))
     # A stop signal for the command's process group must not end a child that the drain still needs.
     return await asyncio.create_subprocess_exec(

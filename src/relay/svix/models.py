@@ -20,6 +20,7 @@ from relay.domain.events.exact_json import decode_rounded
 from relay.domain.events.lazy_json import has_too_many_values
 from relay.domain.svix import ids
 from relay.domain.svix.timestamps import to_rfc_3339
+from relay.portability.resources import max_json_values
 from relay.services.credentials.tenant_models import MAX_METADATA_BYTES, check_storable
 from relay.services.fields import parse_timestamp, without_duplicates
 from relay.services.request_model import RequestModel, could_fit_in
@@ -28,7 +29,7 @@ from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
 
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
-MAX_BODY_VALUES = 2**20
+MAX_BODY_VALUES = max_json_values()
 """No body within the default size limit has more keys and values."""
 
 _OLDER_NAMES = {"eventTypes": "filterTypes", "throttleRate": "rateLimit"}

@@ -32,9 +32,14 @@ from relay.transports.redaction import MessageRedactor, Redactor, find_credentia
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS
 
 
-def script_input(destination: Destination | EndpointConfig, claimed: ClaimedDelivery) -> ScriptInput:
-    """Return a script's input, which is the same for every attempt while the endpoint is unchanged."""
-    payload, content_type = readable_payload(claimed.payload, claimed.content_type, claimed.forwarded)
+def script_input(
+    destination: Destination | EndpointConfig, claimed: ClaimedDelivery, max_values: int = 2**20
+) -> ScriptInput:
+    """Return a script's input, which is the same for every attempt while the endpoint is unchanged.
+
+    `max_values` is how many JSON values fit in memory. It bounds the conversion of a form.
+    """
+    payload, content_type = readable_payload(claimed.payload, claimed.content_type, claimed.forwarded, 2 * max_values)
     return ScriptInput(
         payload=payload,
         event_type=claimed.type,

@@ -9,7 +9,7 @@ from relay.web.problems import ErrorCode, Problem
 def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Problem:
     """Return the problem for a `StoreUnavailable`, whose own message is only for the log."""
     if isinstance(error, PayloadMemoryFull):
-        return Problem(ErrorCode.OVERLOADED, f"Too many large payloads are being read. {advice}")
+        return Problem(ErrorCode.OVERLOADED, f"Too many large payloads are in progress. {advice}")
     if isinstance(error, DiskFull):
         cause = "The database's disk is full, and an operator must free some space."
     elif isinstance(error, CannotWrite):

@@ -226,7 +226,10 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         422, "Invalid", "The body is valid JSON but has invalid fields. `errors` has a JSON Pointer for each error."
     ),
     ErrorCode.UNSTORABLE: ErrorKind(
-        422, "Unstorable", "The event contains data that the database cannot store. Nothing was stored.", _R.MALFORMED
+        422,
+        "Unstorable",
+        "The event contains data that the database cannot store, or that filters cannot examine. Nothing was stored.",
+        _R.MALFORMED,
     ),
     ErrorCode.RATE_LIMITED: ErrorKind(
         429,

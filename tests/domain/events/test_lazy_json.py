@@ -83,3 +83,7 @@ def test_a_scripts_wide_output_is_not_built_for_a_form():
 def test_allowing_lone_surrogates_allows_no_other_error(text):
     with pytest.raises(msgspec.DecodeError):
         allow_lone_surrogates(msgspec.json.Decoder(str).decode)(text)
+
+
+def test_an_allowed_lone_surrogate_is_read_as_a_noncharacter():
+    assert allow_lone_surrogates(msgspec.json.decode)(rb'"\ud800\\ud800\ud83d\ude00"') == "\uffff\\ud800😀"

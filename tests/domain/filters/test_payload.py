@@ -1,11 +1,15 @@
 """Filters read a payload with very many values without building it."""
 
+import json
+
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from relay.domain.events.lazy_json import MAX_VALUES, SMALL_BYTES
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import check_filter
-from relay.domain.filters.payload import MISSING, LazyObject, WorkLimitExceeded, parse_lazily, parse_payload
+from relay.domain.filters.payload import MISSING, LazyObject, TooComplex, parse_lazily, parse_payload
 from relay.domain.ids import EPOCH
 
 
@@ -26,10 +30,24 @@ def test_a_long_payload_with_few_values_is_parsed_as_usual(text, value):
     assert parse_payload(text + b"  " * MAX_VALUES, 10) == value
 
 
-def test_reading_the_same_text_again_counts_as_work():
-    text = b"[[%b]]" % (b" " * 1_000)
-    outer = parse_lazily(text, 10, max_read_bytes=2_500)
+@pytest.mark.parametrize(("wanted", "steps", "is_match"), [(1, 201, True), (2, 201, False), (2, 200, True)])
+def test_a_payload_that_is_slow_to_read_lazily_is_built_if_it_fits(wanted, steps, is_match):
+    body = b'{"wide":[%b0],"a":%b{"b":"%b"},1%b}' % (b"0," * MAX_VALUES, b"[" * 200, b"x" * 2**20, b"]" * 200)
+    pattern = check_filter({"data": {"a": wanted}})
 
-    assert [len(each) for each in outer] == [0]
-    with pytest.raises(WorkLimitExceeded):
-        len(next(iter(outer)))
+    assert pattern.matches(FilterInput("", "", "", EPOCH, body, steps)) is is_match
+    with pytest.raises(TooComplex):
+        pattern.matches(FilterInput("", "", "", EPOCH, body, max_values=MAX_VALUES))
+
+
+PARTS = [r"\ud800", r"\uDC00", r"\uffff", "\uffff", r"\u0000", "\x7f", r"\\", "ud800", "u0000", "d800"]
+STRINGS = st.lists(st.sampled_from(PARTS), max_size=5).map("".join)
+
+
+@given(STRINGS, STRINGS)
+def test_a_lazy_read_keeps_unpaired_surrogates(name, value):
+    text = f'{{"a":"{value}","{name}":1}}'
+    lazy, whole = parse_lazily(text.encode(), 10), json.loads(text)
+
+    for each in ("a", "\uffff", "\x7fd800"):
+        assert lazy.get(each, None) == whole.get(each)

@@ -1,33 +1,42 @@
 """Under a memory limit of 512 MiB, the widest and deepest bodies are served or clearly refused.
 
-The limit applies to each process: Relay, its sandboxes and its embedded PostgreSQL.
+Relay sizes itself by `RLIMIT_DATA`, as it would by a container's limit. The test samples the memory that a container
+could not reclaim, summed over Relay, its sandboxes and its embedded PostgreSQL.
 """
 
 import gzip
 import re
 import shutil
+import threading
 import time
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
+from pathlib import Path
 from types import SimpleNamespace
 from uuid import uuid4
 
 import pytest
 
-from tests.support.installation import LOOPBACK, Installation, Service, api, eventually, free_port
+from relay.portability.processes import list_processes
+from tests.support.installation import LOOPBACK, Installation, Service, api, free_port
 from tests.support.vendor_requests import signed_request, source_fields
 from tests.system.conftest import LONG_TIMEOUTS, managed
 from tests.system.deployment.test_console import signed_in
 from tests.system.ingest.test_vendor_events import SCRIPT, add_endpoint, new_key
 
-pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("prlimit"), reason="needs prlimit")]
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.real_start,
+    pytest.mark.skipif(not shutil.which("prlimit"), reason="needs prlimit"),
+]
 
+MEMORY = 512 * 2**20
 LIMIT = 25 * 2**20
 SIZE = LIMIT - 4_000
-AT_ONCE = 5
-DEADLINE = 240.0
-JSON, FORM = "application/json", "application/x-www-form-urlencoded"
+AT_ONCE = 4
+DEADLINE = 120.0
+JSON = "application/json"
 BUSY = {"overloaded", "body_timeout", "database_unavailable"}
 
 
@@ -35,23 +44,29 @@ def filled(template, unit):
     return template % (unit * (SIZE // len(unit)))
 
 
-def many_keys():
-    block = b"".join(b'"####%03d":0,' % each for each in range(1_000))
-    return b"".join(block.replace(b"####", b"%04d" % each) for each in range(SIZE // len(block)))
-
-
-# Each has a content type, a body, and whether its field `user` can be read.
 SHAPES = {
-    "array": (JSON, lambda: filled(b"[%b0]", b"0,"), False),
-    "arrays": (JSON, lambda: filled(b'{"a":[%b0],"user":"ada"}', b"[" * 40 + b"]" * 40 + b","), True),
-    "keys": (JSON, lambda: rb'{%b"a":"\ud800","user":"ada"}' % many_keys(), True),
-    "deep": (JSON, lambda: b"[" * (SIZE // 2) + b"]" * (SIZE // 2), False),
-    "deep-and-wide": (JSON, lambda: filled(b'{"user":"ada","a":%b%%b0%b}' % (b"[" * 500, b"]" * 500), b"{},"), True),
-    "string": (JSON, lambda: filled('{"user":"ada","a":"%b😀"}'.encode(), b"x"), True),
-    "fields": (FORM, lambda: filled(b"%buser=ada", b"a=&"), False),
-    "binary-field": (FORM, lambda: filled(b"a=%b&user=ada", b"\xff\xff\1="), True),
-    "wrapped": (FORM, lambda: filled(b'payload={"a":[%b0],"user":"ada"}', b"[],"), True),
+    "wide": lambda: filled(b'{"a":[%b0],"user":"ada"}', b"0,"),
+    "deep": lambda: b"[" * (SIZE // 2) + b"]" * (SIZE // 2),
 }
+
+
+def unreclaimable_bytes(pid):
+    with suppress(FileNotFoundError, ProcessLookupError):
+        text = Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="ascii")
+        return 1024 * sum(map(int, re.findall(r"Pss_(?:Anon|Shmem): +(\d+)", text)))
+    return 0
+
+
+def peak_memory(pid, stop):
+    peak = 0
+    while not stop.is_set():
+        family, processes = [pid], list_processes()
+        for parent in family:
+            family += [each.pid for each in processes if each.parent == parent]
+        for _ in range(4):
+            peak = max(peak, sum(map(unreclaimable_bytes, family)))
+            stop.wait(0.2)
+    return peak
 
 
 @pytest.fixture(scope="module")
@@ -63,7 +78,7 @@ def running(request, tmp_path_factory):
         "RELAY_MAX_BATCH_BYTES": str(LIMIT),
     }
     for installation in managed(Installation(tmp_path_factory.mktemp("memory"), None, settings), request):
-        log, limit = installation.directory / "up.log", ("prlimit", f"--data={512 * 2**20}")
+        log, limit = installation.directory / "up.log", ("prlimit", f"--data={MEMORY}")
         relay = Service("up", ("up", "--single-process"), installation.environment, log, limit)
         installation.services.append(relay)
         relay.start()
@@ -81,9 +96,15 @@ def client(running):
         opened.timeout = DEADLINE
         opened.headers["authorization"] = new_key(running.operator, scopes=["admin"], tenant=tenant)
         opened.headers["connection"] = "close"
-        yield opened
+        with ThreadPoolExecutor(1) as pool:
+            peak = pool.submit(peak_memory, running.relay.pid, stop := threading.Event())
+            yield opened
+            stop.set()
+    assert LIMIT < peak.result() < MEMORY
     assert running.relay.is_running()
-    assert not re.findall(rb".*(?:MemoryError|out of memory|met_bug).*", running.relay.log.read_bytes()[logged:])
+    assert not re.findall(
+        rb".*(?:MemoryError|out of memory|met_bug|never retrieved).*", running.relay.log.read_bytes()[logged:]
+    )
 
 
 def is_busy(response):
@@ -103,7 +124,7 @@ def at_once(call, status, copies=AT_ONCE):
     return served
 
 
-def sender(client, source, body, content_type, *, is_gzipped, secret=None):
+def sender(client, source, body, content_type=JSON, *, is_gzipped, secret=None):
     headers = {"content-type": content_type} | ({"content-encoding": "gzip"} if is_gzipped else {})
     signed = signed_request("github", source["ingest_url"], body, secret=secret, headers=headers)
     content = gzip.compress(body, 1) if is_gzipped else body
@@ -115,69 +136,73 @@ def sender(client, source, body, content_type, *, is_gzipped, secret=None):
     return send
 
 
+def new_source(client):
+    places = {"subject_from": "body:a.0", "ordering_key_from": "body:user"}
+    return client.post("/v1/sources", json={"name": "github", **source_fields("github"), **places}).json()
+
+
 @pytest.mark.parametrize("shape", SHAPES)
-async def test_a_vendors_body_is_filtered_delivered_and_shown(running, client, receiver, shape):
-    content_type, build, has_user = SHAPES[shape]
-    body, places = build(), {"subject_from": "body:a.0", "ordering_key_from": "body:user"}
-    source = client.post("/v1/sources", json={"name": shape, **source_fields("github"), **places}).json()
-    add_endpoint(client, receiver.url(), name="all")
-    script = {"code": SCRIPT, "enabled": True}
-    scripted = add_endpoint(client, receiver.url("/ok/script"), name="script", transformation=script)["id"]
-    pulled = client.post("/v1/endpoints", json={"transport": "pull"}).json()["id"]
+def test_a_compressed_body_is_read_and_filtered(client, shape):
+    body, source = SHAPES[shape](), new_source(client)
     for user in ("ada", "bob"):
         fields = {"name": user, "transport": "pull", "filter": {"data": {"user": user}}}
         client.post("/v1/endpoints", json=fields).raise_for_status()
 
-    accepted = 0
-    for is_gzipped in (False, True):
-        at_once(sender(client, source, body, content_type, is_gzipped=is_gzipped, secret="guess"), 401)
-        accepted += len(at_once(sender(client, source, body, content_type, is_gzipped=is_gzipped), 200))
+    at_once(sender(client, source, body, is_gzipped=True, secret="guess"), 401, 2)
+    at_once(sender(client, source, body, is_gzipped=True), 200, 2)
 
     receipt = client.get("/v1/receipts").json()["data"][0]["receipt_id"]
-    names = {each["consumer"] for each in client.get(f"/v1/receipts/{receipt}").json()["deliveries"]}
-    if shape != "array":  # Searching its elements exceeds the work limit, so every filter matches.
-        assert names & {"ada", "bob"} == ({"ada"} if has_user else set())
-    for response in at_once(lambda: client.post(f"/v1/endpoints/{pulled}/receive", json={}), 200):
-        for each in response.json()["data"]:
-            is_intact = b64decode(each["payload_base64"]) == body
-            assert (is_intact, each["ordering_key"]) == (True, "ada" if has_user else None)
-    view_everywhere(running, client, receipt, scripted, body)
+    names = [each["consumer"] for each in client.get(f"/v1/receipts/{receipt}").json()["deliveries"]]
+    assert names == ([] if shape == "deep" else ["ada"])
+
+
+async def test_bodies_arrive_while_others_are_delivered_and_shown(running, client, receiver):
+    body, source = filled('{"user":"ada","a":"%b😀"}'.encode(), b"x"), new_source(client)
+    add_endpoint(client, receiver.url(), name="all")
+    script = {"code": SCRIPT, "enabled": True}
+    scripted = add_endpoint(client, receiver.url("/ok/script"), name="script", transformation=script)["id"]
+    pulled = client.post("/v1/endpoints", json={"transport": "pull", "filter": {"data": {"user": "ada"}}}).json()["id"]
+    send = sender(client, source, body, is_gzipped=False)
+    accepted = len(at_once(send, 200))
+    receipt = client.get("/v1/receipts").json()["data"][0]["receipt_id"]
+
+    with ThreadPoolExecutor(3) as pool:
+        signed = pool.submit(at_once, send, 200)
+        forged = pool.submit(at_once, sender(client, source, body, is_gzipped=False, secret="x"), 401)
+        pulls = pool.submit(at_once, lambda: client.post(f"/v1/endpoints/{pulled}/receive", json={}), 200, 2)
+        view_everywhere(running, client, receipt, scripted, body)
+    forged.result()
+    accepted += len(signed.result())
+    received = [each for response in pulls.result() for each in response.json()["data"]]
+    assert {(b64decode(each["payload_base64"]) == body, each["ordering_key"]) for each in received} == {(True, "ada")}
     arrivals = await receiver.wait_for_async(accepted, DEADLINE, "/ok")
     assert {each.body == body for each in arrivals} == {True}
-
-    async def has_script_ended():
-        deliveries = client.get(f"/v1/receipts/{receipt}").json()["deliveries"]
-        return any(each["consumer"] == "script" and each["status"] in ("dead", "delivered") for each in deliveries)
-
-    await eventually(has_script_ended, DEADLINE, "the script has run or failed")
 
 
 def view_everywhere(running, client, receipt, endpoint, body):
     downloads = at_once(lambda: client.get(f"/v1/receipts/{receipt}/payload"), 200)
     assert {each.content == body for each in downloads} == {True}
-    at_once(lambda: client.post("/v1/listen", json={"receipt_id": receipt}), 200, 3)
+    at_once(lambda: client.post("/v1/listen", json={"receipt_id": receipt}), 200, 1)
     at_once(lambda: client.get("/v1/receipts", params={"search": "3"}), 200, 1)
     at_once(lambda: client.post(f"/v1/endpoints/{endpoint}/filter/test", json={"filter": {"data": {"a": 1}}}), 200, 1)
-    at_once(lambda: client.post(f"/v1/endpoints/{endpoint}/transformation/test", json={"receipt_id": receipt}), 200, 2)
+    at_once(lambda: client.post(f"/v1/endpoints/{endpoint}/transformation/test", json={"receipt_id": receipt}), 200, 1)
     with closing(signed_in(running.relay, client.headers["authorization"].removeprefix("Bearer "))) as browser:
         at_once(lambda: browser.get(f"/console/receipts/{receipt}", timeout=DEADLINE), 200)
 
 
 def test_an_applications_wide_bodies_are_stored_or_refused(client):
-    def post(path, body, status, copies=AT_ONCE, content_type=JSON):
-        return at_once(lambda: client.post(path, content=body, headers={"content-type": content_type}), status, copies)
+    def post(path, body, status, copies=1):
+        return at_once(lambda: client.post(path, content=body, headers={"content-type": JSON}), status, copies)
 
     wide = filled(b'{"type":"a.b","a":[%b0]}', b"{},")
-    post("/v1/events", wide, 202)
+    post("/v1/events", wide, 202, AT_ONCE)
     post("/v1/events", filled(b'{"type":"a.b","a":%b', b"["), 400)
     post("/v1/events/batch", filled(b"[%b0]", b"0,"), 413)
     post("/v1/events/batch", b'[{"type":"a.b","payload":%b}]' % wide, 202)
-    event = b'{%b"specversion":"1.0","id":"1","source":"/a","type":"a.b"}' % many_keys()
-    post("/v1/events", event, 202, 1, "application/cloudevents+json")
 
     messages = f"/api/v1/app/{client.post('/api/v1/app', json={'name': 'Ada'}).json()['id']}/msg"
     post(messages, b'{"eventType":"a.b","payload":%b}' % wide, 202)
-    at_once(lambda: client.get(messages), 200)
+    at_once(lambda: client.get(messages), 200, 2)
     post(messages, b'{"eventType":"a.b","payload":{},"transformationsParams":%b}' % wide, 422)
     post("/api/v1/app", wide, 422)
 

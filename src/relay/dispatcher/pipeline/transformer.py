@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Collection, Coroutine, Sequence
-from contextlib import AbstractAsyncContextManager, nullcontext
 from dataclasses import replace
 from functools import partial
 from uuid import UUID
@@ -31,13 +30,13 @@ from relay.domain.runtime import Runtime
 from relay.domain.transformations.output import chooses_url, hide_from_customer, restrict_to_public
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import PLACEHOLDER_CODE, Script, ScriptFailure, ScriptOutcome, Transformed
-from relay.domain.vendors.forms import FORM_HEADER
+from relay.portability.resources import max_json_values
 from relay.sandbox.scripts import ScriptPool
 from relay.sandbox.workers import WorkerBusy, WorkerUnavailable
-from relay.store.db.errors import StoreUnavailable
+from relay.store.db.errors import PayloadMemoryFull, StoreUnavailable
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
-from relay.store.journal.payload_memory import LARGE_BYTES
+from relay.store.journal import payload_memory
 from relay.store.queue.script_runs import ScriptRuns
 from relay.transports.transformed import TransformedDestination, message_redactor, script_input, with_chat_message
 
@@ -70,7 +69,6 @@ class Transformer:
         self._destinations = destinations
         self._egress = egress
         self._max_payload_bytes = max_payload_bytes
-        self._large_form = asyncio.Lock()
         self._runtime = runtime
         self._on_settled = on_settled
         self._pool = ScriptPool(max_slow_waiting=MAX_SLOW_WAITING)
@@ -118,19 +116,15 @@ class Transformer:
     async def _process(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
         try:
             if not self._executor.reject_unsendable(delivery, self._runtime.monotonic()):
-                async with asyncio.timeout(self._spare_seconds(delivery)), self._turn(delivery):
+                size = len(delivery.claimed.payload)
+                turn = payload_memory.turn(delivery.endpoint.tenant, size, payload_memory.SANDBOX_WEIGHT)
+                async with asyncio.timeout(self._spare_seconds(delivery)), turn:
                     await self._transform(delivery, pinned)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
             self._requeue(delivery, error)
         self._waiting.discard(delivery)
         if delivery.is_finished:
             self._on_settled()
-
-    def _turn(self, delivery: InFlightDelivery) -> AbstractAsyncContextManager[None]:
-        """Transform one large form at a time, because each of its deliveries converts it to JSON."""
-        claimed = delivery.claimed
-        is_large_form = len(claimed.payload) > LARGE_BYTES and FORM_HEADER in claimed.forwarded
-        return self._large_form if is_large_form else nullcontext()
 
     async def _transform(self, delivery: InFlightDelivery, pinned: ScriptRun | None) -> None:
         claimed, destination = delivery.claimed, delivery.endpoint.scripted
@@ -147,7 +141,7 @@ class Transformer:
         if script.code == PLACEHOLDER_CODE:
             self._executor.send([delivery])
             return
-        given = script_input(destination, claimed)
+        given = script_input(destination, claimed, max_json_values())
         limit = size_limit(claimed.forwarded, self._max_payload_bytes)
         run_script = partial(self._pool.run, destination.tenant, script, max_body_bytes=limit)
         result = await run_script(given)
@@ -212,6 +206,9 @@ class Transformer:
     def _requeue(self, delivery: InFlightDelivery, error: Exception) -> None:
         if isinstance(error, TimeoutError):
             self._executor.release(delivery, HandBackReason.LEASE, REQUEUE_DELAY_SECONDS)
+            return
+        if isinstance(error, PayloadMemoryFull):
+            self._executor.release(delivery, HandBackReason.MEMORY, REQUEUE_DELAY_SECONDS)
             return
         if isinstance(error, WorkerBusy):
             assert delivery.queue is not None, "only admitted deliveries are submitted"

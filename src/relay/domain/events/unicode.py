@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import io
 import re
 from collections.abc import Callable
 from typing import TypeVar
@@ -15,10 +16,12 @@ T = TypeVar("T")
 # contain escaped backslashes. Their common prefix comes first to speed up the search.
 _HIGH_SURROGATE = rb"[89abAB][0-9a-fA-F]{2}"
 _LOW_SURROGATE = rb"[c-fC-F]"
-_LONE_SURROGATE = re.compile(
-    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2})"
+_LONE_SURROGATE_START = re.compile(
+    rb"\\u(?=[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2}))"
     % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE, _HIGH_SURROGATE, _LOW_SURROGATE)
 )
+_LONE_SURROGATE = re.compile(_LONE_SURROGATE_START.pattern + rb"....")
+_MASK = rb"\u0000" + b"\x7f"
 # A surrogate that is not followed by a low one, or is low itself, so that no pair is split.
 _PART_END = re.compile(
     rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b[0-9a-fA-F]{2})" % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE)
@@ -39,19 +42,33 @@ def find_invalid_utf8(text: bytes, part_bytes: int = 65_536) -> int | None:
 
 def replace_lone_surrogates(text: bytes, part_bytes: int = 65_536) -> bytes:
     """Replace each unpaired UTF-16 surrogate escape in JSON text with the equally long escape for U+FFFF."""
-    if b"\0" in text:
+    return _substitute(_LONE_SURROGATE, rb"\\uffff", text, part_bytes)
+
+
+def mask_lone_surrogates(text: bytes) -> bytes:
+    """Make msgspec accept unpaired surrogates, in a way that can be undone. An affected string contains a NUL."""
+    text = text.replace(_MASK, rb"\u0000\u007f")
+    return _substitute(_LONE_SURROGATE_START, b"\\" + _MASK, text, 65_536)
+
+
+def unmask_lone_surrogates(text: bytes) -> bytes:
+    return text.replace(_MASK, rb"\u")
+
+
+def _substitute(pattern: re.Pattern[bytes], replacement: bytes, text: bytes, part_bytes: int) -> bytes:
+    if b"\0" in text or not _PART_END.search(text):
         return text
     # Temporarily replace escaped backslashes with NUL bytes, which valid JSON never contains, so that every remaining
     # backslash starts an escape.
     escapes = text.replace(rb"\\", b"\0\0")
     # A substitution needs about 100 bytes for each match, so work on one part at a time.
-    parts, start = [], 0
+    result, start = io.BytesIO(), 0
     while start < len(escapes):
         boundary = _PART_END.search(escapes, start + part_bytes)
         end = boundary.end() if boundary else len(escapes)
-        parts.append(_LONE_SURROGATE.sub(rb"\\uffff", escapes[start:end]))
+        result.write(pattern.sub(replacement, escapes[start:end]).replace(b"\0\0", rb"\\"))
         start = end
-    return b"".join(parts).replace(b"\0\0", rb"\\")
+    return result.getvalue()
 
 
 def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:

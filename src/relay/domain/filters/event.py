@@ -7,13 +7,17 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from relay.domain.filters.payload import WorkLimitExceeded, parse_payload
+from relay.domain.filters.payload import build_payload, parse_payload
 from relay.domain.vendors.forms import readable_content
 
 MAX_STEPS = 500_000
 """Work limit per event. A step is one array element that is compared with one part of a filter."""
 
 _UNPARSED = object()
+
+
+class WorkLimitExceeded(Exception):
+    """The filters have used up the event's work limit."""
 
 
 @dataclass(slots=True)
@@ -29,14 +33,24 @@ class FilterInput:
     channels: Sequence[str] = ()
     content_type: str = "application/json"
     forwarded: tuple[tuple[str, str], ...] = ()
+    max_values: int = 2**20
+    """The most keys and values that `build` may create. A payload of 1 MiB never has more."""
     _data: object = field(default=_UNPARSED, init=False)
 
     def data(self) -> object:
         """Return the parsed payload, or `MISSING` if it is neither JSON nor a vendor's form."""
         if self._data is _UNPARSED:
-            content = readable_content(self.payload, self.content_type, self.forwarded)
-            self._data = parse_payload(content.removeprefix(BOM_UTF8), MAX_STEPS) if type(content) is bytes else content
+            self._parse(parse_payload, MAX_STEPS)
         return self._data
+
+    def build(self) -> None:
+        """Replace a lazily read payload with the whole document. Raise `TooComplex`."""
+        self._data = _UNPARSED
+        self._parse(build_payload, self.max_values)
+
+    def _parse(self, parse: Callable[[bytes, int], object], limit: int) -> None:
+        content = readable_content(self.payload, self.content_type, self.forwarded)
+        self._data = parse(content.removeprefix(BOM_UTF8), limit) if type(content) is bytes else content
 
     def spend(self, steps: int) -> None:
         """Deduct work that is about to be done. Raise `WorkLimitExceeded` if it exceeds the remaining limit."""

@@ -22,9 +22,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from relay.domain.filters.event import FIELDS, FilterInput, exact_time
+from relay.domain.filters.event import FIELDS, FilterInput, WorkLimitExceeded, exact_time
 from relay.domain.filters.operators import OPERATORS, Test, equal_to
-from relay.domain.filters.payload import ARRAYS, MISSING, OBJECTS, WorkLimitExceeded
+from relay.domain.filters.payload import ARRAYS, MISSING, OBJECTS, ReadLimitExceeded
 
 MAX_BYTES = 4096
 MAX_CONDITIONS = 64
@@ -56,9 +56,19 @@ class Filter:
         return _Compiler().event(json.loads(self.text), (), 0)
 
     def matches(self, event: FilterInput) -> bool:
-        """Return whether the event matches. An event that is too expensive to examine does, so that it is not lost."""
-        # A lazy payload that was nested almost too deeply to check can be too deep to read from inside a filter.
-        with suppress(WorkLimitExceeded, RecursionError):
+        """Return whether the event matches. An event beyond the work limit does, so that it is not lost.
+
+        A payload over 1 MiB can raise `TooComplex`.
+        """
+        steps = event.steps_left
+        try:
+            return self._test(event, event)
+        except WorkLimitExceeded:
+            return True
+        except (ReadLimitExceeded, RecursionError):  # A lazy read starts deeper in the stack than the first check.
+            event.steps_left = steps
+        event.build()
+        with suppress(WorkLimitExceeded):
             return self._test(event, event)
         return True
 

@@ -1,7 +1,7 @@
 """Parse a payload for filters.
 
-A payload with too many values is not built. Its objects and arrays decode a child when a filter asks for it, and count
-that toward the event's work limit.
+A payload with too many values is not built. Its objects and arrays decode a child when a filter asks for it. Filters
+that read the same text very often get the whole document after all, if it fits in memory.
 """
 
 from __future__ import annotations
@@ -19,22 +19,26 @@ from msgspec import Raw
 from relay.domain.events import lazy_json
 from relay.domain.events.exact_json import decode_rounded
 from relay.domain.events.lazy_json import FEW_CHILDREN, MAX_VALUES, SMALL_BYTES, Container, WideContainer
-from relay.domain.events.unicode import allow_lone_surrogates, find_invalid_utf8
+from relay.domain.events.unicode import find_invalid_utf8, mask_lone_surrogates, unmask_lone_surrogates
 
 MISSING = object()
 """The value of a field that does not exist, and of a payload that is not JSON."""
 
-MAX_READ_BYTES = 2**30
-"""The most text that one event's filters can read lazily. Text counts each time that it is read."""
+MAX_PASSES = 64
+"""How many times the size of a payload its filters can read lazily."""
 
 _BYTES_PER_CHILD = 32
 """Decoding a child takes about as long as skipping this much text."""
 
-_decode_raw = allow_lone_surrogates(msgspec.json.Decoder(Raw).decode)
+_decode_raw = msgspec.json.Decoder(Raw).decode
 
 
-class WorkLimitExceeded(Exception):
-    """The filters have used up the event's work limit."""
+class ReadLimitExceeded(Exception):
+    """Reading the payload lazily takes too long."""
+
+
+class TooComplex(Exception):
+    """The payload takes too long to read lazily, and too much memory to build. The filter has no result."""
 
 
 @dataclass(slots=True)
@@ -46,12 +50,12 @@ class _Reader:
 
     def spend(self, size: int) -> None:
         if size > self.bytes_left:
-            raise WorkLimitExceeded
+            raise ReadLimitExceeded
         self.bytes_left -= size
 
     def read(self, text: Raw) -> object:
         kind = _CONTAINERS.get(memoryview(text)[0])
-        return kind(text, self) if kind else _parse_whole(bytes(text))
+        return kind(text, self) if kind else _parse_whole(unmask_lone_surrogates(bytes(text)))
 
 
 class _LazyContainer:
@@ -147,12 +151,20 @@ def parse_payload(payload: bytes, max_elements: int) -> object:
     return parse_lazily(payload, max_elements)
 
 
-def parse_lazily(payload: bytes, max_elements: int, max_read_bytes: int = MAX_READ_BYTES) -> object:
+def parse_lazily(payload: bytes, max_elements: int) -> object:
     try:
-        text = _decode_raw(payload)
+        text = _decode_raw(mask_lone_surrogates(payload))
     except (msgspec.DecodeError, RecursionError):
         return MISSING
-    return _Reader(max_elements, max_read_bytes).read(text) if find_invalid_utf8(payload) is None else MISSING
+    reader = _Reader(max_elements, MAX_PASSES * max(len(text), 2 * MAX_VALUES))
+    return reader.read(text) if find_invalid_utf8(payload) is None else MISSING
+
+
+def build_payload(payload: bytes, max_values: int) -> object:
+    """Parse all of a payload. Raise `TooComplex`."""
+    if lazy_json.has_too_many_values(payload, max_values):
+        raise TooComplex
+    return _parse_whole(payload)
 
 
 def _parse_whole(payload: bytes) -> object:

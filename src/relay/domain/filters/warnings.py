@@ -10,7 +10,7 @@ from functools import lru_cache, reduce
 from typing import Any
 
 from relay.domain.events.routing import ALL, MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
-from relay.domain.filters.payload import WorkLimitExceeded
+from relay.domain.filters.event import WorkLimitExceeded
 from relay.domain.filters.satisfiability import AnyJson, Condition, Record, Solver, Text
 from relay.domain.filters.times import parse_time
 

@@ -25,8 +25,6 @@ _PARAMETER = re.compile(r';[ \t]*(name|filename)=(?:"((?:[^"\\]|\\.)*)"|([^\s;"]
 
 _OPENING = re.compile(rb"\s*[\[{]")
 _NOT_CONTROL = bytes(range(32, 256)) + b"\b\t\n\f\r"
-MAX_CONTROL_CHARACTERS = 2**21
-"""JSON needs six bytes for each, so a form with more of them is not converted for a script."""
 
 _Value = bytes | dict[str, str | bytes | None]
 """A field's undecoded text, or a file."""
@@ -50,10 +48,15 @@ def readable_content(
     return (_wrapped_json(fields) or _as_object(fields)) if fields else payload
 
 
-def readable_payload(payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]]) -> tuple[bytes, str]:
-    """Return the `readable_content` as bytes, with its content type."""
+def readable_payload(
+    payload: bytes, content_type: str, forwarded: Iterable[tuple[str, str]], max_controls: int = 2**21
+) -> tuple[bytes, str]:
+    """Return the `readable_content` as bytes, with its content type.
+
+    JSON needs six bytes for a control character, so a form with over `max_controls` of them is returned unchanged.
+    """
     fields = _read_fields(payload, content_type) if FORM_HEADER in forwarded else None
-    if not fields or _count_control_characters(fields) > MAX_CONTROL_CHARACTERS:
+    if not fields or _count_control_characters(fields) > max_controls:
         return payload, content_type
     return _wrapped_json(fields) or msgspec.json.encode(_as_object(fields)), "application/json"
 
@@ -118,14 +121,19 @@ def _read_fields(body: bytes, content_type: str) -> _Fields | None:
 
 def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
     """Read a multipart form (RFC 7578). Return None unless it is complete."""
-    _, *parts = (b"\r\n" + body).split(b"\r\n--" + boundary, MAX_FORM_FIELDS + 1)
-    if not parts or not parts.pop().startswith(b"--"):
+    delimiter = b"\r\n--" + boundary
+    end = -2 if body.startswith(delimiter[2:]) else body.find(delimiter)
+    if end == -1:
         return None
     fields: _Fields = []
-    for part in parts:
-        head, blank_line, content = part.partition(b"\r\n\r\n")
-        if not blank_line or len(head) > _MAX_PART_HEADER_BYTES:
+    while True:
+        start = end + len(delimiter)
+        if len(fields) == MAX_FORM_FIELDS or (end := body.find(delimiter, start)) < 0:
+            return fields if body.startswith(b"--", start) else None
+        blank_line = body.find(b"\r\n\r\n", start, end)
+        if not start <= blank_line <= start + _MAX_PART_HEADER_BYTES:
             return None
+        head, content = body[start:blank_line], body[blank_line + 4 : end]
         lines = (line.partition(":") for line in _text(head).split("\r\n"))
         headers = {name.lower(): value.strip() for name, _, value in lines}
         found = _PARAMETER.findall(headers.get("content-disposition", ""))
@@ -137,7 +145,6 @@ def _read_parts(body: bytes, boundary: bytes) -> _Fields | None:
             fields.append((parameters["name"].encode(), {**file, "base64": content}))
         else:
             fields.append((parameters["name"].encode(), content))
-    return fields
 
 
 def _text(value: bytes) -> str:

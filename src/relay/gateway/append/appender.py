@@ -38,6 +38,7 @@ from relay.gateway.append.groups import (
     AppendGroup,
     GroupMember,
     Selection,
+    Unfilterable,
     build_group,
     is_large,
     outcomes,
@@ -52,6 +53,7 @@ from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
 from relay.portability.resources import buffer_limit
 from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
+from relay.store.journal import payload_memory
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
 from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
@@ -97,6 +99,10 @@ BUSY = Problem(
 )
 UNSTORABLE = Problem(
     ErrorCode.UNSTORABLE, "The event contains data that the database cannot store. It was not accepted."
+)
+TOO_COMPLEX = Problem(
+    ErrorCode.UNSTORABLE,
+    "The payload has too many values for the endpoints' filters to examine. Send less, or give Relay more memory.",
 )
 
 logger = logging.getLogger(__name__)
@@ -267,10 +273,7 @@ class Appender:
             if not writer.queue:
                 return
             selection = self._select(writer, routes, credentials)
-            # A retry does not pause, or frequent configuration changes could make a large request stale every time.
-            in_turns, writer.was_stale = not writer.was_stale, False
-            group = await build_group(selection, routes, self._barrier.durability, self._runtime, in_turns=in_turns)
-            await self._append(writer, routes, group)
+            await self._filter_and_append(writer, routes, selection)
             writer.lock_failures = 0
         except StaleSnapshot:
             writer.was_stale = True
@@ -293,6 +296,19 @@ class Appender:
         except Exception:
             logger.exception("append_met_bug")
             resolve_all(_affected(writer, selection), INTERNAL_ERROR)
+
+    async def _filter_and_append(self, writer: Writer, routes: RoutingTable, selection: Selection) -> None:
+        # A retry does not pause, or frequent configuration changes could make a large request stale every time.
+        in_turns, writer.was_stale = not writer.was_stale, False
+        size = sum(len(each.envelope.payload) for each in selection.submissions) if writer is self._large else 0
+        try:
+            async with payload_memory.turn("", size):
+                group = await build_group(selection, routes, self._barrier.durability, self._runtime, in_turns=in_turns)
+                await self._append(writer, routes, group)
+        except Unfilterable as error:
+            error.submission.resolve(TOO_COMPLEX)
+            others = [each for each in selection.submissions if each is not error.submission]
+            self._retry_or_fail(writer, others, OVERLOADED)
 
     def _divert(self, writer: Writer, routes: RoutingTable) -> None:
         """Pass on the events that need another validation, and the requests that are too large for the main writer."""

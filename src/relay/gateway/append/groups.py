@@ -13,12 +13,14 @@ from msgspec import Struct
 
 from relay.domain import ids
 from relay.domain.auth.tenants import Customer
+from relay.domain.filters.payload import TooComplex
 from relay.domain.runtime import Runtime
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.append.tenant_limits import rate_limited
 from relay.gateway.route_cache import EventRoute, RoutingTable
 from relay.gateway.routes import responses
 from relay.store.journal.append import Appended, AppendResult, IdempotencyKey, NewEvent
+from relay.store.journal.payload_memory import LARGE_BYTES
 from relay.store.replication.barrier import Durability
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
@@ -41,6 +43,14 @@ NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
 
 RecheckCaller = Callable[[Caller], Problem | None]
 """A function that returns an error if a caller's credential is no longer valid, and None otherwise."""
+
+
+class Unfilterable(Exception):
+    """The filters cannot examine this submission's payload."""
+
+    def __init__(self, submission: Submission) -> None:
+        super().__init__()
+        self.submission = submission
 
 
 class GroupMember(Struct, frozen=True):
@@ -101,10 +111,13 @@ class Selection(Struct, frozen=True):
 
 
 def is_large(routes: RoutingTable, request: Sequence[Submission]) -> bool:
-    """Return whether a request alone exceeds `MAX_ROWS` or `MAX_BYTES`."""
+    """Return whether a request alone exceeds `MAX_ROWS` or `MAX_BYTES`, or has a large payload to filter."""
     rows = size = 0
     for submission in request:
-        rows += len(_route(submission, routes).endpoints) or 1
+        route = _route(submission, routes)
+        if route.rules and len(submission.envelope.payload) > LARGE_BYTES:
+            return True
+        rows += len(route.endpoints) or 1
         size += len(submission.envelope.payload)
     return rows > MAX_ROWS or size > MAX_BYTES
 
@@ -163,7 +176,10 @@ def select_events(
 async def build_group(
     selection: Selection, routes: RoutingTable, durability: Durability, runtime: Runtime, *, in_turns: bool = True
 ) -> AppendGroup:
-    """Apply the filters, and build the deliveries and responses. `in_turns` lets other tasks run meanwhile."""
+    """Apply the filters, and build the deliveries and responses. `in_turns` lets other tasks run meanwhile.
+
+    Raises `Unfilterable`.
+    """
     members, rows = [], 0
     for event in selection.events:
         if in_turns and rows > MAX_ROWS:
@@ -171,7 +187,11 @@ async def build_group(
             await runtime.sleep(0)
         rows += len(event.route.endpoints)
         partition = routes.partition(event.submission.envelope.tenant)
-        members.append(_build_member(event, partition, durability, runtime.entropy))
+        try:
+            route = await event.route.narrowed_to(event.submission.envelope) if event.route.rules else event.route
+        except TooComplex:
+            raise Unfilterable(event.submission) from None
+        members.append(_build_member(event, route, partition, durability, runtime.entropy))
     return AppendGroup(members, selection.submissions, selection.missing_endpoint)
 
 
@@ -232,15 +252,13 @@ def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
 
 
 def _build_member(
-    routed: RoutedEvent, partition: int, durability: Durability, entropy: Callable[[int], bytes]
+    routed: RoutedEvent, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
 ) -> GroupMember:
-    submission, route = routed.submission, routed.route
+    submission = routed.submission
     envelope = submission.envelope
     presented = submission.caller.presented
     is_from_vendor = presented.vendor is not None
-    may_be_unwanted = is_from_vendor or bool(route.rules)
-    if route.rules:
-        route = route.narrowed_to(envelope)
+    may_be_unwanted = is_from_vendor or bool(routed.route.rules)
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
     head = responses.head(envelope)
     tail = responses.tail(envelope.received_at, durability, deliveries, route.targets)

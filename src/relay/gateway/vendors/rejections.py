@@ -25,6 +25,7 @@ from relay.domain.vendors.request import VendorRequest
 from relay.gateway.vendors.activity import ActivityRecorder
 from relay.store.auth.rejections import RejectionStore
 from relay.store.db.errors import KeysRetired, StoreUnavailable
+from relay.store.journal import payload_memory
 from relay.store.replication.barrier import cancel_and_wait
 
 MAX_WAITING_BYTES = 32 * 1024 * 1024
@@ -111,7 +112,8 @@ class RejectionKeeper:
     async def _write(self, tenant: str, source_id: UUID, batch: list[_Waiting]) -> None:
         kept: set[UUID] = set()
         try:
-            kept, usage = await self._store.keep(tenant, source_id, [each.rejection for each in batch])
+            async with payload_memory.turn(tenant, max(each.cost for each in batch)):
+                kept, usage = await self._store.keep(tenant, source_id, [each.rejection for each in batch])
             self._remember(source_id, usage, has_room=len(kept) == len(batch))
         except Exception as error:
             bug = None if isinstance(error, StoreUnavailable | KeysRetired) else error

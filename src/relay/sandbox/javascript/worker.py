@@ -6,9 +6,9 @@ from functools import partial
 
 import msgspec
 
-from relay.domain.transformations.script import FailureKind, ScriptFailure
+from relay.domain.transformations.script import OUT_OF_MEMORY, FailureKind, ScriptFailure
 from relay.portability.confinement import confine
-from relay.portability.resources import limit_memory
+from relay.portability.resources import limit_memory, sandbox_limit
 from relay.sandbox.child import prepare_process, serve, set_cpu_timer
 from relay.sandbox.javascript.engine import run_script
 from relay.sandbox.javascript.messages import Request, Response
@@ -29,14 +29,17 @@ def _respond(message: bytes, *, is_confined: bool) -> Response:
         return Response(failure=_UNCONFINED)
     seconds = request.seconds + _GRACE_SECONDS
     set_cpu_timer(seconds)
-    response = run_script(request)
+    try:
+        response = run_script(request)
+    except MemoryError:
+        response = Response(failure=OUT_OF_MEMORY)
     response.seconds = seconds - set_cpu_timer(0)
     return response
 
 
 def main() -> None:
     prepare_process()
-    limit_memory(_MAX_PROCESS_BYTES)
+    limit_memory(sandbox_limit(_MAX_PROCESS_BYTES))
     serve(partial(_respond, is_confined=confine()))
 
 

@@ -15,6 +15,7 @@ from relay.domain.filters.warnings import filter_warnings
 from relay.services.context import Context, query
 from relay.services.endpoints.filter_models import FilterSample, FilterTested, FilterToTest
 from relay.services.endpoints.service import load_endpoint
+from relay.store.journal.filtering import accepts
 from relay.web import timestamps
 
 MAX_SCANNED = 10_000
@@ -40,7 +41,7 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
     while unread and work < MAX_WORK:
         events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
         for receipt, event in events.items():
-            if rule.accepts(event):
+            if await accepts(rule, event):
                 matches.append(
                     FilterSample(
                         receipt_id=ids.write(ids.RECEIPT, receipt),

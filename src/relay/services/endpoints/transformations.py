@@ -21,6 +21,7 @@ from relay.domain.filters.pattern import check_filter
 from relay.domain.transformations.mistakes import code_warnings
 from relay.domain.transformations.output import chooses_url, restrict_to_public
 from relay.domain.transformations.script import Canceled, Script, ScriptFailure, Transformed
+from relay.portability.resources import max_json_values
 from relay.services.context import Context, query
 from relay.services.endpoints import transformation_rules as rules
 from relay.services.endpoints.filters import recent_subscribed
@@ -34,6 +35,7 @@ from relay.services.endpoints.transformation_models import (
 from relay.services.endpoints.transformation_preview import first_attempt, preview_request, stored_attempt
 from relay.services.parsing import invalid_field, parse_id
 from relay.services.receipts.service import get_payload
+from relay.store.journal.filtering import accepts
 from relay.transports.registry import DRIVERS, PULL_HAS_NO_SCRIPT
 from relay.transports.transformed import message_redactor, output_warnings, script_input, with_chat_message
 from relay.web.auth.caller import require_permission
@@ -125,7 +127,7 @@ async def try_on_recent_events(
         for receipt, event in events.items():
             if ctx.deps.runtime.monotonic() >= deadline:
                 return replace(results, is_complete=False)
-            if not rule.accepts(event):
+            if not await accepts(rule, event):
                 continue
             result = await _run(ctx, draft, first_attempt(endpoint_id, event, receipt), with_request=False)
             results.examined += 1
@@ -173,7 +175,7 @@ def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
 
 async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_request: bool) -> TransformationTested:
     config, script = draft.config, draft.script
-    given = script_input(config, claimed)
+    given = script_input(config, claimed, max_json_values())
     limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
     run_script = partial(ctx.deps.scripts.run, ctx.tenant, script, max_body_bytes=limit)
     with rules.worker_errors():

@@ -58,6 +58,7 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     deps, timeline = ctx.deps, ctx.deps.barrier.timeline
     policy = deps.destinations.retry_policy(endpoint.config.retry)
     pulled, missing = await deps.pull.lease(
+        ctx.tenant,
         endpoint.id,
         batch=options.max,
         isolate_after=isolate_after(policy),

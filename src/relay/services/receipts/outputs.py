@@ -13,6 +13,7 @@ from relay.domain.endpoints.config import Destination
 from relay.domain.events.size_limit import size_limit
 from relay.domain.transformations.runs import ScriptRun, describe_run, find_run
 from relay.domain.transformations.script import Script, Transformed
+from relay.portability.resources import max_json_values
 from relay.sandbox.workers import WorkerUnavailable
 from relay.services.context import Context
 from relay.services.receipts.models import AttemptTransformation
@@ -46,7 +47,7 @@ async def recompute(
     payload = await ctx.deps.receipts.payload(ctx.tenant, delivery.receipt_id) if runs else None
     if payload is None or payload.is_erased:
         return {}
-    given = script_input(destination, claimed._replace(payload=payload.body))
+    given = script_input(destination, claimed._replace(payload=payload.body), max_json_values())
     limit = size_limit(claimed.forwarded, ctx.deps.limits.max_payload_bytes)
     recomputed: dict[ScriptRun, Recomputed] = {}
     for run in reversed(runs):

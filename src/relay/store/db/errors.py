@@ -32,7 +32,7 @@ class TooManyConnections(StoreUnavailable):
 
 
 class PayloadMemoryFull(StoreUnavailable):
-    """Other requests held the memory for large payloads for too long."""
+    """Other work held the memory for large payloads for too long."""
 
 
 class LoginRejected(StoreUnavailable):

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
+from itertools import compress
 from uuid import UUID
 
 import asyncpg
@@ -11,7 +13,9 @@ import msgspec
 from relay.domain import ids
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.payload import TooComplex
 from relay.store.dead_letters.requeue import NewDelivery, Requeuer
+from relay.store.journal.filtering import apply_rules
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 
@@ -79,5 +83,6 @@ async def _match(
         return matches, False
     events, unread = await read_events(requeuer.connection, requeuer.tenant, conditional)
     for receipt, event in events.items():
-        matches[receipt] = [rule for rule in by_type[receipt] if rule.accepts(event)]
+        with suppress(TooComplex):  # The event stays in the dead-letter queue.
+            matches[receipt] = list(compress(by_type[receipt], await apply_rules(by_type[receipt], event)))
     return matches, bool(unread)

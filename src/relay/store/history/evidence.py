@@ -5,15 +5,19 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import compress
 from typing import NamedTuple
 from uuid import UUID
 
 import asyncpg
 
-from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, matching_patterns
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_patterns
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.payload import TooComplex
 from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection
 from relay.store.journal import payload_memory
+from relay.store.journal.filtering import apply_rules
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.health import PRESENT_SECONDS
@@ -114,14 +118,30 @@ async def read_skipped(
     if not rows:
         return ()
     events, _ = await read_events(connection, tenant, [receipt])
-    payload_memory.release()  # The payload is dropped before the next `await`, but a live page stays open.
-    event = events.get(receipt)
+    try:
+        return await _match_skipped(rows, tenant, patterns, events.get(receipt))
+    except TooComplex:
+        return ()  # A replay would skip the event too.
+    finally:
+        payload_memory.release()  # A live page stays open.
+
+
+async def _match_skipped(
+    rows: Collection[asyncpg.Record], tenant: str, patterns: list[str], event: FilterInput | None
+) -> tuple[SkippedEndpoint, ...]:
     if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX):
         return ()
 
-    def matches(row: asyncpg.Record, prefix: str = "") -> bool:
-        types, pattern, channels = (row[prefix + column] for column in ("event_types", "filter", "channels"))
-        rule = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), pattern, channels)
-        return not set(patterns).isdisjoint(types) and rule.accepts(event)
-
-    return tuple(read_row(row, SkippedEndpoint, is_subscribed=matches(row, "current_")) for row in rows if matches(row))
+    rules: dict[tuple[int, str], Rule] = {}
+    for index, row in enumerate(rows):
+        for prefix in ("", "current_"):
+            types, pattern, channels = (row[prefix + column] for column in ("event_types", "filter", "channels"))
+            if set(patterns).isdisjoint(types):
+                break
+            rules[index, prefix] = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), pattern, channels)
+    accepted = set(compress(rules, await apply_rules(list(rules.values()), event)))
+    return tuple(
+        read_row(row, SkippedEndpoint, is_subscribed=(index, "current_") in accepted)
+        for index, row in enumerate(rows)
+        if (index, "") in accepted
+    )

@@ -1,89 +1,199 @@
-"""Make the requests that read large payloads take turns, so that together they fit in memory.
+"""Make the work on large payloads take turns, so that it fits in memory.
 
-The HTTP server gives each connection a `Reservation`, and releases it when a response has been sent. A read reserves
-its size first. Outside a request, nothing is reserved: a dispatcher has its own budget.
+Storing, reading, validating or transforming a payload makes several copies of it, in this process, a sandbox or
+PostgreSQL. Each of these steps reserves the payload's size first. An HTTP connection has a `Reservation` for its
+request's reads, and other work uses `turn`.
+
+A response that waits for its client is only one copy. It gives up its turn, and counts against its own tenant's reads.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext
 from contextvars import ContextVar
+from functools import lru_cache
+from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain import ids
-from relay.portability.resources import usable_memory
+from relay.portability.resources import return_free_memory, usable_memory
 from relay.store.db.calls import on
 from relay.store.db.database import Queryable
 from relay.store.db.errors import PayloadMemoryFull
+from relay.store.db.fair_lock import FairLock
 
 LARGE_BYTES = 1024 * 1024
 """A payload up to this size needs no reservation."""
 
 WAIT_SECONDS = 10.0
+CLAIM_WAIT_SECONDS = 0.1
 HOLD_SECONDS = 30.0
-"""When a reservation expires, so that a client that stops reading cannot block the others for long."""
+"""After this time, a turn ends, and an unsent response can be aborted if a read needs its memory."""
+
+SANDBOX_WEIGHT = 8
+"""A sandbox builds the whole document, so its turn counts this many times."""
+
+_NO_TURN = nullcontext()
+
+
+class _Unsent(NamedTuple):
+    tenant: str
+    size: int
+    since: float
+    abort: Callable[[], None]
 
 
 class PayloadMemory:
-    """A budget for large payloads. One payload alone may exceed it.
+    """A budget for turns, and an equal one for unsent responses. One payload alone may exceed each."""
 
-    The default is small, because a response can hold five copies of its payload.
-    """
-
-    def __init__(self, limit: int | None = None, wait_seconds: float = WAIT_SECONDS) -> None:
-        self._limit = limit or usable_memory() // 16
+    def __init__(self, limit: int, wait_seconds: float = WAIT_SECONDS, hold_seconds: float = HOLD_SECONDS) -> None:
+        self.hold_seconds = hold_seconds
+        self.unsent: dict[Reservation, _Unsent] = {}
+        self._limit = limit
         self._wait_seconds = wait_seconds
-        self._used = 0
-        self._turn = asyncio.Lock()
+        self._used = self._waiting_first = 0
+        self._next = FairLock()
         self._freed = asyncio.Event()
 
-    async def acquire(self, size: int) -> None:
+    async def acquire(self, tenant: str, size: int, *, is_read: bool) -> None:
         try:
-            async with asyncio.timeout(self._wait_seconds), self._turn:
-                while self._used and self._used + size > self._limit:
-                    self._freed.clear()
-                    await self._freed.wait()
-                self._used += size
+            async with asyncio.timeout(self._wait_seconds):
+                while True:
+                    async with self._next.hold(tenant):
+                        while self._waiting_first or not self._fits(size):
+                            await self._until_freed()
+                        if not is_read or self._admit_response(tenant, size):
+                            self._used += size
+                            return
+                    await self._until_freed()
         except TimeoutError:
-            raise PayloadMemoryFull("other requests hold the memory for large payloads") from None
+            raise PayloadMemoryFull("other work holds the memory for large payloads") from None
+
+    async def acquire_first(self, size: int, seconds: float) -> bool:
+        """Take a turn before all others. Return False if none is free within `seconds`."""
+        self._waiting_first += 1
+        try:
+            async with asyncio.timeout(seconds):
+                while not self._fits(size):
+                    await self._until_freed()
+        except TimeoutError:
+            return False
+        finally:
+            self._waiting_first -= 1
+            self._freed.set()
+        self._used += size
+        return True
+
+    def _fits(self, size: int) -> bool:
+        return not self._used or self._used + size <= self._limit
 
     def release(self, size: int) -> None:
+        if size > self._limit // 2:
+            return_free_memory()
         self._used -= size
         self._freed.set()
 
+    async def _until_freed(self) -> None:
+        self._freed.clear()
+        await self._freed.wait()
+
+    def _admit_response(self, tenant: str, size: int) -> bool:
+        """Return whether another response fits, after aborting old ones if necessary."""
+        while True:
+            own = [each for each, unsent in self.unsent.items() if unsent.tenant == tenant]
+            if own and self._unsent_bytes(own) + size > self._limit:
+                oldest = own[0]
+            elif len(self.unsent) > 1 and self._unsent_bytes(list(self.unsent)) > self._limit:
+                oldest = next(iter(self.unsent))
+            else:
+                return True
+            if asyncio.get_running_loop().time() < self.unsent[oldest].since + self.hold_seconds:
+                return False
+            self.unsent.pop(oldest).abort()
+
+    def _unsent_bytes(self, reservations: Sequence[Reservation]) -> int:
+        return sum(self.unsent[each].size for each in reservations)
+
+
+@lru_cache(maxsize=1)
+def _shared_memory(_loop: asyncio.AbstractEventLoop) -> PayloadMemory:
+    return PayloadMemory(usable_memory() // 16)
+
 
 class Reservation:
-    """The memory for the largest payload that one request has read."""
+    """The memory for the largest payload that one request or task works on."""
 
-    __slots__ = ("_expiry", "memory", "size")
+    __slots__ = ("_expiry", "_memory", "_tenant", "size")
 
-    def __init__(self, memory: PayloadMemory) -> None:
-        self.memory = memory
+    def __init__(self, memory: PayloadMemory | None = None) -> None:
         self.size = 0
+        self._memory = memory or _shared_memory(asyncio.get_running_loop())
+        self._tenant = ""
         self._expiry: asyncio.TimerHandle | None = None
 
-    async def grow(self, size: int) -> None:
+    async def grow(self, tenant: str, size: int, *, is_read: bool = True) -> None:
         if size > max(self.size, LARGE_BYTES):
             self.release()  # Two requests that kept their memory could wait for each other.
-            await self.memory.acquire(size)
+            await self._memory.acquire(tenant, size, is_read=is_read)
             self.size += size
-            self._expiry = self._expiry or asyncio.get_running_loop().call_later(HOLD_SECONDS, self.release)
+            self._tenant = tenant
+            self._expiry = self._expiry or asyncio.get_running_loop().call_later(
+                self._memory.hold_seconds, self.release
+            )
 
     def release(self) -> None:
         if self._expiry is not None:
             self._expiry.cancel()
-            self.memory.release(self.size)
+            self._memory.release(self.size)
             self.size, self._expiry = 0, None
+
+    def start_sending(self, abort: Callable[[], None]) -> None:
+        """End the turn, because the response waits for its client. `abort` closes the connection."""
+        if self.size:
+            self._memory.unsent[self] = _Unsent(self._tenant, self.size, asyncio.get_running_loop().time(), abort)
+            self.release()
+
+    def end_sending(self) -> None:
+        if self._memory.unsent.pop(self, None):
+            self._memory.release(0)
 
 
 RESERVATION: ContextVar[Reservation | None] = ContextVar("reservation", default=None)
 
 
-async def reserve(size: int) -> None:
+def turn(tenant: str, size: int, weight: int = 1) -> AbstractAsyncContextManager[None]:
+    """Hold memory for work on a payload of this size. Entering can raise `PayloadMemoryFull`."""
+    return _turn(tenant, size * weight) if size > LARGE_BYTES else _NO_TURN
+
+
+@asynccontextmanager
+async def _turn(tenant: str, size: int) -> AsyncIterator[None]:
+    reservation = Reservation()
+    await reservation.grow(tenant, size, is_read=False)
+    try:
+        yield
+    finally:
+        reservation.release()
+
+
+@asynccontextmanager
+async def claim_turn(size: int) -> AsyncIterator[bool]:
+    """Yield whether a claim may read a payload of this size. It waits briefly, because other deliveries wait too."""
+    memory = _shared_memory(asyncio.get_running_loop())
+    is_held = size > LARGE_BYTES and await memory.acquire_first(size, CLAIM_WAIT_SECONDS)
+    try:
+        yield is_held or size <= LARGE_BYTES
+    finally:
+        if is_held:
+            memory.release(size)
+
+
+async def reserve(tenant: str, size: int) -> None:
     """Wait until the current request may read a payload of this size. Raise `PayloadMemoryFull`."""
     if reservation := RESERVATION.get():
-        await reservation.grow(size)
+        await reservation.grow(tenant, size)
 
 
 async def reserve_for(connection: Queryable, tenant: str, receipts: Sequence[UUID]) -> None:
@@ -91,7 +201,7 @@ async def reserve_for(connection: Queryable, tenant: str, receipts: Sequence[UUI
     if receipts and RESERVATION.get():
         days = [ids.day_of(each) for each in receipts]
         (row,) = await on(connection).fetch("largest_payload", tenant, list(receipts), days)
-        await reserve(row["bytes"])
+        await reserve(tenant, row["bytes"])
 
 
 def release() -> None:

@@ -17,6 +17,7 @@ from relay.domain.events.envelope import JournalPosition
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import StoreUnavailable
+from relay.store.journal.payload_memory import LARGE_BYTES, claim_turn
 from relay.store.queue.limits import FULL_ALLOWANCE, Allowance, QueueLimits
 from relay.store.replication.quorum import XidEpoch
 
@@ -243,6 +244,15 @@ class ClaimStore:
             await connection.execute(statements.text("mark_capacity_waits"), endpoints)
 
     async def _payloads(
+        self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
+    ) -> Mapping[LargePayload, bytes | None]:
+        """Return the selected payloads, without the largest ones if other work holds the memory to read them."""
+        largest = max((each.size for each, content in selected.items() if content is None), default=0)
+        async with claim_turn(largest) as has_turn:
+            kept = {each: body for each, body in selected.items() if has_turn or body or each.size <= LARGE_BYTES}
+            return await self._read_payloads(leased, kept)
+
+    async def _read_payloads(
         self, leased: Sequence[asyncpg.Record], selected: Mapping[LargePayload, bytes | None]
     ) -> Mapping[LargePayload, bytes | None]:
         """Read the selected payloads that have no content yet. It stays None if the event has just been erased."""

@@ -48,7 +48,15 @@ class PullQueue:
         self._expired = Sweep(database, "find_expired_leases")
 
     async def lease(
-        self, endpoint: UUID, *, batch: int, token: UUID, seconds: float, max_bytes: int, isolate_after: int
+        self,
+        tenant: str,
+        endpoint: UUID,
+        *,
+        batch: int,
+        token: UUID,
+        seconds: float,
+        max_bytes: int,
+        isolate_after: int,
     ) -> tuple[list[PulledDelivery], list[Lease]]:
         """Lease due deliveries. Return them, and separately the leases of those whose event is not in the journal."""
         fetch = partial(
@@ -56,7 +64,7 @@ class PullQueue:
         )
         rows = await fetch(max_bytes)
         while rows and rows[0]["id"] is None:
-            await payload_memory.reserve(rows[0]["bytes"])
+            await payload_memory.reserve(tenant, rows[0]["bytes"])
             rows = await fetch(rows[0]["bytes"])
         if not rows:
             payload_memory.release()

@@ -17,6 +17,7 @@ from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, RuleSet
 from relay.store.db.database import Connection
 from relay.store.dead_letters.requeue import Requeuer
 from relay.store.jobs.steps import Entropy
+from relay.store.journal.filtering import accepts
 from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 
@@ -50,7 +51,7 @@ class EventSender:
         if self._rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in known):
             events, unread = await read_events(self._connection, self._tenant, wanted)
             read = wanted[: len(wanted) - len(unread)]
-            wanted = [receipt for receipt in read if receipt not in events or self._rule.accepts(events[receipt])]
+            wanted = [each for each in read if each not in events or await accepts(self._rule, events[each])]
         return wanted, [receipt for receipt, _ in page].index(unread[0]) if unread else len(page)
 
     async def lock(self, receipts: list[UUID]) -> Sequence[asyncpg.Record]:

@@ -14,7 +14,7 @@ from typing import Protocol, cast
 
 from starlette.types import ASGIApp, Scope
 
-from relay.store.journal.payload_memory import RESERVATION, PayloadMemory, Reservation
+from relay.store.journal.payload_memory import RESERVATION, Reservation
 from relay.web.anonymous import ACCOUNT, ConnectionAccount
 from relay.web.auth.certificates import PEER
 from relay.web.problems import ErrorCode, Problem
@@ -68,7 +68,6 @@ class HttpConnection(asyncio.Protocol):
         active: dict[asyncio.Task[None], HttpConnection],
         account: ConnectionAccount,
         *,
-        payload_memory: PayloadMemory,
         is_lenient: bool = False,
     ) -> None:
         self.writable = asyncio.Event()
@@ -78,7 +77,7 @@ class HttpConnection(asyncio.Protocol):
         self._timeouts = timeouts
         self._active = active
         self._account = account
-        self._reservation = Reservation(payload_memory)
+        self._reservation = Reservation()
         self._loop = asyncio.get_running_loop()
         self._parser = RequestParser(self._start_request, is_lenient=is_lenient)
         # The request being served, followed by any pipelined ones.
@@ -118,6 +117,7 @@ class HttpConnection(asyncio.Protocol):
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
         self._is_lost = True
+        self._reservation.end_sending()
         for exchange in self._exchanges:
             exchange.disconnect()
         self.writable.set()
@@ -155,11 +155,11 @@ class HttpConnection(asyncio.Protocol):
 
     def pause_writing(self) -> None:
         self.writable.clear()
+        self._reservation.start_sending(self.abort)
 
     def resume_writing(self) -> None:
         self.writable.set()
-        if not self._exchanges:
-            self._reservation.release()
+        self._reservation.end_sending()
 
     # Serving requests.
 
@@ -251,7 +251,7 @@ class HttpConnection(asyncio.Protocol):
                 self._release()
 
     def _end_request(self) -> None:
-        if self._reservation.size and self.writable.is_set():
+        if self._reservation.size:
             self._reservation.release()
         has_more = bool(self._exchanges or self._parser.unparsed) or self._parser.in_head
         unsent = self.transport.get_write_buffer_size() if self._account.is_anonymous and not self._is_lost else 0

@@ -22,6 +22,8 @@ from relay.web.responses import Headers
 UNREAD_BODY_BYTES = 64 * 1024
 """Reading pauses while the application has more than this much of a body left to receive."""
 
+_MAX_COPIED_BYTES = 1024 * 1024
+
 _NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
 _VALUE = re.compile(rb"[\t -~\x80-\xff]*")
 _PHRASES = {status.value: status.phrase.encode() for status in HTTPStatus}
@@ -192,6 +194,9 @@ class Exchange:
             self._remaining -= len(body)
             if self._remaining < 0 or (self._remaining and not more_body):
                 raise RuntimeError("the response body does not match its Content-Length")
+            if len(body) > _MAX_COPIED_BYTES:
+                self._channel.write(self._unsent_head)
+                self._unsent_head = b""
             data, self._unsent_head = self._unsent_head + body, b""
         self._channel.write(data)
         if not more_body:

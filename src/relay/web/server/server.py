@@ -13,7 +13,6 @@ from functools import partial
 from starlette.types import ASGIApp
 
 from relay.portability.resources import open_file_limit
-from relay.store.journal.payload_memory import PayloadMemory
 from relay.web.anonymous import AnonymousConnections, AnonymousLimits
 from relay.web.server.acceptor import Acceptor
 from relay.web.server.connection import ConnectionTimeouts, HttpConnection
@@ -51,9 +50,7 @@ async def serve(  # noqa: PLR0913 - All but two are keyword arguments.
     `is_lenient` relaxes the checks of `RequestParser`. Raises `CannotRun` if the TLS files are unusable.
     """
     active: dict[asyncio.Task[None], HttpConnection] = {}
-    make_connection = partial(
-        HttpConnection, app, peers, timeouts, active, payload_memory=PayloadMemory(), is_lenient=is_lenient
-    )
+    make_connection = partial(HttpConnection, app, peers, timeouts, active, is_lenient=is_lenient)
     # The other half of the file descriptors is for authenticated clients and for outgoing connections.
     limits = replace(limits, connections=min(limits.connections, open_file_limit() // 2))
     anonymous = AnonymousConnections(limits)

@@ -138,7 +138,8 @@ def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
 
 
 def _memory(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
-    buffers = min(max(environment.memory // 8, _MIN_BUFFERS), _MAX_BUFFERS)
+    share = environment.memory // (8 if environment.memory >= 1024 * _MIB else 16)
+    buffers = min(max(share, _MIN_BUFFERS), _MAX_BUFFERS)
     return (
         PostgresSetting(
             "shared_buffers", f"{buffers // _MIB}MB", "At most an eighth of the memory, since the machine is shared."
