@@ -45,6 +45,7 @@ from relay.sandbox.workers import (
 
 DEFAULT_LIMITS = WorkerLimits(max_waiting=1000, long_seconds=0.01, probation_requests=10, answering_seconds=10.0)
 
+_HUGE_PAYLOAD_BYTES = 8 * 1024 * 1024
 _MAX_QUICK_PAYLOAD_BYTES = 128 * 1024
 _PROVEN_CALLS = 10_000
 """The number of calls for which a script may use the slow worker after it finishes a slow call."""
@@ -192,9 +193,12 @@ def _has_engine() -> bool:
 
 async def _call(worker: Worker[Response], request: Request, seconds: float) -> Response:
     try:
-        return await worker.call(msgspec.structs.replace(request, seconds=seconds))
+        response = await worker.call(msgspec.structs.replace(request, seconds=seconds))
     except LimitExceeded as error:
         return Response(failure=OUT_OF_MEMORY if error.is_crash else OUT_OF_TIME)
+    if request.call is not None and len(request.call.payload) > _HUGE_PAYLOAD_BYTES:
+        await worker.free_memory()
+    return response
 
 
 def _clean_lines(lines: tuple[str, ...]) -> tuple[str, ...]:

@@ -169,6 +169,11 @@ class Worker(Generic[ResponseT]):
         finally:
             await self._ensure_spare()
 
+    async def free_memory(self) -> None:
+        """Stop the process if memory is scarce. The caller must have reserved the worker with `acquire`."""
+        if is_memory_scarce():
+            await self._stop_process()
+
     async def _ensure_spare(self) -> None:
         """Start a spare process, if needed, so that a killed worker can be replaced immediately."""
         if self._has_spare and self._spare is None:
