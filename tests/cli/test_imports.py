@@ -19,8 +19,10 @@ SERVER_COMMANDS = {
 """These run a service, or open Relay's database or encryption keys."""
 
 ALLOWED_LATE_IMPORTS = {
-    "relay.admin.local_key",  # `keys create --local` writes to the database.
-    "relay.cli.config_file.field_types",  # `apply` needs the request models for a variable that is not text.
+    # `keys create --local` writes to the database.
+    ("relay.cli.commands.keys", "relay.admin.local_key"),
+    # `apply` needs the request models for a variable that is not text.
+    ("relay.cli.config_file.variables", "relay.cli.config_file.field_types"),
 }
 
 
@@ -51,27 +53,34 @@ def load_commands(context):
 
 
 def late_imports(module):
-    """Yield the modules that a module imports in its functions or by name."""
+    """Yield each import in a module's functions or by name, as the imported module and the names taken from it."""
     for node in ast.walk(ast.parse(Path(module.__file__).read_bytes())):
         match node:
-            case ast.Call(func=ast.Name(id="import_module" | "LazyModule"), args=[ast.Constant(value=name)]):
-                yield name
+            case ast.Call(func=ast.Name(id=function) | ast.Attribute(attr=function), args=[ast.Constant(value=name)]):
+                if function in ("import_module", "LazyModule"):
+                    yield name, []
             case ast.FunctionDef() | ast.AsyncFunctionDef():
                 for each in ast.walk(node):
                     if isinstance(each, ast.Import):
-                        yield from (alias.name for alias in each.names)
+                        yield from ((alias.name, []) for alias in each.names)
                     elif isinstance(each, ast.ImportFrom):
-                        yield each.module
+                        yield each.module, [alias.name for alias in each.names]
 
 
 def load_late_imports():
-    """Load what the commands' own code could import while they run."""
-    read, packages = set(), ("relay.cli", "relay.api_client", "relay.settings", "relay.svix_import", "relay.web")
-    while unread := {name for name in sys.modules if name.startswith(packages)} - read:
+    """Load every module that the commands could import while they run."""
+    read = set()
+    while unread := {name for name in sys.modules if name.startswith("relay.")} - read:
         read |= unread
-        for name in {late for each in unread for late in late_imports(sys.modules[each])} - ALLOWED_LATE_IMPORTS:
-            if name.partition(".")[0] in {"relay", *SERVER_MODULES}:
-                import_module(name)
+        for importer in sorted(unread):
+            if importer.startswith(("relay.transports.", "relay.broker")):  # Only a service loads their connectors.
+                continue
+            for name, members in late_imports(sys.modules[importer]):
+                if (
+                    name.partition(".")[0] in {"relay", *SERVER_MODULES}
+                    and (importer, name) not in ALLOWED_LATE_IMPORTS
+                ):
+                    __import__(name, fromlist=members)
 
 
 if __name__ == "__main__":
