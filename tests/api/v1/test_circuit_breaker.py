@@ -176,6 +176,15 @@ async def test_first_attempts_start_and_stop_with_the_connection(harness, custom
     assert len(await customer.send()) == 14
 
 
+async def test_lost_attempt_counts_while_the_breaker_is_open(harness, customer):
+    await customer.start(6)
+    (lost,) = await customer.claim()
+    await harness.sql("update deliveries set lease_until = now() where id = $1", lost.id)
+    assert await harness.queue.reap(batch=1) == 1
+    (row,) = await harness.sql("select status::text, generation_attempts from deliveries where id = $1", lost.id)
+    assert tuple(row) == ("pending", 1)
+
+
 async def test_early_probe_of_a_new_event_counts(harness, customer):
     customer.error = REFUSED
     await customer.start(5)
