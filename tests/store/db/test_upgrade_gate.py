@@ -175,7 +175,6 @@ def test_current_code_names_its_features_instead_of_passing_a_schema():
     ]
 
 
-@pytest.mark.slow
 async def test_fence_recognizes_a_session_that_a_pooler_renamed(harness, database_dsn):
     await harness.sql(REQUIRE, "0.3.0")
     async with older_session(database_dsn, "Supavisor") as older:
