@@ -62,6 +62,7 @@ async def test_workers_exit_when_parent_is_killed(standalone: Installation, test
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP], ids=lambda number: number.name)
+@pytest.mark.real_start
 async def test_signal_stops_parent_and_worker_with_status_0(
     standalone: Installation, testkit: Service, number: signal.Signals
 ) -> None:
@@ -70,6 +71,7 @@ async def test_signal_stops_parent_and_worker_with_status_0(
     assert standalone.processes() == []
 
 
+@pytest.mark.real_start
 async def test_second_signal_kills_stuck_worker(standalone: Installation, testkit: Service) -> None:
     kill(testkit.worker(), signal.SIGSTOP)
     testkit.signal(signal.SIGINT)

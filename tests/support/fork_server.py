@@ -21,9 +21,8 @@ from importlib import import_module
 from pathlib import Path
 
 import relay
-from relay.api.lazy_route import built_routes
-from relay.api.v1 import ROUTERS
 from relay.cli.main import main
+from relay.portability.imports import block_import
 from relay.portability.processes import set_command_line
 
 PRELOADED_PACKAGES = ("app", "api", "cli", "console", "portal", "svix")
@@ -31,10 +30,11 @@ PRELOADED_PACKAGES = ("app", "api", "cli", "console", "portal", "svix")
 
 def preload():
     gc.disable()
+    block_import("pydantic.v1")  # A gateway does this before it loads FastAPI.
     for package in PRELOADED_PACKAGES:
         for module in pkgutil.walk_packages([f"{relay.__path__[0]}/{package}"], f"relay.{package}."):
             import_module(module.name)
-    built_routes(route for router in ROUTERS for route in router.routes)
+    relay.api.lazy_route.built_routes(route for router in relay.api.v1.ROUTERS for route in router.routes)
     gc.freeze()
     gc.enable()
 
@@ -114,3 +114,4 @@ if __name__ == "__main__":
     status = 1
     atexit.register(lambda: exit_without_teardown(status))  # The command's own handlers run before this one.
     status = main()
+    sys.exit(status)  # This sets the status if the handler cannot flush a stream.

@@ -1,7 +1,8 @@
 """Start `relay` commands by forking a parent that has already imported Relay. Imports are most of a start's CPU time.
 
-A command starts as a new program if its environment configures the interpreter, or if its test is marked `real_start`.
-Use that marker to test the start itself, imports or memory use.
+A command starts as a new program if it has a variable that Python or a library reads while loading, or if its test is
+marked `real_start`. Use that marker to test the start or exit itself, imports or memory use. Forked commands also share
+one hash seed, and they do not inherit a test's changes to resource limits, the umask or signals.
 """
 
 import json
@@ -18,7 +19,7 @@ from pathlib import Path
 
 RELAY = Path(sysconfig.get_path("scripts")) / "relay"
 
-_READ_AT_STARTUP = ("PYTHON", "LD_", "LC_", "LANG", "TZ", "SSL_")
+_READ_AT_STARTUP = ("PYTHON", "LD_", "LC_", "LANG", "TZ", "SSL_", "MALLOC_", "OTEL_PROPAGATORS", "PROMETHEUS_")
 _MAX_REQUEST_BYTES = 65_536
 _TIMEOUT_SECONDS = 90.0
 

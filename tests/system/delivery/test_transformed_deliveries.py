@@ -57,6 +57,7 @@ class Endpoint:
 
 
 @pytest.mark.slow
+@pytest.mark.real_start
 async def test_retries_are_identical_across_edits_dispatchers_and_a_crash(installation, vendors, receiver):
     gateway, first = installation.gateway(), installation.dispatcher()
     cases = []

@@ -35,6 +35,7 @@ def no_descriptor_left(pid: int) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("long_timeouts")
+@pytest.mark.real_start
 async def test_descriptor_exhaustion_costs_no_attempts(
     installation: Installation,
 ) -> None:

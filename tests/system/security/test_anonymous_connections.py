@@ -96,6 +96,7 @@ def flood(stack, url, payloads, tls=None):
         ("https", "handshakes"),
     ],
 )
+@pytest.mark.real_start
 async def test_flood_replaces_no_worker_and_senders_get_through(installation, tmp_path, scheme, kind):
     raise_open_file_limit(2 * CONNECTIONS)
     issued = issue(tmp_path, LOOPBACK)
