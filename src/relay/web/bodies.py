@@ -8,6 +8,7 @@ is sent before the body has been read, the connection is closed.
 from __future__ import annotations
 
 import asyncio
+import io
 from collections import Counter
 from collections.abc import Awaitable, Callable
 
@@ -132,7 +133,7 @@ class RequestBody:
         """
         if self.content_length > limit:
             limit = await _raised_limit(self.content_length, limit, latest)
-        body, reserved = bytearray(), 0
+        body, reserved = io.BytesIO(), 0  # Unlike a bytearray, this becomes bytes without a copy.
         try:
             while not self.ended:
                 message = await self._receive()
@@ -140,15 +141,15 @@ class RequestBody:
                 if message["type"] == "http.disconnect":
                     raise Disconnected
                 chunk: bytes = message.get("body", b"")
-                if len(body) + len(chunk) > limit:
-                    limit = await _raised_limit(len(body) + len(chunk), limit, latest)
-                if self.ended and not body:
+                if body.tell() + len(chunk) > limit:
+                    limit = await _raised_limit(body.tell() + len(chunk), limit, latest)
+                if self.ended and not body.tell():
                     return chunk
                 if self.account is None or not self.account.is_anonymous:
                     budget.reserve(reserved, len(chunk), self.tenant)
                     reserved += len(chunk)
-                body += chunk
-            return bytes(body)
+                body.write(chunk)
+            return body.getvalue()
         finally:
             if reserved:
                 budget.release(reserved, self.tenant)

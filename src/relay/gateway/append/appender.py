@@ -51,7 +51,7 @@ from relay.gateway.append.writers import MAX_DELAY_SECONDS, SLOW_APPEND_SECONDS,
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
-from relay.portability.resources import buffer_limit
+from relay.portability.resources import buffer_limit, is_memory_scarce
 from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal import payload_memory
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
@@ -63,6 +63,9 @@ from relay.web.problems import INTERNAL_ERROR, ErrorCode, Problem
 MAX_WAITING = 10_000
 MAX_WAITING_BYTES = buffer_limit(128 * 1024 * 1024)
 """Limits on the queue of events waiting to be appended. `fair_share` decides which events a full queue rejects."""
+
+_COUNTS_LARGE_APPEND = is_memory_scarce()
+"""Whether a large request still counts toward `MAX_WAITING_BYTES` while it is appended."""
 
 RETRY_WINDOW_SECONDS = 5.0
 """How long to keep retrying an event after a failed append."""
@@ -160,6 +163,7 @@ class Appender:
         self._retry_window_seconds = tuning.retry_window_seconds
         self._draining = False
         self._abandoned = 0
+        self._large_append_bytes = 0
         self._blocked = BlockedTenants()
         # Counted only while the queue is full, and at most once per append.
         self._usage: QueueUsage | None = None
@@ -232,7 +236,9 @@ class Appender:
         # An empty queue accepts any request. The per-request limits have already been checked.
         waiting = self.queued + self._confirmer.waiting + self._revalidator.waiting
         waiting_bytes = self._main.queue.payload_bytes + self._large.queue.payload_bytes + self._confirmer.payload_bytes
-        if not waiting or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
+        waiting_bytes += self._large_append_bytes
+        is_empty = not (waiting or waiting_bytes)
+        if is_empty or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
             self._usage = None
             return None
         if self._usage is None:
@@ -301,6 +307,8 @@ class Appender:
         # A retry does not pause, or frequent configuration changes could make a large request stale every time.
         in_turns, writer.was_stale = not writer.was_stale, False
         size = sum(len(each.envelope.payload) for each in selection.submissions) if writer is self._large else 0
+        counted = size if _COUNTS_LARGE_APPEND else 0
+        self._large_append_bytes += counted
         try:
             async with payload_memory.turn("", size):
                 group = await build_group(selection, routes, self._barrier.durability, self._runtime, in_turns=in_turns)
@@ -309,6 +317,8 @@ class Appender:
             error.submission.resolve(TOO_COMPLEX)
             others = [each for each in selection.submissions if each is not error.submission]
             self._retry_or_fail(writer, others, OVERLOADED)
+        finally:
+            self._large_append_bytes -= counted
 
     def _divert(self, writer: Writer, routes: RoutingTable) -> None:
         """Pass on the events that need another validation, and the requests that are too large for the main writer."""
