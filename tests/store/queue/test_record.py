@@ -251,14 +251,14 @@ async def test_attempt_without_day_partition_goes_to_default_partition(harness: 
 
 async def test_hold_blocks_endpoint_and_shows_reason(frozen: Harness) -> None:
     endpoint = await frozen.add_endpoint()
-    (receipt, _) = await frozen.enqueue(2, endpoint)
+    await frozen.enqueue(2, endpoint)
     claimed = await frozen.claim_one()
     await frozen.record(attempt(claimed, DeliveryTransition.RETRY, feedback=throttled_for(30.0)))
     await frozen.make_due_again()
     assert (await frozen.claim()).deliveries == []
     view = await frozen.receipts.delivery(TENANT, claimed.id)
     assert view is not None
-    assert (view.receipt_id, view.held_reason) == (receipt, "retry_after")
+    assert (view.receipt_id, view.held_reason) == (claimed.receipt_id, "retry_after")
     assert view.held_until is not None
     assert 25 < await frozen.value("select extract(epoch from $1 - now())::float", view.held_until) <= 30
 
