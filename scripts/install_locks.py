@@ -27,6 +27,8 @@ def main(locks: list[str]) -> int:
                     print(f"  fetching package {count} of {total}", flush=True)
             elif line.startswith("Installing collected packages"):
                 print("  unpacking", flush=True)
+    if pip.returncode:
+        print("pip failed. If it could not connect, check your network and PIP_INDEX_URL.", file=sys.stderr)
     return pip.returncode
 
 
