@@ -158,7 +158,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "append_met_bug": ("error", "A journal append raised an unexpected exception."),
     "event_too_complex": (
         "warning",
-        "Filters lacked the memory to examine a payload. A new event is rejected, and a replay skips a stored one.",
+        "Filters lacked the memory to examine a payload. A new event is rejected, and a stored one counts as matched.",
     ),
     "event_refused_by_database": ("error", "The database cannot store an event, and its sender received an error."),
     "confirmation_met_bug": ("error", "The wait for a quorum raised an unexpected exception."),

@@ -1,6 +1,13 @@
 """Filters on a payload with very many values give the right result or a refusal."""
 
+from uuid import uuid4
+
 from relay.domain.events.lazy_json import MAX_VALUES
+from relay.domain.events.routing import Rule
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.pattern import check_filter
+from relay.domain.ids import EPOCH
+from relay.store.journal.filtering import accepts
 from tests.gateway.harness import POOL_OPTIONS, Harness, element
 
 WIDE = b'{"wide":[%b0],"n":1}' % (b"0," * MAX_VALUES)
@@ -20,3 +27,12 @@ async def test_an_event_that_filters_cannot_examine_is_rejected_alone(database_p
         monkeypatch.setattr("relay.store.journal.filtering.max_json_values", lambda: 1_000)
         assert b'"unstorable"' in (await harness.post_batch(batch)).body
         assert (await harness.count("journal"), await harness.count("deliveries")) == (3, 2)
+
+
+async def test_a_stored_event_that_filters_cannot_examine_is_not_skipped(monkeypatch):
+    monkeypatch.setattr("relay.domain.filters.payload.MAX_PASSES", 0)
+    rule = Rule(uuid4(), "orders", "acct_default", ("*",), check_filter({"data": {"n": 2}}))
+    assert not await accepts(rule, FilterInput("", "", "", EPOCH, WIDE))
+
+    monkeypatch.setattr("relay.store.journal.filtering.max_json_values", lambda: 1_000)
+    assert await accepts(rule, FilterInput("", "", "", EPOCH, WIDE))

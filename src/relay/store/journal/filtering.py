@@ -31,11 +31,11 @@ async def apply_rules(rules: Sequence[Rule], event: FilterInput) -> list[bool]:
 
 
 async def accepts(rule: Rule, event: FilterInput) -> bool:
-    """Return whether the rule is known to accept a stored event."""
+    """Return whether the rule accepts a stored event. One that is too complex matches, as beyond the work limit."""
     try:
         return all(await apply_rules([rule], event))
     except TooComplex:
-        return False
+        return True
 
 
 def _apply_to_large(rules: Sequence[Rule], event: FilterInput) -> list[bool] | None:
