@@ -46,6 +46,7 @@ def filled(template, unit):
 
 SHAPES = {
     "wide": lambda: filled(b'{"a":[%b0],"user":"ada"}', b"0,"),
+    "keys": lambda: b'{%b"user":"ada"}' % b"".join(b'"%06x":0,' % number for number in range(SIZE // 11)),
     "deep": lambda: b"[" * (SIZE // 2) + b"]" * (SIZE // 2),
 }
 
@@ -156,6 +157,14 @@ def test_a_compressed_body_is_read_and_filtered(client, shape):
     assert names == ([] if shape == "deep" else ["ada"])
 
 
+def test_a_wide_form_is_stored_or_refused(client):
+    body, source, form = filled(b"%buser=ada", b"a=&"), new_source(client), "application/x-www-form-urlencoded"
+    client.post("/v1/endpoints", json={"transport": "pull", "filter": {"data": {"user": "ada"}}}).raise_for_status()
+
+    at_once(sender(client, source, body, form, is_gzipped=True, secret="guess"), 401)
+    at_once(sender(client, source, body, form, is_gzipped=True), 200)
+
+
 async def test_bodies_arrive_while_others_are_delivered_and_shown(running, client, receiver):
     body, source = filled('{"user":"ada","a":"%b😀"}'.encode(), b"x"), new_source(client)
     add_endpoint(client, receiver.url(), name="all")
@@ -183,7 +192,7 @@ def view_everywhere(running, client, receipt, endpoint, body):
     downloads = at_once(lambda: client.get(f"/v1/receipts/{receipt}/payload"), 200)
     assert {each.content == body for each in downloads} == {True}
     at_once(lambda: client.post("/v1/listen", json={"receipt_id": receipt}), 200, 1)
-    at_once(lambda: client.get("/v1/receipts", params={"search": "3"}), 200, 1)
+    at_once(lambda: client.get("/v1/receipts", params={"search": "absent"}), 200)
     at_once(lambda: client.post(f"/v1/endpoints/{endpoint}/filter/test", json={"filter": {"data": {"a": 1}}}), 200, 1)
     at_once(lambda: client.post(f"/v1/endpoints/{endpoint}/transformation/test", json={"receipt_id": receipt}), 200, 1)
     with closing(signed_in(running.relay, client.headers["authorization"].removeprefix("Bearer "))) as browser:

@@ -92,7 +92,9 @@ class History:
             if filters.failed:
                 scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
             if filters.search is not None:
-                scan, windows = search.only_containing(scan, connection, filters.search, search_bytes), search.WINDOWS
+                caller = tenant if isinstance(tenant, str) else tenant.organization
+                scan = search.only_containing(scan, connection, caller, filters.search, search_bytes)
+                windows = search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
             return Page(await _load(connection, tenants, page.items, deliveries), page.next)
 

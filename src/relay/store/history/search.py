@@ -13,6 +13,7 @@ from uuid import UUID
 from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.paging import WindowScan
+from relay.store.journal.payload_memory import largest_payload, turn
 
 WINDOWS = (200, 1_000, 1_300)
 """Number of events in each successive batch that is examined to fill one page."""
@@ -42,7 +43,9 @@ def only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> Wi
     return read
 
 
-def only_containing(scan: WindowScan[UUID], connection: Connection, text: str, max_bytes: int) -> WindowScan[UUID]:
+def only_containing(
+    scan: WindowScan[UUID], connection: Connection, tenant: str, text: str, max_bytes: int
+) -> WindowScan[UUID]:
     """Narrow a scan to events whose id or payload contains `text`, as it is or escaped for JSON. Ignore ASCII case."""
     escaped = (json.dumps(text, ensure_ascii=only_ascii)[1:-1] for only_ascii in (True, False))
     spellings = [each.encode() for each in {text, *escaped}]
@@ -53,7 +56,8 @@ def only_containing(scan: WindowScan[UUID], connection: Connection, text: str, m
         if remaining <= 0:
             return before, ()
         end, candidates = await scan(before, window, 2 * window)
-        row = await on(connection).fetch_one("search_among", candidates, remaining, spellings)
+        async with turn(tenant, await largest_payload(connection, candidates)):
+            row = await on(connection).fetch_one("search_among", candidates, remaining, spellings)
         assert row is not None, "an aggregate returns one row"
         remaining -= row["bytes"] or 0
         if remaining <= 0 and row["examined"] < len(candidates):

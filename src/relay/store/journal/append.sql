@@ -110,7 +110,7 @@ where (j.tenant = $1 or (select t.parent from tenants t where t.id = j.tenant) =
   and (select r.void_at from receipts r where r.id = w.receipt_id) is null;
 
 -- name: largest_payload
--- parameters: tenant text, receipts uuid[], journal_days date[]
+-- parameters: tenant text or null for any, receipts uuid[], journal_days date[]
 -- index: journal_pkey
 -- `octet_length` does not read a large payload.
 select coalesce(max(j.bytes), 0) as bytes from unnest($2::uuid[], $3::date[]) as w (receipt_id, day)
@@ -118,7 +118,7 @@ cross join lateral (
     select j0.tenant, octet_length(j0.payload) as bytes from journal j0
     where j0.day = w.day and j0.receipt_id = w.receipt_id offset 0
 ) j
-where j.tenant = $1;
+where j.tenant = coalesce($1, j.tenant);
 
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date

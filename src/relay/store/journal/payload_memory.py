@@ -1,6 +1,6 @@
 """Make the work on large payloads take turns, so that it fits in memory.
 
-Storing, reading, validating or transforming a payload makes several copies of it, in this process, a sandbox or
+Storing, reading, searching, validating or transforming a payload copies it several times, here, in a sandbox or in
 PostgreSQL. Each of these steps reserves the payload's size first. An HTTP connection has a `Reservation` for its
 request's reads, and other work uses `turn`.
 
@@ -199,9 +199,14 @@ async def reserve(tenant: str, size: int) -> None:
 async def reserve_for(connection: Queryable, tenant: str, receipts: Sequence[UUID]) -> None:
     """Reserve memory for the largest payload of these events. Raise `PayloadMemoryFull`."""
     if receipts and RESERVATION.get():
-        days = [ids.day_of(each) for each in receipts]
-        (row,) = await on(connection).fetch("largest_payload", tenant, list(receipts), days)
-        await reserve(tenant, row["bytes"])
+        await reserve(tenant, await largest_payload(connection, receipts, tenant))
+
+
+async def largest_payload(connection: Queryable, receipts: Sequence[UUID], tenant: str | None = None) -> int:
+    """Return the size of the largest payload of these events. With a `tenant`, ignore other tenants' events."""
+    days = [ids.day_of(each) for each in receipts]
+    (row,) = await on(connection).fetch("largest_payload", tenant, list(receipts), days)
+    return int(row["bytes"])
 
 
 def release() -> None:
