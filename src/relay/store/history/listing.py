@@ -92,7 +92,7 @@ class History:
             if filters.failed:
                 scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
             if filters.search is not None:
-                caller = tenant if isinstance(tenant, str) else tenant.organization
+                caller = tenant if isinstance(tenant, str) else tenant.organization or "*"
                 scan = search.only_containing(scan, connection, caller, filters.search, search_bytes)
                 windows = search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
