@@ -49,7 +49,8 @@ async def test_outage_sends_two_emails_across_a_restart(installation, tmp_path):
 
     async def pass_time_until(emails):
         async def check():
-            await installation.fetch(AGE_WIDESPREAD_FAILURES, 1)
+            # If ten minutes passed between the dispatchers' checks, they would forget the failure as a brief one.
+            await installation.fetch(AGE_WIDESPREAD_FAILURES, 0.2)
             return len(inbox.messages) >= emails
 
         await eventually(check, 120, f"{emails} emails")
