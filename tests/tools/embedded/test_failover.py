@@ -24,6 +24,8 @@ from relay.tools.embedded.replication.roles import ALONE_FILE, ServerRoles, chec
 from relay.tools.embedded.timing import Timing
 from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, has_exited, message_with, rows
 
+pytestmark = pytest.mark.slow
+
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name"
 
 REPAIR_INTERVAL_SECONDS = 0.2
@@ -336,8 +338,6 @@ REPLICAS_PROGRAM = """
 import sys
 from pathlib import Path
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
-
-pytestmark = pytest.mark.slow
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)
 servers.start(lambda line: print(line, flush=True))
 print("<up>", flush=True)

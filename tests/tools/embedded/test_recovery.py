@@ -33,6 +33,8 @@ from tests.tools.embedded.conftest import (
     server_process,
 )
 
+pytestmark = pytest.mark.slow
+
 MakeServer = Callable[..., EmbeddedServer]
 ENDLESS = "SELECT count(*) FROM generate_series(1, 1000000000000)"
 
@@ -177,8 +179,6 @@ import os, signal, sys
 from pathlib import Path
 from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.postgres import data_directory
-
-pytestmark = pytest.mark.slow
 
 def killed(*_):
     os.kill(os.getpid(), signal.SIGKILL)
