@@ -314,7 +314,7 @@ class Problem:
 
     def to_response(self) -> HttpResponse:
         headers = self.headers
-        if self.code in _CHALLENGES:
+        if self.code in _CHALLENGES and b"www-authenticate" not in dict(headers):
             headers = (*headers, (b"www-authenticate", self._challenge()))
         if self.kind.status == 503:
             headers = (*headers, (b"retry-after", b"1"))

@@ -12,6 +12,7 @@ from relay.domain.vendors.options import check_key, check_secret, parse_options
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.receive import receive
+from relay.domain.vendors.rejections import awaits_challenge, is_verification_test
 from relay.domain.vendors.request import VendorRequest
 from tests.domain.vendors.sending import NOW, URL
 from tests.support.vendor_requests import FORM, SAMPLE_TYPES
@@ -154,6 +155,28 @@ def test_only_an_authentic_request_is_an_event(provider):
     assert send(provider, {}, body) is Rejection.SIGNATURE_MISSING
     if sign(body) != sign(body + " "):
         assert send(provider, sign(body), body + " ").status == 401
+
+
+def test_postmarks_inbound_email_has_a_type_and_an_id():
+    event = send("postmark", basic("") | {"x-pm-webhook-trace-id": "1"}, '{"MessageID": "2"}')
+    assert (event.type, event.id) == ("postmark.inbound", "1")
+
+
+@pytest.mark.parametrize("others", [{}, {"x-twitter-webhooks-signature": "sha256=QQ=="}])
+def test_x_can_sign_with_the_client_secret(others):
+    sign = encoded("x-twitter-webhooks-signature-oauth2", "sha256=", others)
+    body = '{"data": {"event_type": "post.create", "event_uuid": "1"}}'
+    event = send("x", sign(body), body)
+    assert (event.type, event.id) == ("x.post.create", None)
+    assert send("x", sign("12345678"), "12345678") is Rejection.SIGNATURE_MISMATCH
+
+
+def test_rejections_that_a_vendor_expects():
+    ping = VendorRequest("POST", URL, [], b'{"type": 0}')
+    assert is_verification_test(PROVIDERS["discord"], ping, Rejection.SIGNATURE_MISMATCH)
+    assert not is_verification_test(PROVIDERS["discord"], ping, Rejection.SECRET_MISSING)
+    challenged = {name for name, each in PROVIDERS.items() if awaits_challenge(each, Rejection.SIGNATURE_MISSING)}
+    assert challenged == {"basic", "chargebee", "postmark"}
 
 
 def test_a_digit_cannot_move_from_discords_timestamp_to_its_body():

@@ -6,6 +6,7 @@ import pytest
 
 from relay.domain.ids import EPOCH
 from relay.domain.vendors.outcomes import Rejection
+from relay.domain.vendors.providers import PROVIDERS
 from relay.gateway.vendors.responses import last_rejection, rejection_problem
 from tests.domain.auth.test_vendor_sources import SOURCE
 
@@ -20,5 +21,5 @@ from tests.domain.auth.test_vendor_sources import SOURCE
     ],
 )
 def test_last_rejection_names_only_the_options_that_apply(provider, cause, options):
-    shown = last_rejection(rejection_problem(cause), replace(SOURCE, provider=provider), EPOCH)
+    shown = last_rejection(rejection_problem(cause, PROVIDERS[provider]), replace(SOURCE, provider=provider), EPOCH)
     assert (shown.cause, [name for name in ("challenge", "hmac") if name in shown.detail]) == (cause, options)

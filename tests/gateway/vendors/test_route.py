@@ -140,6 +140,29 @@ async def test_rejection_is_recorded_and_stores_no_event(harness, options, statu
     assert await harness.stored_nothing()
 
 
+WRONG_ED25519 = {"x-signature-ed25519": "00" * 64, "x-signature-timestamp": "1"}
+
+
+@pytest.mark.parametrize(
+    ("provider", "headers", "body", "is_shown", "counted"),
+    [
+        ("basic", {}, b"{}", True, 0),
+        ("basic", {"authorization": "Basic YTpj"}, b"{}", True, 1),
+        ("discord", WRONG_ED25519, b'{"type": 0}', False, 0),
+        ("discord", WRONG_ED25519, b'{"type": 1}', True, 1),
+    ],
+)
+async def test_only_an_unexpected_401_is_kept_and_counted(harness, provider, headers, body, is_shown, counted):
+    vendor = await Vendor.create(harness, provider, has_secret=False)
+    await vendor.store.change(vendor.id, {}, Secret("a:b" if provider == "basic" else "ab" * 32))
+    reply = await call(vendor.app, "POST", vendor.path, headers=headers.items(), body=[body])
+    assert reply.status == 401
+    assert (reply.headers["www-authenticate"] == 'Basic realm="relay"') == (provider == "basic")
+    assert bool(await vendor.last("rejection")) == is_shown
+    assert len(harness.recorder.of_type(VendorRequestRejected)) == counted
+    assert len(await harness.sql("select from rejections")) == counted
+
+
 async def test_opening_the_url_does_not_hide_a_rejected_event(harness):
     vendor = await Vendor.create(harness)
     await vendor.send(secret=OTHER_SECRET)

@@ -106,6 +106,7 @@ CATALOG = (
         types=("body:event.type",),
         has_unique_bodies=True,
         signed_handshake=lambda request, _: _NO_CONTENT if request.field("type") == "0" else None,
+        tests_verification=True,
         success=_NO_CONTENT,
     ),
     _vendor(
@@ -127,6 +128,7 @@ CATALOG = (
         "ElevenLabs",
         # Its own library accepts a timestamp that is 30 minutes old.
         _timestamped("elevenlabs-signature", "v0=", tolerance_seconds=RETRY_TOLERANCE_SECONDS),
+        retries="Only if you turn them on",
         types=("body:type",),
         has_unique_bodies=True,
     ),
@@ -162,6 +164,7 @@ CATALOG = (
     _vendor(
         "PagerDuty",
         Hmac("x-pagerduty-signature", prefix="v1="),
+        retries="For 48 hours, but not after a 4xx other than 429",
         types=("body:event.event_type",),
         ids=("body:event.id",),
     ),
@@ -170,7 +173,8 @@ CATALOG = (
         "Postmark",
         checked="Documentation",
         retries="Inbound email: 10 times in about 10 hours",
-        types=("body:RecordType",),
+        types=("body:RecordType", "inbound"),
+        ids=("header:x-pm-webhook-trace-id",),
     ),
     _vendor(
         "Razorpay",
@@ -193,6 +197,7 @@ CATALOG = (
         Hmac("sentry-hook-signature"),
         secret_name="client secret",
         checked="Source code",
+        retries="A retry has a new ID, so it can become a second event",
         types=("header:sentry-hook-resource body:action", "header:sentry-hook-resource"),
         ids=("header:request-id",),
         forward_headers=("sentry-hook-resource",),
@@ -256,10 +261,13 @@ CATALOG = (
     _vendor(
         "X",
         XHmac("x-twitter-webhooks-signature", encoding="base64", prefix="sha256="),
-        secret_name="consumer secret",
+        XHmac("x-twitter-webhooks-signature-oauth2", encoding="base64", prefix="sha256="),
+        secret_name="client secret or consumer secret",
         url_help="Set the secret first. Then register the URL as your X app's webhook.",
-        secret_help="Copy your X app's consumer secret.",
+        secret_help="Copy your X app's OAuth 2.0 client secret, or its OAuth 1.0 consumer secret.",
         checked="Sample code for the handshake, third parties for the signature",
+        # `event_uuid` is not known to differ between the events about one post.
+        types=("body:data.event_type",),
         unsigned_handshake=handshakes.x_challenge,
     ),
 )

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from relay.domain.vendors import handshakes
 from relay.domain.vendors.outcomes import Reply
-from relay.domain.vendors.schemes import Scheme
+from relay.domain.vendors.schemes import BasicAuthentication, Scheme
 
 _EMPTY = Reply()
 
@@ -49,8 +49,14 @@ class Provider:
     uses_verify_token: bool = False
     # Runs after verification, and gets the secret that signed the request.
     signed_handshake: handshakes.Handshake | None = None
+    # Whether the vendor also sends that handshake with a wrong signature, and expects a 401.
+    tests_verification: bool = False
     success: Reply = _EMPTY
 
     @property
     def needs_secret(self) -> bool:
         return self.secret_name is not None
+
+    @property
+    def uses_basic_authentication(self) -> bool:
+        return any(isinstance(scheme, BasicAuthentication) for scheme in self.schemes)

@@ -17,11 +17,16 @@ from msgspec import Struct
 
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.outcomes import Rejection
+from relay.domain.vendors.provider import Provider
+from relay.domain.vendors.request import VendorRequest
 
 MAX_COUNT = 1_000
 MAX_BYTES = 64 * 1024 * 1024
 MAX_DAYS = 7
 """The bounds for one source. A rejection expires before the idempotency key of a later redelivery does."""
+
+_MAX_TEST_BYTES = 8 * 1024
+"""A larger unverified body is no handshake, so it is not parsed."""
 
 _NEVER_AN_EVENT = frozenset(
     {
@@ -100,6 +105,18 @@ class Retried(StrEnum):
     ACCEPTED = "accepted"
     DUPLICATE = "duplicate"
     HANDSHAKE = "handshake"
+
+
+def awaits_challenge(provider: Provider, cause: Rejection) -> bool:
+    """Return whether the sender may repeat the request with its password, as Amazon SNS does after a 401."""
+    return provider.uses_basic_authentication and cause is Rejection.SIGNATURE_MISSING
+
+
+def is_verification_test(provider: Provider, request: VendorRequest, cause: Rejection) -> bool:
+    """Return whether the vendor may have signed the request wrongly on purpose."""
+    if not provider.tests_verification or cause.status != 401 or len(request.body) > _MAX_TEST_BYTES:
+        return False
+    return provider.signed_handshake is not None and provider.signed_handshake(request, "") is not None
 
 
 def is_worth_keeping(options: VendorOptions, method: str, cause: Rejection) -> bool:

@@ -7,6 +7,7 @@ from datetime import datetime
 from relay.domain.auth.vendor_sources import LastRejection, VendorSource
 from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.vendors.outcomes import Rejection, Reply
+from relay.domain.vendors.provider import Provider
 from relay.web.problems import ErrorCode, Problem
 from relay.web.responses import HttpResponse
 
@@ -35,8 +36,10 @@ def reply_response(reply: Reply) -> HttpResponse:
     return HttpResponse(reply.status, reply.content_type.encode(), reply.body, headers)
 
 
-def rejection_problem(rejection: Rejection) -> Problem:
+def rejection_problem(rejection: Rejection, provider: Provider) -> Problem:
     headers = ((b"allow", b"GET, HEAD, POST"),) if rejection is Rejection.METHOD_NOT_ALLOWED else ()
+    if rejection.status == 401 and provider.uses_basic_authentication:
+        headers = ((b"www-authenticate", b'Basic realm="relay"'),)
     return Problem(_CODES[rejection.status], rejection.message, {"cause": rejection.value}, headers)
 
 
@@ -51,6 +54,8 @@ def last_rejection(problem: Problem, source: VendorSource, at: datetime) -> Last
         detail = Rejection.RATE_LIMITED.message
     elif cause == Rejection.METHOD_NOT_ALLOWED:
         detail += " If the vendor is testing the URL, set the source's challenge option, such as query:challenge."
+    elif cause == Rejection.SIGNATURE_MISSING and source.options and source.options.provider.uses_basic_authentication:
+        detail = "The request had no password, so Relay asked for one. If no event followed, enter it at the vendor."
     elif source.provider == "hmac" and problem.code is ErrorCode.SIGNATURE_INVALID:
         detail += " Also check the source's hmac options."
     elif isinstance(problem.kind.counted_as, IngestFailureReason):

@@ -19,7 +19,13 @@ from relay.domain.auth.vendor_sources import INGEST_PATH, VendorSource
 from relay.domain.telemetry.events import VendorRequestRejected
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.rejections import KeptRequest, is_worth_keeping, needed_headers
+from relay.domain.vendors.rejections import (
+    KeptRequest,
+    awaits_challenge,
+    is_verification_test,
+    is_worth_keeping,
+    needed_headers,
+)
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.append.appender import STALE
 from relay.gateway.parsing.headers import Headers
@@ -45,6 +51,9 @@ class _Request(Arrival):
 
     token: str = ""
     source: VendorSource | None = None
+    # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
+    is_shown: bool = True
+    is_counted: bool = True
 
 
 class VendorHandler(IngestHandler):
@@ -85,10 +94,10 @@ class VendorHandler(IngestHandler):
             problem = outage_problem(error, "Send the event again in a moment.")
         except ProblemError as error:
             problem = error.problem
-        if request is not None and request.source is not None and not _is_visit(scope):
+        if request is not None and request.source is not None and request.is_shown and not _is_visit(scope):
             rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
-            if request.source.provider in PROVIDERS:
+            if request.is_counted and request.source.provider in PROVIDERS:
                 self._emit(VendorRequestRejected(request.source.provider))
         raise ProblemError(problem)
 
@@ -107,8 +116,12 @@ class VendorHandler(IngestHandler):
         for _ in range(MAX_TRIES):
             source, outcome = await self._verify(request, source, sent)
             if isinstance(outcome, Rejection):
-                await self._keep(scope, request, source, sent.body, outcome)
-                raise ProblemError(responses.rejection_problem(outcome))
+                provider = PROVIDERS[source.provider]
+                request.is_shown = not is_verification_test(provider, sent, outcome)
+                request.is_counted = request.is_shown and not awaits_challenge(provider, outcome)
+                if request.is_counted:
+                    await self._keep(scope, request, source, sent.body, outcome)
+                raise ProblemError(responses.rejection_problem(outcome, provider))
             if isinstance(outcome, Reply):
                 return responses.reply_response(outcome)
             mark_authenticated(scope)
