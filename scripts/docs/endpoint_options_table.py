@@ -13,6 +13,8 @@ _FLAGS = {**FIELD_FLAGS, "oauth2": "--oauth2-*"}
 
 _GUIDES = {
     "event_types": "publishing.md",
+    "source": "vendor-webhooks.md",
+    "sign_as_vendor": "vendor-webhooks.md",
     "filter": "filters.md",
     "transformation": "transformations.md",
     "channels": "migrating-from-svix.md",

@@ -127,6 +127,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "timeouts_cut": ("warning", "Some endpoints' timeouts were shortened to fit within the lease."),
     "warm_up_failed": ("warning", "The service started without preparing its queries. The first events may be slower."),
     "settings_not_published": ("warning", "The service could not store its settings for `relay doctor`."),
+    "endpoint_source_migrated": (
+        "warning",
+        "An endpoint that an earlier release wrote now gets fewer events, or needs a `source`. `detail` names it.",
+    ),
     "credential_encryption_postponed": (
         "warning",
         "Endpoint credentials stay in plain text until no older gateway or dispatcher is connected to the database.",

@@ -8,6 +8,7 @@ from relay.app.installation import Installation, database_errors
 from relay.process.errors import CannotRun
 from relay.store.db.errors import NotMigrated, OlderProcessRunning, WriteRejected
 from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
+from relay.store.endpoints.older_links import check_endpoints
 
 
 async def migrate_database(installation: Installation, log: Callable[[str], None]) -> list[str]:
@@ -17,9 +18,11 @@ async def migrate_database(installation: Installation, log: Callable[[str], None
     async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
         with database_errors(NotMigrated, WriteRejected):
             try:
-                return await migrate(database, log)
+                applied = await migrate(database, log)
+                await check_endpoints(database, installation.vault(), lambda warning: log(f"Warning: {warning}"))
             except OlderProcessRunning as error:
                 raise CannotRun(
                     "The next migration is unsafe for an older version of Relay that is still running. Stop its "
                     "gateways and dispatchers, then run `relay migrate` again."
                 ) from error
+    return applied

@@ -78,20 +78,21 @@ class RoutingTable:
         self.catalog = catalog
         self._rules: RuleSet = snapshot.rules
         self._partitions = snapshot.partitions
-        self._cache: dict[tuple[str, str], EventRoute] = {}
+        self._cache: dict[tuple[str, str, str], EventRoute] = {}
 
     def partition(self, tenant: str) -> int:
         stored = self._partitions.get(tenant)
         return tenant_partition(tenant) if stored is None else stored
 
-    def route(self, tenant: str, event_type: str) -> EventRoute:
-        key = (tenant, event_type)
+    def route(self, tenant: str, event_type: str, source: str) -> EventRoute:
+        key = (tenant, event_type, source)
         cached = self._cache.get(key)
         if cached is None:
             if len(self._cache) >= _MAX_CACHED_ROUTES:
                 # Clients can send any number of distinct types.
                 self._cache.clear()
-            cached = self._cache[key] = EventRoute.to(self._rules.route(tenant, event_type))
+            rules = [rule for rule in self._rules.route(tenant, event_type) if rule.admits(source)]
+            cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
 
     def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:

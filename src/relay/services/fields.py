@@ -16,6 +16,7 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 from pydantic.config import JsonDict
 
 from relay.domain import ids
+from relay.domain.auth.source_names import MAX_NAME_LENGTH, SOURCE_NAME, check_source_name
 from relay.domain.events.routing import PATTERN_SYNTAX, check_pattern
 from relay.web import paging
 
@@ -90,6 +91,12 @@ Text = Annotated[str, Field(strict=True)]
 ReceiptText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))]
 EndpointText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))]
 KeyText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_KEY))]
+SourceName = Annotated[
+    Text,
+    Field(min_length=1, max_length=MAX_NAME_LENGTH),
+    AfterValidator(check_source_name),
+    Field(json_schema_extra={"pattern": f"^{SOURCE_NAME}$", "examples": ["billing"]}),
+]
 SourceText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_SOURCE))]
 EntryText = Annotated[str, Field(json_schema_extra=id_schema("aud_019ad4e0aa107c5d8e9f0a1b2c3d4e62"))]
 DeliveryText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_DELIVERY))]

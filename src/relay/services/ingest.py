@@ -15,6 +15,7 @@ from relay.domain.endpoints.config import Endpoint
 from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.source_rules import require_control
 from relay.services.event_types import find_event_type
 from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field
@@ -44,6 +45,7 @@ async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | Non
     endpoint = await load_endpoint(ctx, endpoint_id)
     await ctx.use_portal_quota(PortalQuota.TEST_EVENTS)
     if event_type is not None:
+        await require_control(ctx, endpoint, "send it an example")
         found = await find_event_type(ctx, event_type)
         if found is None or found.entry.example is None:
             raise invalid_field("type", "The event catalog has no example for this type. Add one first.")

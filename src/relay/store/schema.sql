@@ -188,6 +188,9 @@ CREATE TABLE public.endpoints (
     transformation_revision integer DEFAULT 0 NOT NULL,
     transformation_enabled boolean,
     breaker_holds text NOT NULL,
+    source text,
+    sign_as_vendor boolean DEFAULT false NOT NULL,
+    is_link_checked boolean DEFAULT false NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -1949,6 +1952,8 @@ CREATE CONSTRAINT TRIGGER endpoints_disabled_periods AFTER UPDATE OF status, whe
 CREATE TRIGGER endpoints_key_ownership BEFORE UPDATE OF headers ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.clear_key_ownership();
 
 CREATE CONSTRAINT TRIGGER endpoints_skipped_subscriptions AFTER UPDATE ON public.endpoints DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN ((('disabled'::public.endpoint_status = old.status) OR ('disabled'::public.endpoint_status = new.status))) EXECUTE FUNCTION public.record_skipped_subscription();
+
+CREATE TRIGGER endpoints_source_link BEFORE INSERT OR UPDATE OF source, filter, metadata, secret_id ON public.endpoints FOR EACH ROW EXECUTE FUNCTION public.keep_link_for_older_releases();
 
 CREATE TRIGGER gated_features AFTER INSERT ON public.audit FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
 

@@ -98,6 +98,7 @@ OPTIONAL_FIELDS: Mapping[str, object] = {
     "success_statuses": None,
     "tls": None,
     "oauth2": None,
+    "sign_as_vendor": None,
 }
 """The endpoint fields that a transport may lack. It then accepts only an empty value or the one given here."""
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from relay.domain import ids
-from relay.domain.endpoints.portal import SECRET_SOURCE
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.services.credentials.models import SourceNew
 from tests.api.v1.test_config import URL, apply, export, wait_until_blocked
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
@@ -189,7 +189,7 @@ async def test_other_providers_endpoint_has_its_own_secret(harness):
     source = await create_source(harness, "a", provider="shopify", secret="one", type_prefix="eu", forward_to=URL)
     await patch(harness, source, secret="two")
     assert await signing_secret(harness, "a") == source["endpoint"]["secret"] != "one"
-    assert (await listed(harness, "/v1/endpoints"))["a"]["event_types"] == ["eu.*"]
+    assert (await listed(harness, "/v1/endpoints"))["a"]["event_types"] == ["*"]
 
 
 @pytest.mark.parametrize(

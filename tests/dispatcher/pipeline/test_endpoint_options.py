@@ -5,7 +5,7 @@ import ssl
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import HttpMethod, OAuth2Options, RetryOn, TlsOptions
-from relay.domain.telemetry.events import AttemptsRecorded
+from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from tests.net.certificate_authority import CertificateAuthority
 from tests.support.scripted_server import OK, ScriptedServer, responding
 
@@ -30,6 +30,14 @@ async def test_status_rules_decide_the_outcome_of_a_redirect(harness):
         found = await first_attempts(harness, server.url(), {}, {"retry_on": RetryOn.ANY}, {"success_statuses": (302,)})
     assert [each.status for each, _ in found] == [DeliveryStatus.DEAD, DeliveryStatus.PENDING, DeliveryStatus.DELIVERED]
     assert [attempt.reason.split()[-1] for _, attempt in found[:2]] == ["/new?key=***"] * 2
+
+
+async def test_delivery_from_outside_the_source_is_dead_lettered_unsent(harness):
+    with ScriptedServer(responding(OK)) as server:
+        receipt = await harness.event(await harness.endpoint(server.url(), source="live"))
+        async with harness.dispatching():
+            await harness.until(lambda: harness.emitted(DeadLettered))
+    assert ((await harness.delivery(receipt)).status, server.requests) == (DeliveryStatus.DEAD, [])
 
 
 async def test_method_and_headers_replace_the_defaults(harness):

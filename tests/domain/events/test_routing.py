@@ -124,13 +124,6 @@ def test_unmatched_event_has_no_route() -> None:
     assert RuleSet(1, ()).route("acct_a", "a.b") == ()
 
 
-def test_patterns_are_distinct_and_scoped_to_tenant() -> None:
-    rules = RuleSet(1, (rule(1, "a", "b.*"), rule(2, "a"), rule(3, "c", tenant="acct_b")))
-
-    assert sorted(rules.patterns("acct_a")) == ["a", "b.*"]
-    assert list(rules.patterns("acct_c")) == []
-
-
 def test_lookup_count_depends_only_on_type() -> None:
     assert list(matching_patterns("a.b/c")) == ["a.b/c", "a.*", "a.b/*", "*.b/c", "*/c", "*"]
 

@@ -156,6 +156,8 @@ class EndpointNew(TypedDict):
     url: NotRequired[str]
     name: NotRequired[str | None]
     transport: NotRequired[Transport]
+    source: NotRequired[str | None]
+    sign_as_vendor: NotRequired[bool]
     event_types: NotRequired[list[str]]
     filter: NotRequired[dict[str, Any] | None]
     transformation: NotRequired[TransformationGiven | None]
@@ -234,6 +236,8 @@ class EndpointCreated(TypedDict):
     name: str
     url: str
     transport: Transport
+    source: str | None
+    sign_as_vendor: bool
     event_types: list[str]
     filter: dict[str, Any] | None
     transformation: TransformationShown | None
@@ -286,6 +290,8 @@ class EndpointShown(TypedDict):
     name: str
     url: str
     transport: Transport
+    source: str | None
+    sign_as_vendor: bool
     event_types: list[str]
     filter: dict[str, Any] | None
     transformation: TransformationShown | None
@@ -335,12 +341,15 @@ class ListEndpointsQuery(TypedDict):
     limit: NotRequired[int]
     cursor: NotRequired[str]
     state: NotRequired[EndpointState]
+    source: NotRequired[str]
     search: NotRequired[str]
 
 
 class EndpointChange(TypedDict):
     url: NotRequired[str]
     name: NotRequired[str]
+    source: NotRequired[str | None]
+    sign_as_vendor: NotRequired[bool]
     event_types: NotRequired[list[str]]
     filter: NotRequired[dict[str, Any] | None]
     transformation: NotRequired[TransformationGiven | None]
@@ -754,6 +763,12 @@ class SourceNew(TypedDict):
     forward_to: NotRequired[str]
 
 
+class LinkedEndpoint(TypedDict):
+    id: str
+    name: str
+    sign_as_vendor: bool
+
+
 class SourceLastEvent(TypedDict):
     at: str
     type: str
@@ -776,6 +791,7 @@ class SourceLastRejection(TypedDict):
 class SourceEndpoint(TypedDict):
     id: str
     signature: SignatureProfile
+    sign_as_vendor: bool
     secret: str | None
 
 
@@ -789,6 +805,7 @@ class SourceCreated(TypedDict):
     previous_secret_expires_at: str | None
     created_at: str
     has_secret: bool
+    endpoints: list[LinkedEndpoint]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None
@@ -821,6 +838,7 @@ class SourceShown(TypedDict):
     previous_secret_expires_at: str | None
     created_at: str
     has_secret: bool
+    endpoints: list[LinkedEndpoint]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None
@@ -862,6 +880,7 @@ class SourceChange(TypedDict):
     auth: NotRequired[list[Proof]]
     certificate_subject: NotRequired[str | None]
     type_from: NotRequired[str | None]
+    forward_to: NotRequired[str]
 
 
 class SourceChanged(TypedDict):
@@ -874,6 +893,7 @@ class SourceChanged(TypedDict):
     previous_secret_expires_at: str | None
     created_at: str
     has_secret: bool
+    endpoints: list[LinkedEndpoint]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None
@@ -893,6 +913,7 @@ class SourceChanged(TypedDict):
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
     secret: str | None
+    endpoint: NotRequired[SourceEndpoint | None]
 
 
 class SourceRotation(TypedDict):

@@ -49,9 +49,12 @@ def command() -> None:
 
 
 @api_command(command, "list", "relay endpoints list --json", all_tenants=True)
-def list_all(relay: ApiClient, streams: Streams) -> None:
+@click.option("--source", metavar="NAME", help="Only endpoints that have this source.")
+def list_all(relay: ApiClient, streams: Streams, source: str | None) -> None:
     """List all endpoints, newest first. Use --tenant '*' to include all customers."""
-    endpoints = with_customers(relay, streams, list(relay.pages(ENDPOINTS, relay.scope)))
+    query = {**relay.scope, **({"source": source} if source else {})}
+    endpoints = with_customers(relay, streams, list(relay.pages(ENDPOINTS, query)))
+    has_sources = any(each.get("source") for each in endpoints)
     if_empty = (
         "No endpoints yet. Add one with: relay endpoints create https://example.com/hooks --event-type 'invoice.*'"
     )
@@ -60,12 +63,13 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
     show_list(
         streams,
         endpoints,
-        if_empty,
+        f"No endpoint has the source {source}." if source else if_empty,
         {
             **tenant_columns(relay),
             "id": "id",
             "name": "name",
             "url": lambda each: each["url"] or "(pull)",
+            **({"source": lambda each: each["source"] or "(any)"} if has_sources else {}),
             "events": lambda each: ", ".join(each["event_types"]),
             "state": state_text,
         },

@@ -130,8 +130,7 @@ def create(
 
     You can set a vendor's secret later. An application's secret is generated, and shown only once.
 
-    With --forward-to, Stripe's and GitHub's events are signed in the vendor's format with the vendor's secret, so your
-    handler needs no change. Other providers' endpoints get their own secret.
+    With --forward-to, your handler gets only this source's events, authenticated as the vendor does.
     """
     if bool(provider) == bool(auth):
         raise click.UsageError("Use either --auth for your own application, or --provider for a vendor.")
@@ -165,10 +164,13 @@ def create(
 
 
 def _print_verification(streams: Streams, endpoint: Document) -> None:
-    if endpoint["secret"] is None:
-        streams.line("\nYour handler verifies Relay's requests as it does the vendor's, with the same secret.")
+    if endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
+        streams.line("\nYour handler verifies Relay's requests as it does the vendor's.")
     else:
-        streams.line(f"\nYour handler verifies the signature profile {endpoint['signature']} with this secret:")
+        enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")
+        streams.line(f"\nThe requests lack the vendor's signature. After Relay is fully upgraded, run `{enable}`.")
+    if endpoint["secret"] is not None:
+        streams.line(f"To verify the endpoint's own signature profile, {endpoint['signature']}, use this secret:")
         streams.line(endpoint["secret"])
 
 
@@ -183,9 +185,10 @@ def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
     "update",
     "relay sources update warehouse --subject warehouse-2.example.com",
     "relay sources update warehouse --auth hmac --no-certificate",
-    fields=SOURCE_FIELD_OPTIONS,
+    fields=SOURCE_FIELD_OPTIONS | {"forward_to": "--forward-to"},
 )
 @source_argument
+@click.option("--forward-to", metavar="URL", help="Add a handler at this URL. The source keeps its other endpoints.")
 @click.option(
     "--auth",
     multiple=True,
@@ -197,12 +200,13 @@ def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
 @type_from_option
 @click.option("--no-type-from", is_flag=True, help="Read the event type from its default place again.")
 @vendor_options
-def update(
+def update(  # noqa: PLR0913 - one argument per option
     relay: ApiClient,
     streams: Streams,
     /,
     source: str,
     *,
+    forward_to: str | None,
     auth: tuple[str, ...],
     subject: str | None,
     no_certificate: bool,
@@ -222,7 +226,7 @@ def update(
         raise click.UsageError("--subject and --no-certificate cannot be used together.")
     if type_from is not None and no_type_from:
         raise click.UsageError("--type-from and --no-type-from cannot be used together.")
-    body = vendor_fields(given, streams)
+    body = vendor_fields(given, streams) | ({} if forward_to is None else {"forward_to": forward_to})
     if auth:
         body["auth"] = list(auth)
     if subject is not None or no_certificate:
@@ -238,7 +242,10 @@ def update(
         body["hmac"] = (found.get("hmac") or {}) | body["hmac"]
     changed = relay.call("PATCH", f"{PATH}/{found['id']}", body=body)
     streams.mark_done("the source was changed")
+    endpoint = None if streams.json else changed.pop("endpoint", None)
     _print(streams, relay, changed)
+    if endpoint:
+        _print_verification(streams, endpoint)
 
 
 @api_command(command, "rotate-secret", "relay sources rotate-secret billing", fields=SOURCE_FIELD_OPTIONS)

@@ -41,6 +41,8 @@ _DECLARED = {
 FIELD_FLAGS = {
     "url": "--url",
     "name": "--name",
+    "source": "--source",
+    "sign_as_vendor": "--sign-as-vendor",
     "event_types": "--event-type",
     "filter": "--filter",
     "transformation/variables": "--variables-file",
@@ -71,6 +73,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     **{each.flag.removeprefix("--"): (each.name, None) for each in OPTIONS if each.nullable},
     "success-statuses": ("success_statuses", []),
     "metadata": ("metadata", {}),
+    "source": ("source", None),
     "filter": ("filter", None),
     "transformation": ("transformation", None),
     "channels": ("channels", []),
@@ -95,6 +98,12 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             help=describe(
                 "A unique name, also used as `consumer` in metrics.", "Default: derived from the URL's hostname."
             ),
+        ),
+        click.option("--source", metavar="NAME", help="Receive only this source's events."),
+        click.option(
+            "--sign-as-vendor/--no-sign-as-vendor",
+            default=None,
+            help="Also authenticate each request as the source's vendor does. Use this only for your own handler.",
         ),
         click.option(
             "--event-type",
@@ -213,6 +222,8 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
     body = {
         "url": given["url"],
         "name": given["name"],
+        "source": given["source"],
+        "sign_as_vendor": given["sign_as_vendor"],
         "event_types": list(given["types"]) or None,
         "filter": read_filter(given["filter_text"], given["filter_file"], streams),
         "transformation": read_transformation(given, streams) or None,

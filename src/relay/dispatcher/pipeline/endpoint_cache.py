@@ -61,6 +61,7 @@ class CachedEndpoint:
     # These replace `status_rules` and `failing_limit` for a delivery that follows `retry.for_vendors`.
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
     vendor_failing_limit: int = 1
+    source: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,6 +156,7 @@ class EndpointCache:
             found if found.had_script else None,
             _shared_status_rules(for_vendors, found.success_statuses, is_svix),
             found.vendor_failing_limit,
+            found.source,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

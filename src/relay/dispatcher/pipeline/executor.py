@@ -30,6 +30,7 @@ from relay.domain.delivery.outcome import (
 )
 from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
+from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.events.size_limit import size_limit
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
@@ -179,6 +180,9 @@ class Executor:
             self.release(delivery, HandBackReason.GATE)
         elif delivery.lease_ends_at - now < endpoint.prepared.timeout_seconds:
             self.release(delivery, HandBackReason.LEASE)
+        elif endpoint.source is not None and not may_receive(endpoint.source, claimed.source):
+            self.in_flight.finish(delivery)
+            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.ENDPOINT_REMOVED, OTHER_SOURCE)
         elif (size := len(claimed.payload)) > self._max_payload_bytes and size > size_limit(claimed.forwarded, 0):
             self.dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > delivery.retry.max_attempts and not repeats_lost_attempt(

@@ -97,3 +97,4 @@ class ClaimedDelivery(NamedTuple):
     # True for a probe that a user asked for. It does not count toward the retry policy.
     is_free: bool = False
     is_breaker_open: bool = False
+    source: str = ""

@@ -198,6 +198,7 @@ class Destination:
     transformation_revision: int | None = None
     # Whether the endpoint has ever had a script.
     had_script: bool = False
+    source: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -399,6 +400,9 @@ class EndpointConfig:
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
     credentials: dict[str, CredentialValues] = field(default_factory=dict)
+    # See `relay.domain.endpoints.source_link` for these two.
+    source: str | None = None
+    sign_as_vendor: bool = False
     filter: dict[str, object] | None = None
     transformation: Transformation | None = None
     # Relay maintains these two: see `relay.domain.endpoints.portal`.
@@ -439,3 +443,5 @@ class Endpoint:
     updated_at: datetime
     # Set if the current signing secret is an Ed25519 key.
     public_key: str | None = None
+    # False if an earlier release wrote the endpoint last. See `relay.domain.endpoints.implied_links`.
+    is_link_checked: bool = True

@@ -31,11 +31,9 @@ from relay.domain.endpoints.config import (
     WhenDisabled,
 )
 from relay.domain.endpoints.credentials import masked_url
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.transformations.script import Script
 from relay.domain.transformations.secrets import has_secrets
-
-SECRET_SOURCE = "relay.secret_from"  # noqa: S105 - a name, not a secret
-"""The metadata entry that names the source whose secret an endpoint signs with. `public_only` endpoints get none."""
 
 DEFAULT_MAX_ENDPOINTS = 50
 """How many endpoints portal sessions can create for a customer that has no `max_endpoints`."""
@@ -150,6 +148,7 @@ def changed_by_customer(
             oauth2=new.oauth2 if "oauth2" in owned else None,
         )
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
+    # Version 0.4.0 would give the secret of the named source to any endpoint that is not `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
     public_only = old.public_only or (
         access.is_restricted and (bool(new_urls) or has_new_credentials or asks_for_secret)

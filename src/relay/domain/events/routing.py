@@ -84,7 +84,8 @@ def check_pattern(text: str) -> str:
 class Rule:
     """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`.
 
-    A rule with `channels` accepts only events that are in at least one of them.
+    A rule with `channels` accepts only events that are in at least one of them. A rule with a `source` does not
+    exist for the events of other sources, so it does not keep them from being unrouted.
     """
 
     endpoint_id: UUID
@@ -93,14 +94,25 @@ class Rule:
     patterns: tuple[str, ...]
     filter: Filter | None = None
     channels: frozenset[str] | None = None
+    source: str | None = None
 
     @property
     def is_conditional(self) -> bool:
-        """Whether `accepts` can reject an event that a sender posted."""
+        """Whether `accepts` can reject a posted event whose source the rule admits."""
         return self.filter is not None or self.channels is not None
+
+    @property
+    def reads_event(self) -> bool:
+        """Whether an event's type is not enough to decide."""
+        return self.is_conditional or self.source is not None
+
+    def admits(self, source: str) -> bool:
+        return self.source in (None, source)
 
     def accepts(self, event: FilterInput) -> bool:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
+        if not self.admits(event.source):
+            return False
         if event.source == OPERATIONAL_SOURCE:
             # Replays follow the rule by which the database routes operational events. It does not apply filters.
             return subscribes(self.patterns, event.type, event.source)
@@ -143,9 +155,6 @@ class RuleSet:
         # A single list is already sorted and has no duplicates.
         positions = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
         return tuple([tenant_rules.rules[position] for position in positions])
-
-    def patterns(self, tenant: str) -> Iterable[str]:
-        return self._of(tenant).index.positions.keys()
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
         """Return a copy of the rule set with changes applied.

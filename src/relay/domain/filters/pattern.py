@@ -82,6 +82,12 @@ def check_filter(pattern: Mapping[str, Any]) -> Filter:
     return Filter(text)
 
 
+def count_conditions(pattern: Mapping[str, Any]) -> int:
+    compiler = _Compiler()
+    compiler.event(pattern, (), 0)
+    return compiler.conditions
+
+
 def compile_value(pattern: object) -> Test:
     """Compile a part of a valid filter that applies to one value."""
     return _Compiler().value(pattern, (), 0)
@@ -91,7 +97,7 @@ class _Compiler:
     """Validates and compiles one filter. Each method takes a part of the filter, its path and its depth."""
 
     def __init__(self) -> None:
-        self._conditions = 0
+        self.conditions = 0
         self._patterns = 0
 
     def event(self, pattern: object, path: Path, depth: int) -> Test:
@@ -171,8 +177,8 @@ class _Compiler:
         return operator.compile(operand)
 
     def _count_condition(self, path: Path) -> None:
-        self._conditions += 1
-        if self._conditions > MAX_CONDITIONS:
+        self.conditions += 1
+        if self.conditions > MAX_CONDITIONS:
             raise InvalidFilter(path, f"A filter can have at most {MAX_CONDITIONS} conditions. Combine values with $in")
 
 

@@ -248,7 +248,9 @@ def _is_same_batch(first: Submission, second: Submission) -> bool:
 
 def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
     envelope, only = submission.envelope, submission.target_endpoint
-    return routes.route(envelope.tenant, envelope.type) if only is None else routes.route_to(envelope.tenant, only)
+    if only is not None:
+        return routes.route_to(envelope.tenant, only)
+    return routes.route(envelope.tenant, envelope.type, envelope.source)
 
 
 def _build_member(

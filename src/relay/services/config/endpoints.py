@@ -13,7 +13,7 @@ from relay.domain.egress.export_masking import mask_for_export
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
-from relay.domain.endpoints.portal import SECRET_SOURCE
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
 from relay.services.config.models import MAX_ENTRIES, FieldDiff, Fields

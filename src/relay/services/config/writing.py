@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from uuid import UUID
 
-from relay.domain.endpoints.portal import SECRET_SOURCE
+from relay.domain.endpoints.implied_links import named_sources
 from relay.services.config.models import ConfigDiff
 from relay.services.config.plan import Plan, Write
 from relay.services.context import Client, Context, command
@@ -77,12 +77,12 @@ def _watched_tenants(ctx: Context) -> list[str] | None:
 
 
 async def _affected_endpoints(ctx: Context, plan: Plan, paths: Sequence[Sequence[str]]) -> set[UUID]:
-    """Return the existing endpoints that the changes name, and those that sign with a named source's secret."""
+    """Return the existing endpoints that the changes name, and those that follow a named source."""
     names, sources = ({path[1] for path in paths if path[0] == section} for section in ("endpoints", "sources"))
     found = {each for name, each in plan.endpoint_ids.items() if name in names}
     if sources:
         endpoints = all_endpoints(ctx, ctx.tenant)
-        found |= {each.id async for each in endpoints if each.config.metadata.get(SECRET_SOURCE) in sources}
+        found |= {each.id async for each in endpoints if not sources.isdisjoint(named_sources(each.config))}
     return found
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Annotated, Any, Self
 
 from pydantic import AfterValidator, Field, field_validator, model_validator
@@ -13,10 +14,8 @@ from relay.domain.auth.credentials import SOURCE_SCOPES, Proof, Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.source_names import (
     MAX_NAME_LENGTH,
-    SOURCE_NAME,
     TENANT_ID,
     check_name,
-    check_source_name,
     check_tenant_id,
 )
 from relay.domain.auth.tenants import UID, check_reference
@@ -35,6 +34,7 @@ from relay.services.fields import (
     EndpointInput,
     EndpointText,
     KeyText,
+    SourceName,
     SourceText,
     Text,
     Timestamp,
@@ -47,15 +47,10 @@ from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 from relay.store.auth.credentials import KeyRow
 from relay.store.auth.source_rows import SourceRow
+from relay.store.endpoints.rows import SourceLink
 from relay.web import timestamps
 
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(check_name)]
-SourceName = Annotated[
-    Text,
-    Field(min_length=1, max_length=MAX_NAME_LENGTH),
-    AfterValidator(check_source_name),
-    Field(json_schema_extra={"pattern": f"^{SOURCE_NAME}$", "examples": ["billing"]}),
-]
 TenantId = Annotated[
     Text,
     AfterValidator(check_tenant_id),
@@ -183,10 +178,7 @@ class SourceNew(VendorSettings):
     tenant: TenantReference | None = Field(None, description=_TENANT_HELP)
     forward_to: Text | None = Field(
         None,
-        description=(
-            "With a provider, also create an endpoint at this URL for the source's events. For `stripe` and `github`, "
-            "it signs in the vendor's format with the vendor's secret."
-        ),
+        description=("With a provider, also create an endpoint at this URL, with this `source` and `sign_as_vendor`."),
     )
 
     _not_null = field_validator("auth", "provider", "forward_to", "certificate_subject", "tenant", mode="before")(
@@ -218,8 +210,20 @@ class SourceChange(VendorSettings):
         None, description=f"{_SUBJECT_HELP} To remove it, set it to null and remove `mtls` from `auth`."
     )
     type_from: TypeFromText | None = Field(None, description=_TYPE_FROM_HELP)
+    forward_to: Text | None = Field(
+        None,
+        description="Add an endpoint with this `source` and `sign_as_vendor`, unless the source has one at this URL.",
+    )
 
-    _not_null = field_validator("auth", mode="before")(reject_null)
+    _not_null = field_validator("auth", "forward_to", mode="before")(reject_null)
+
+
+class LinkedEndpoint(ResponseModel):
+    """An endpoint that gets only one source's events."""
+
+    id: EndpointText
+    name: str = Field(examples=["ledger"])
+    sign_as_vendor: bool
 
 
 class SourceShown(ResponseModel):
@@ -234,6 +238,7 @@ class SourceShown(ResponseModel):
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
     has_secret: bool = Field(description="False if the source has no secret, or its vendor's cannot be decrypted.")
+    endpoints: list[LinkedEndpoint] = Field(description="The endpoints that have this `source`, oldest first.")
     provider: str | None = Field(description="The vendor. Without one, the following fields are null.")
     ingest_url: str | None = Field(
         description="The URL to give the vendor. For the provider `token`, it is null without the `admin` scope. "
@@ -272,6 +277,7 @@ class SourceShown(ResponseModel):
     ) -> Self:
         """Describe a source to the caller. `secret` is one that Relay has just generated."""
         fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _source(source)
+        fields["endpoints"] = []
         fields["secret_version"] = source.secret_version
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)
@@ -281,6 +287,14 @@ class SourceShown(ResponseModel):
         if secret is not None:
             fields["secret"] = secret.expose()
         return cls(**fields)
+
+    def with_links(self, links: Iterable[SourceLink]) -> Self:
+        endpoints = [
+            LinkedEndpoint(id=ids.write(ids.ENDPOINT, each.id), name=each.name, sign_as_vendor=each.sign_as_vendor)
+            for each in links
+            if each.source == self.name
+        ]
+        return self.model_copy(update={"endpoints": endpoints})
 
 
 class SourceCreated(SourceShown):
@@ -296,6 +310,9 @@ class SourceChanged(SourceShown):
     """The updated source. `secret` is set only if the change generated a new one, and is not shown again."""
 
     secret: str | None
+    endpoint: SourceEndpoint | None = Field(
+        None, exclude_if=lambda endpoint: endpoint is None, description="Present if the request had `forward_to`."
+    )
 
 
 class SourceRotated(ResponseModel):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
+from typing import TypeVar
 from uuid import UUID
 
 from relay.domain.auth.credentials import Proof, Scope, SourceConfig
@@ -35,6 +36,9 @@ from relay.store.endpoints.config import NEWEST
 from relay.web import paging
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
+S = TypeVar("S", bound=SourceShown)
+
+_NEEDS_PROVIDER = "Only a source with a provider accepts this. Add an endpoint with this source instead."
 _LISTING = paging.Paginator("sources", paging.BY_ID)
 
 
@@ -48,8 +52,8 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
             source, secret = await _create(ctx, tenant, new)
         else:
             source, secret = await vendors.create(ctx, tenant, new.provider, new), None
-            await forwarding.share_secret(ctx, source, 0.0)
-    return SourceCreated.of(source, base_url, is_admin=True, secret=secret)
+    await forwarding.adopt_endpoints(ctx, source)
+    return await _with_endpoints(ctx, SourceCreated.of(source, base_url, is_admin=True, secret=secret))
 
 
 @query()
@@ -57,13 +61,14 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
     rows = await ctx.credentials.sources(ctx.tenant, before=before, limit=params.limit + 1)
     sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
-    return SourcePage(data=[_shown(ctx, source, base_url) for source in sources], next_cursor=cursor)
+    links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
+    return SourcePage(data=[_shown(ctx, source, base_url).with_links(links) for source in sources], next_cursor=cursor)
 
 
 @query()
 async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShown:
     with source_errors():
-        return _shown(ctx, await ctx.credentials.source(ctx.tenant, source_id), base_url)
+        return await _with_endpoints(ctx, _shown(ctx, await ctx.credentials.source(ctx.tenant, source_id), base_url))
 
 
 @command()
@@ -72,13 +77,22 @@ async def change_source(
 ) -> SourceChanged:
     with source_errors():
         vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
+        if change.forward_to is not None:
+            if vendor is None:
+                raise invalid_field("forward_to", _NEEDS_PROVIDER)
+            forwarding.check_url(ctx, change.forward_to)
         if vendor is None:
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
+            await forwarding.check_links(ctx)
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
+            await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
                 await forwarding.share_secret(ctx, source, 0.0)
-    return SourceChanged.of(source, base_url, is_admin=True, is_restricted=ctx.is_restricted, secret=secret)
+    changed = SourceChanged.of(source, base_url, is_admin=True, is_restricted=ctx.is_restricted, secret=secret)
+    if change.forward_to is not None:
+        changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
+    return await _with_endpoints(ctx, changed)
 
 
 @command()
@@ -90,6 +104,7 @@ async def rotate_source(
         if vendor is None:
             source, secret = await _rotate(ctx, source_id, secret_version)
         else:
+            await forwarding.check_links(ctx)
             source, secret = (
                 await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
                 None,
@@ -120,25 +135,30 @@ async def forward_source(ctx: Context, source_id: UUID, url: str) -> SourceEndpo
         source = await ctx.credentials.source(ctx.tenant, source_id)
     if source.vendor is None:
         raise not_found("vendor source")
-    type_prefix = source.vendor.overrides.get("type_prefix") or source.vendor.provider
-    return await forwarding.create_endpoint(ctx, source, type_prefix, url)
+    return await forwarding.add_endpoint(ctx, source, url)
 
 
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:
     """Create a vendor source and its endpoint, or neither. No event arrives in between, because the URL is unknown."""
     if new.provider is None:
-        raise invalid_field("forward_to", "Only a source with a provider accepts this. Add an endpoint instead.")
+        raise invalid_field("forward_to", _NEEDS_PROVIDER)
     if tenant != ctx.tenant:
         raise invalid_field("tenant", "With forward_to, select the tenant with the Relay-Tenant header instead.")
     forwarding.check_url(ctx, url)
     with source_errors():
         source = await vendors.create(ctx, tenant, new.provider, new)
     try:
-        endpoint = await forwarding.create_endpoint(ctx, source, new.type_prefix or new.provider, url)
+        await forwarding.adopt_endpoints(ctx, source)
+        endpoint = await forwarding.create_first_endpoint(ctx, source, url)
     except Exception:
         await remove_source(ctx.client, source.id)
         raise
-    return SourceCreated.of(source, base_url, is_admin=True).model_copy(update={"endpoint": endpoint})
+    created = SourceCreated.of(source, base_url, is_admin=True).model_copy(update={"endpoint": endpoint})
+    return await _with_endpoints(ctx, created)
+
+
+async def _with_endpoints(ctx: Context, shown: S) -> S:
+    return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
 
 
 def read_new(new: SourceNew) -> SourceConfig:

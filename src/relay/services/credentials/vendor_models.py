@@ -108,11 +108,14 @@ class VendorSettings(SourceRotation):
 
 
 class SourceEndpoint(ResponseModel):
-    """The endpoint that was created with a source."""
+    """The endpoint of a source's `forward_to`."""
 
     id: EndpointText
     signature: SignatureProfile
-    secret: str | None = Field(description="The signing secret. It is null if the endpoint signs with the vendor's.")
+    sign_as_vendor: bool = Field(description="False only while a process of an earlier release is running.")
+    secret: str | None = Field(
+        description="The signing secret. It is null if it is the vendor's, or if the endpoint already existed."
+    )
 
 
 class SourceLastEvent(ResponseModel):

@@ -97,10 +97,10 @@ async def redrive_delivery(
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True)
 async def resend_event(ctx: Context, receipt_id: UUID, endpoint_id: UUID) -> None:
     """Send an event to an endpoint now, even if it was delivered before or the endpoint does not subscribe to it."""
-    await load_endpoint(ctx, endpoint_id)
+    endpoint = await load_endpoint(ctx, endpoint_id)
 
     async def work(redrive: RedriveTransaction) -> RootModel[None]:
-        if not await redrive.send_to(receipt_id, endpoint_id):
+        if not await redrive.send_to(receipt_id, endpoint_id, endpoint.config.source):
             raise not_found("receipt")
         return RootModel[None](None)
 

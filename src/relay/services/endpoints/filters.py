@@ -32,7 +32,12 @@ MAX_WORK = 16 * MAX_STEPS
 async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
     config = (await load_endpoint(ctx, endpoint_id)).config
     unfiltered = Rule(
-        endpoint_id, config.name, ctx.tenant, config.event_types, channels=frozenset(config.channels) or None
+        endpoint_id,
+        config.name,
+        ctx.tenant,
+        config.event_types,
+        channels=frozenset(config.channels) or None,
+        source=config.source,
     )
     rule = replace(unfiltered, filter=check_filter(given.filter or {}))
     unread = await recent_subscribed(ctx, unfiltered)

@@ -15,6 +15,7 @@ from pydantic import (
     ConfigDict,
     Field,
     SecretStr,
+    StrictBool,
     ValidationInfo,
     field_validator,
     model_validator,
@@ -52,6 +53,7 @@ from relay.services.endpoints.warnings import endpoint_warnings
 from relay.services.fields import (
     EndpointText,
     M,
+    SourceName,
     Text,
     Timestamp,
     reject_null,
@@ -72,6 +74,7 @@ MAX_METADATA_CHARACTERS = 65_536
 _DAY = 86_400.0
 _NULLABLE = (
     "uid",
+    "source",
     "retry",
     "tls",
     "oauth2",
@@ -233,6 +236,16 @@ class EndpointNew(RequestModel):
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
     transport: Transport = Field(Transport(DEFAULT_TRANSPORT), description="Inferred from the URL's scheme if omitted.")
+    source: SourceName | None = Field(
+        None, description="The name of a source. The endpoint gets only its events, which types and filters narrow."
+    )
+    sign_as_vendor: StrictBool = Field(
+        False,
+        description=(
+            "Also authenticate each request as the source's vendor does. The receiver can then get the source's "
+            f"credentials, so use this only for your own handler. {_only_for('sign_as_vendor')}"
+        ),
+    )
     event_types: Patterns = Field(
         ["*"],
         description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
@@ -285,7 +298,7 @@ class EndpointNew(RequestModel):
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls`,
-    `transformation` or a credential object such as `oauth2`.
+    `source`, `transformation` or a credential object such as `oauth2`.
     """
 
     model_config = request_config(
@@ -297,6 +310,8 @@ class EndpointChange(RequestModel):
 
     url: Text | None = None
     name: Name | None = None
+    source: SourceName | None = None
+    sign_as_vendor: StrictBool | None = None
     event_types: Patterns | None = None
     filter: FilterPattern | None = None
     transformation: TransformationGiven | None = None
@@ -327,6 +342,8 @@ class EndpointShown(ResponseModel, _OptionTypes):
         examples=["https://ledger.example.com/hooks/relay"],
     )
     transport: Transport
+    source: str | None
+    sign_as_vendor: bool
     event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
     filter: dict[str, Any] | None
     transformation: TransformationShown | None  # type: ignore[assignment]  # the variables can be masked
@@ -415,6 +432,8 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
         "name": config.name,
         "url": config.url if full_url else masked_url(config),
         "transport": config.transport,
+        "source": config.source,
+        "sign_as_vendor": config.sign_as_vendor,
         "event_types": list(config.event_types),
         "filter": config.filter,
         "transformation": config.transformation and TransformationShown.of(config.transformation, with_values=full_url),

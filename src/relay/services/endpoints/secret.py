@@ -11,6 +11,7 @@ from relay.domain.auth.credentials import Scope
 from relay.services.context import Context, query
 from relay.services.endpoints.models import PUBLIC_KEY_HELP, SECRET_HELP
 from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.source_rules import require_readable_secret
 from relay.services.fields import EndpointText, Timestamp
 from relay.services.parsing import not_found
 from relay.services.response_model import ResponseModel
@@ -38,6 +39,7 @@ async def get_secret(ctx: Context, endpoint_id: UUID) -> SecretShown:
     endpoint = await load_endpoint(ctx, endpoint_id)
     if not DRIVERS[endpoint.config.transport].signs:
         raise reject(ErrorCode.NOT_FOUND, "A chat endpoint has no signing secret, and its token is never shown.")
+    await require_readable_secret(ctx, endpoint)
     try:
         secret = await ctx.endpoints.reveal_secret(ctx.tenant, endpoint_id)
     except DecryptionFailed:

@@ -20,12 +20,13 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import access, portal, transformation_rules, validation
+from relay.services.endpoints import access, portal, source_rules, transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -93,6 +94,7 @@ class EndpointQuery(PageQuery):
     """A filter for listing endpoints."""
 
     state: EndpointState | None = Field(None, description="Filter by state.")
+    source: FilterText | None = Field(None, description="Only endpoints that have the source with this name.")
     search: FilterText | None = Field(
         None, description="Only endpoints whose id, name, URL or description contains this text, in any case."
     )
@@ -111,10 +113,8 @@ class DeliveryQuery(PageQuery):
 
 
 @command(portal=True)
-async def create_endpoint(
-    ctx: Context, new: EndpointNew, *, replacing: int = 0, secret: Secret | None = None
-) -> Versioned[EndpointCreated]:
-    endpoint, secret = await store_endpoint(ctx, new, replacing=replacing, secret=secret)
+async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0) -> Versioned[EndpointCreated]:
+    endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
     return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
 
 
@@ -134,18 +134,18 @@ async def store_endpoint(
     state: EndpointState = EndpointState.ACTIVE,
     svix_id: str | None = None,
     replacing: int = 0,
-    secret: Secret | None = None,
 ) -> tuple[Endpoint, Secret]:
-    """Validate and store a new endpoint, and return it with its secret. A given `secret` is not validated."""
+    """Validate and store a new endpoint, and return it with its secret. A copy of a source's secret is masked."""
     new = with_defaults(await inherited_defaults(ctx), new)
     access.require_transport(await access.allowed_transports(ctx), validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
-    supplied = secret or validation.read_secret(new)
+    supplied = validation.read_secret(new)
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
-        secret = supplied or generate_secret(ctx, ed25519=config.signature is SignatureProfile.ED25519)
+        config, shared = await source_rules.read_new(ctx, new, config, supplied)
+        secret = shared or supplied or generate_secret(ctx, ed25519=config.signature is SignatureProfile.ED25519)
         try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant,
@@ -164,7 +164,7 @@ async def store_endpoint(
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
-        return endpoint, secret
+        return endpoint, secret if shared in (None, supplied) else Secret(MASK)
     raise invalid_field("name", _NAME_TAKEN)
 
 
@@ -240,6 +240,7 @@ async def _change(
     if not change.model_fields_set:
         return endpoint
     update = await portal.read_change(ctx, endpoint, change)
+    update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, update(endpoint.config))
     signature = validation.given_fields(change).get("signature")
@@ -248,6 +249,8 @@ async def _change(
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination
+        if relinking is not None:
+            destination = replace(destination, secret=relinking.secret, previous_secret=None)
         rotation = rotation_for_profile(ctx, destination, signature, secret)
         # A concurrent rotation could add a secret that does not fit the profile.
         revisions = frozenset({destination.revision}) if revisions is None else revisions
@@ -256,7 +259,7 @@ async def _change(
         endpoint_id,
         update,
         revisions=revisions,
-        rotation=rotation,
+        rotation=rotation or relinking,
         by_customer=ctx.customer_access is not None,
     )
     # Wake the dispatchers, because a higher rate or concurrency limit may unblock waiting deliveries.
@@ -346,8 +349,10 @@ async def _rotate(
         revisions = frozenset({endpoint.revision})
     secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None)
     rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
-    if profile is not endpoint.config.signature:
-        change = partial(replace, signature=profile)
+    linked = await source_rules.read_rotation(ctx, endpoint, secret)
+    if profile is not endpoint.config.signature or linked != endpoint.config:
+        change = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        revisions = frozenset({endpoint.revision})
         rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
     else:
         rotated = await ctx.endpoints.rotate_secret(
@@ -372,10 +377,18 @@ async def _retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: froz
 
 
 async def _load_revision(ctx: Context, endpoint_id: UUID, revisions: frozenset[int] | None) -> Endpoint:
-    endpoint = await load_endpoint(ctx, endpoint_id)
+    endpoint = await with_checked_link(ctx, await load_endpoint(ctx, endpoint_id))
     if revisions is not None and endpoint.revision not in revisions:
         raise EndpointChanged
     return endpoint
+
+
+async def with_checked_link(ctx: Context, endpoint: Endpoint) -> Endpoint:
+    """Link a handler that an earlier release wrote since the last migration, before an edit can remove the evidence."""
+    if endpoint.is_link_checked:
+        return endpoint
+    await ctx.endpoints.check_link(endpoint.tenant, endpoint.id)
+    return await ctx.endpoints.get(endpoint.tenant, endpoint.id) or endpoint
 
 
 async def load_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
@@ -389,12 +402,17 @@ async def load_endpoint_page(
     ctx: Context, params: EndpointQuery, tenant: str | AllTenants, *, failing: bool = False
 ) -> tuple[Sequence[Endpoint], str | None]:
     """Return a page of endpoints and the next page's cursor."""
-    listing = paging.Paginator(
-        "endpoints", paging.BY_ID, (params.state, *filter(None, [params.search, "failing" if failing else None]))
-    )
+    optional = [params.search, "failing" if failing else None, params.source and f"source={params.source}"]
+    listing = paging.Paginator("endpoints", paging.BY_ID, (params.state, *filter(None, optional)))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     rows = await ctx.endpoints.list(
-        tenant, state=params.state, search=params.search, failing=failing, before=before, limit=params.limit + 1
+        tenant,
+        state=params.state,
+        search=params.search,
+        source=params.source,
+        failing=failing,
+        before=before,
+        limit=params.limit + 1,
     )
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
 

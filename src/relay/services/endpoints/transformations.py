@@ -26,6 +26,7 @@ from relay.services.context import Context, query
 from relay.services.endpoints import transformation_rules as rules
 from relay.services.endpoints.filters import recent_subscribed
 from relay.services.endpoints.service import load_endpoint
+from relay.services.endpoints.source_rules import has_control, require_control
 from relay.services.endpoints.transformation_models import (
     TransformationError,
     TransformationGiven,
@@ -84,12 +85,14 @@ def event_label(event_type: str, event_id: str) -> str:
 @query(portal=True)
 async def may_transform(ctx: Context, endpoint_id: UUID) -> bool:
     """Return whether the caller can edit and try the endpoint's script."""
-    config = (await load_endpoint(ctx, endpoint_id)).config
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    config = endpoint.config
     return (
         Scope.ADMIN in ctx.caller.scopes
         and not DRIVERS[config.transport].is_pulled
         and not portal.hides_script(ctx.customer_access, config)
         and await rules.may_write_scripts(ctx)
+        and await has_control(ctx, endpoint)
     )
 
 
@@ -118,7 +121,7 @@ async def try_on_recent_events(
     draft = await _prepare(ctx, endpoint_id, given, PortalQuota.BULK_SCRIPT_TESTS)
     config = draft.config
     channels = frozenset(config.channels) or None
-    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=channels)
+    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, channels=channels, source=config.source)
     unread = await recent_subscribed(ctx, rule)
     rule = replace(rule, filter=check_filter(config.filter or {}))
     results, deadline = RecentResults(), ctx.deps.runtime.monotonic() + seconds
@@ -142,8 +145,10 @@ async def try_on_recent_events(
 
 
 async def _load_editable(ctx: Context, endpoint_id: UUID) -> EndpointConfig:
-    config = (await load_endpoint(ctx, endpoint_id)).config
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    config = endpoint.config
     await rules.require_script_access(ctx, config)
+    await require_control(ctx, endpoint, "edit or try its script")
     if DRIVERS[config.transport].is_pulled:
         raise invalid_field("transformation", PULL_HAS_NO_SCRIPT)
     return config

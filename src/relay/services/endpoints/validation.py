@@ -113,6 +113,8 @@ def read_change(deps: ServiceDeps, transport: str, body: EndpointChange) -> Conf
     changed = given_fields(body)
     if errors := _transport_errors(transport, body):
         raise invalid(errors)
+    if "source" in changed and body.source is None:
+        changed.setdefault("sign_as_vendor", False)
     if body.url is not None and not _is_masked(transport, body.url):
         changed["url"] = _read_url(deps, transport, body.url, body).url
     return partial(_changed, deps=deps, body=body, changed=changed)
@@ -168,6 +170,8 @@ def _require_extra(driver: TransportDriver) -> None:
 
 def _check_config(config: EndpointConfig) -> None:
     """Check the rules that involve several fields."""
+    if config.sign_as_vendor and config.source is None:
+        raise invalid_field("sign_as_vendor", "Only an endpoint with a source can sign as its vendor. Set `source`.")
     check_authorization(config)
     _check_signature_headers(config)
     driver = DRIVERS[config.transport]

@@ -15,6 +15,7 @@ from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.pull import Lease, acked_attempt, isolate_after, nacked_attempt
 from relay.domain.endpoints.config import Endpoint, Ordering
+from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.ids import unix_ms
 from relay.domain.telemetry.events import DeadLettered, DeliveriesAcked, ReceiptsClosed
 from relay.services.context import Context, command
@@ -66,11 +67,10 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
         seconds=options.visibility_seconds,
         max_bytes=MAX_RESPONSE_BYTES,
     )
-    if missing:
-        reason = DeadReason.EVENT_MISSING
-        counts = await deps.queue.dead_letter_unsent(missing, reason, "the event is not in the journal")
-        for consumer, count in counts.items():
-            deps.emit(DeadLettered(consumer, reason, count))
+    await _dead_letter(ctx, missing, DeadReason.EVENT_MISSING, "the event is not in the journal")
+    others = {each.id for each in pulled if not may_receive(endpoint.config.source, each.source)}
+    await _dead_letter(ctx, [Lease(each, token) for each in others], DeadReason.ENDPOINT_REMOVED, OTHER_SOURCE)
+    pulled = [each for each in pulled if each.id not in others]
     if not pulled or not deps.barrier.standbys_needed:
         return pulled
     leases = [Lease(each.id, token) for each in pulled]
@@ -80,6 +80,12 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     # An event may have been voided before the confirmation arrived. None can be voided after it.
     held = await deps.queue.still_held(leases)
     return [each for each in pulled if each.id in held]
+
+
+async def _dead_letter(ctx: Context, leases: list[Lease], reason: DeadReason, error: str) -> None:
+    if leases:
+        for consumer, count in (await ctx.deps.queue.dead_letter_unsent(leases, reason, error)).items():
+            ctx.deps.emit(DeadLettered(consumer, reason, count))
 
 
 @command(Scope.CONSUME)

@@ -16,6 +16,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import EndpointState
+from relay.domain.endpoints.source_link import OTHER_SOURCE
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.transformations.runs import RunResult, find_run
 from relay.services.receipts.models import Diagnosis
@@ -132,7 +133,9 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
         return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped)
     if receipt.outcome is None:
         return _diagnosis(Code.NO_ROUTE, unsubscribed, "Once an endpoint subscribes, resend the event.")
-    return _diagnosis(Code.NO_SUBSCRIBERS, "Not sent: no enabled endpoint's event types, filter and channels matched.")
+    return _diagnosis(
+        Code.NO_SUBSCRIBERS, "Not sent: no enabled endpoint's source, types, filter and channels matched."
+    )
 
 
 def _given_up(receipt: ReceiptView, cause: str) -> _Finding:
@@ -221,11 +224,15 @@ def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
 
 
 def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReason) -> _Finding:
-    cause = _DEAD_LETTER_CAUSES[reason]
+    # This has no reason of its own, because 0.4.0 could not list one after a rollback.
+    is_other_source = reason is DeadReason.ENDPOINT_REMOVED and not delivery.endpoint_removed
+    cause = OTHER_SOURCE if is_other_source else _DEAD_LETTER_CAUSES[reason]
     if delivery.discarded_at:
         return _given_up(receipt, cause)
     if delivery.endpoint_removed:
         remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
+    elif is_other_source:
+        remedy = "Discard it, or change the endpoint's source back and resend it."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
         is_script = reason is DeadReason.TRANSFORMATION_FAILED
         remedy = "Fix the script, then resend it." if is_script else "Resend it to try again."

@@ -25,6 +25,7 @@ from relay.services.endpoints import transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import EndpointNew
 from relay.services.endpoints.service import load_endpoint, store_endpoint
+from relay.services.endpoints.source_rules import require_control
 from relay.services.ingest import publish_test
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
@@ -88,7 +89,10 @@ async def send_example(ctx: Context, endpoint_id: UUID, event_type: str) -> Even
         if example is None:
             return None
         event = NewEvent(event_type, example)
-    return (await publish_test(ctx, event, await load_endpoint(ctx, endpoint_id))).result
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    if event is not _PING:
+        await require_control(ctx, endpoint, "send it an example")
+    return (await publish_test(ctx, event, endpoint)).result
 
 
 @query(Scope.ADMIN)

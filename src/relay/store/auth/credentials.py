@@ -23,9 +23,10 @@ from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source
 from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import Activity, LastDuplicate, LastEvent, LastRejection, NotKept
+from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.rejections import MAX_DAYS
 from relay.store.auth import audit
-from relay.store.auth.source_rows import SourceRow, read_source
+from relay.store.auth.source_rows import SourceRow, read_source, read_vendor_secrets
 from relay.store.auth.versions import bump_credentials, exclude_applies, require_unchanged
 from relay.store.db.calls import on, read_row
 from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
@@ -233,6 +234,13 @@ class CredentialStore:
         """List the tenant's sources older than `before`, newest first."""
         rows = await self._database.fetch("list_sources", tenant, before, limit)
         return [read_source(row, self.vault) for row in rows]
+
+    async def vendor_secrets(self, tenant: str) -> dict[str, VendorSecret]:
+        """Return the tenant's vendor sources by name."""
+        return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self.vault)
+
+    async def has_source(self, tenant: str, name: str) -> bool:
+        return await self._database.fetch_one("find_source", tenant, name) is not None
 
     async def source(self, tenant: str, source_id: UUID) -> SourceRow:
         """Return a source, or raise `NoSuchSource`."""

@@ -155,6 +155,13 @@ from sources s
 where s.tenant = $1 and s.id < $2 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
 order by s.id desc limit $3;
 
+-- name: list_vendor_secrets
+-- parameters: tenant
+-- index: sources_page
+select source_name(s.name) as name, s.provider, s.url_token, s.by_customer,
+       (select c.ciphertext from secrets c where c.id = s.secret_id)
+from sources s where s.tenant = $1 and s.removed_at is null and s.provider is not null;
+
 -- name: find_source
 -- parameters: tenant, name
 -- index: sources_name or sources_page

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 from hashlib import sha256
@@ -14,6 +15,7 @@ import msgspec
 from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept
+from relay.domain.endpoints.source_link import VendorSecret
 from relay.store.db.calls import read_row
 from relay.store.encryption.vault import DecryptionFailed, Vault
 
@@ -66,6 +68,10 @@ class SourceRow:
 def read_source(row: asyncpg.Record, vault: Vault) -> SourceRow:
     version = sha256(repr((row["secret_sha256"], row["secret_id"])).encode()).hexdigest()[:16]
     return read_row(row, SourceRow, secret_version=version, vendor=None if row["auth"] else _read_vendor(row, vault))
+
+
+def read_vendor_secrets(rows: Iterable[asyncpg.Record], vault: Vault) -> dict[str, VendorSecret]:
+    return {row["name"]: read_row(row, VendorSecret, secret=readable_secret(vault, row["ciphertext"])) for row in rows}
 
 
 def readable_secret(vault: Vault, ciphertext: bytes | None) -> Secret | None:

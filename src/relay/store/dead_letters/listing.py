@@ -6,6 +6,7 @@ and re-driven dead letters are excluded.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -240,11 +241,22 @@ async def pick(
 def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
     """Return the statement arguments that select the event types that `rules` match, or all types without rules."""
     if rules is None:
-        return {"routes_all": True, "routed_types": [], "routed_like": []}
-    patterns = [type_match(pattern) for pattern in rules.patterns(tenant)]
+        return {"routes_all": True, "routed_types": [], "routed_like": [], "source_routes": None}
+    routes = {
+        (rule.source, pattern): type_match(pattern) for rule in rules.for_tenant(tenant) for pattern in rule.patterns
+    }
+    patterns = [each for (source, _), each in routes.items() if source is None]
+    by_source = [
+        {"source": source, "exact": each.exact, "pattern": each.like} for (source, _), each in routes.items() if source
+    ]
     exact = [each.exact for each in patterns if each.exact is not None]
     wildcards = [each.like for each in patterns if each.like is not None]
-    return {"routes_all": len(exact) + len(wildcards) < len(patterns), "routed_types": exact, "routed_like": wildcards}
+    return {
+        "routes_all": len(exact) + len(wildcards) < len(patterns),
+        "routed_types": exact,
+        "routed_like": wildcards,
+        "source_routes": json.dumps(by_source) if by_source else None,
+    }
 
 
 def _pick_statement(

@@ -180,7 +180,7 @@ where r.tenant = any ($1::text[]);
 
 -- name: pick_dead_letters
 -- parameters: tenant, after_at, after_id, window, limit, exact_type, type_like, skip_removed, routes_all, routed_types,
---             routed_like
+--             routed_like, source_routes
 -- index: deliveries_dead, receipts_unrouted or receipts_unrouted_page, receipts_pkey, endpoints_pkey
 with dead as (
     select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id from deliveries d
@@ -212,7 +212,7 @@ with dead as (
     where u.receipt_id is null and ($exact_type::text is null or u.type = $exact_type)
       and ($type_like::text is null or u.type like $type_like)
       and ($routes_all::boolean or u.type = any ($routed_types::text[])
-           or u.type like any ($routed_like::text[]))
+           or u.type like any ($routed_like::text[]) or is_routed_by_source(u.id, $source_routes::text::jsonb))
     order by at, id limit $limit
 )
 select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 limit 1) as floor_at,
@@ -278,7 +278,7 @@ select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 l
        array(select true from found f) as deliveries;
 
 -- name: pick_unrouted
--- parameters: tenant, after_at, after_id, window, limit, exact_type, type_like, routes_all, routed_types, routed_like
+-- parameters: tenant, after_at, after_id, window, limit, exact_type, type_like, routes_all, routed_types, routed_like, source_routes
 -- index: receipts_unrouted or receipts_unrouted_page
 with seen as materialized (
     select r.unrouted_at as at, r.id, r.type from receipts r
@@ -289,7 +289,7 @@ with seen as materialized (
     select u.at, u.id from seen u
     where ($exact_type::text is null or u.type = $exact_type) and ($type_like::text is null or u.type like $type_like)
       and ($routes_all::boolean or u.type = any ($routed_types::text[])
-           or u.type like any ($routed_like::text[]))
+           or u.type like any ($routed_like::text[]) or is_routed_by_source(u.id, $source_routes::text::jsonb))
     order by u.at, u.id limit $limit
 )
 select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 limit 1) as floor_at,
@@ -300,7 +300,7 @@ select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 l
 
 -- name: find_dead_letters_of_receipt
 -- parameters: tenant, receipt, first_delivery, last_delivery, exact_type, type_like, endpoints, reason, skip_removed,
---             routes_all, routed_types, routed_like
+--             routes_all, routed_types, routed_like, source_routes
 -- index: receipts_pkey or receipts_page, deliveries_pkey
 -- Return all matches, oldest first.
 with of_receipt as materialized (
@@ -323,7 +323,7 @@ with of_receipt as materialized (
     select r.unrouted_at, r.id, false from of_receipt r
     where r.unrouted_at is not null and $endpoints::uuid[] is null and ($reason::text is null or $reason = 'no_route')
       and ($routes_all::boolean or r.type = any ($routed_types::text[])
-           or r.type like any ($routed_like::text[]))
+           or r.type like any ($routed_like::text[]) or is_routed_by_source(r.id, $source_routes::text::jsonb))
 )
 select f.at, f.id, f.delivery from found f order by f.at, f.id;
 

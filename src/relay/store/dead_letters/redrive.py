@@ -16,6 +16,7 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.events.routing import RuleSet
 from relay.store.auth import audit
 from relay.store.auth.versions import exclude_applies
@@ -124,6 +125,8 @@ class RedriveTransaction:
             raise NotRedrivable("the delivery's endpoint was removed")
         if not locked["has_event"]:
             raise NotRedrivable("the event is missing from the journal; restore it first, or discard the delivery")
+        if not locked["may_receive"]:
+            raise NotRedrivable(OTHER_SOURCE)
         redriven = await self._redrive([delivery], "any")
         if not redriven:
             raise NotRedrivable("the payload was just erased, or the endpoint removed")
@@ -134,19 +137,23 @@ class RedriveTransaction:
         await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 
-    async def send_to(self, receipt: UUID, endpoint: UUID) -> bool:
+    async def send_to(self, receipt: UUID, endpoint: UUID, source: str | None = None) -> bool:
         """Send an event to one of the tenant's endpoints, ignoring its subscription. Return whether the event exists.
 
-        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased.
+        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased, or if the event
+        is not from the endpoint's `source`.
         """
         connection, tenant = self._connection, self._tenant
         await on(connection).execute("lock_replayed_deliveries", tenant, endpoint, [receipt])
         await self._requeuer.lock_receipts({receipt})
-        if await self._find(receipt) is None:
+        if (event := await self._find(receipt)) is None:
             return False
         delivery = await on(connection).fetch_value(
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
+        # Another endpoint's test is no event of this source.
+        if not (may_receive(source, event["source"]) if delivery else source in (None, event["source"])):
+            raise NotRedrivable(OTHER_SOURCE)
         if delivery is not None:
             await self._redrive([delivery], "any")
         else:
@@ -193,8 +200,8 @@ class RedriveTransaction:
         created, _ = await route_again(self._requeuer, locked, rules)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(
-                f"the endpoint does not subscribe to {locked[0]['type']}, or its filter rejects the event; change the "
-                "endpoint first"
+                f"the endpoint does not subscribe to {locked[0]['type']}, or its source or filter rejects the event; "
+                "change the endpoint first"
             )
         names = {rule.endpoint_id: rule.consumer for rule in rules.rules}
         return tuple(RedrivenDelivery(each.id, each.endpoint_id, names[each.endpoint_id], 0) for each in created)

@@ -10,8 +10,10 @@ select lock_events(array[r.id]) from receipts r where r.tenant = $1 and r.id = $
 -- name: find_receipt
 -- parameters: tenant, receipt
 -- index: receipts_pkey or receipts_page, journal_pkey
-select r.id, r.expected, j.erased_at is not null as erased from receipts r
-cross join lateral (select j0.erased_at from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0) j
+select r.id, r.expected, j.source, j.erased_at is not null as erased from receipts r
+cross join lateral (
+    select j0.source, j0.erased_at from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
+) j
 where r.tenant = $1 and r.id = $2 and r.void_at is null;
 
 -- name: deliveries_of_receipt
@@ -27,10 +29,10 @@ order by d.id;
 -- parameters: tenant, delivery
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed, j.has_event,
-       j.erased
+       j.erased, may_receive(e.source, j.source)
 from deliveries d join endpoints e on e.id = d.endpoint_id
 cross join lateral (
-    select count(*) > 0 as has_event, count(j0.erased_at) > 0 as erased
+    select count(*) > 0 as has_event, count(j0.erased_at) > 0 as erased, min(j0.source) as source
     from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id
 ) j
 where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.dead_reason = 'event_missing')
@@ -53,7 +55,8 @@ with held as materialized (
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.lease_token is null and d.status <> 'void'
       and e.removed_at is null
       and exists (select from journal j
-                  where j.day = d.journal_day and j.receipt_id = d.receipt_id and j.erased_at is null)
+                  where j.day = d.journal_day and j.receipt_id = d.receipt_id and j.erased_at is null
+                    and may_receive(e.source, j.source))
       -- Unlike the journal, this is read again after waiting for a concurrent erasure.
       and d.dead_reason is distinct from 'erased'
       and case $3::text when 'any' then true
@@ -172,7 +175,7 @@ returning r.id, r.outcome is not null as closed;
 -- index: endpoints_page or endpoints_pkey
 -- Return the current routing rules in the order that the gateway uses.
 select v.rules,
-       (select jsonb_agg(jsonb_build_array(e.id, e.name, active_patterns(e), e.filter::text, e.channels) order by e.id)
+       (select jsonb_agg(jsonb_build_array(e.id, e.name, active_patterns(e), e.filter::text, e.channels, e.source) order by e.id)
         from endpoints e where e.tenant = $1 and e.removed_at is null)::text as rules_json
 from versions v;
 

@@ -25,7 +25,7 @@ MAX_FAN_OUT = 20_000
 At least one event is always routed, even if it alone exceeds this limit.
 """
 
-_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None, list[str]]])
+_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None, list[str], str | None]])
 
 
 async def current_rules(requeuer: Requeuer) -> RuleSet:
@@ -33,8 +33,8 @@ async def current_rules(requeuer: Requeuer) -> RuleSet:
     return RuleSet(
         row["rules"],
         tuple(
-            read_rule(endpoint, name, requeuer.tenant, patterns, filter_text, channels)
-            for endpoint, name, patterns, filter_text, channels in _RULES.decode(row["rules_json"] or "[]")
+            read_rule(endpoint, name, requeuer.tenant, patterns, filter_text, channels, source)
+            for endpoint, name, patterns, filter_text, channels, source in _RULES.decode(row["rules_json"] or "[]")
         ),
     )
 
@@ -77,12 +77,13 @@ async def _match(
 ) -> tuple[dict[UUID, Sequence[Rule]], bool]:
     """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
     by_type = {row["id"]: found for row in locked if (found := rules.route(requeuer.tenant, row["type"]))}
-    conditional = [receipt for receipt, found in by_type.items() if any(rule.is_conditional for rule in found)]
+    conditional = [receipt for receipt, found in by_type.items() if any(rule.reads_event for rule in found)]
     matches: dict[UUID, Sequence[Rule]] = {receipt: by_type[receipt] for receipt in by_type.keys() - conditional}
     if not conditional:
         return matches, False
     events, unread = await read_events(requeuer.connection, requeuer.tenant, conditional)
     for receipt, event in events.items():
-        with suppress(TooComplex):  # The event stays in the dead-letter queue.
-            matches[receipt] = list(compress(by_type[receipt], await apply_rules(by_type[receipt], event)))
+        if subscribed := [rule for rule in by_type[receipt] if rule.admits(event.source)]:
+            with suppress(TooComplex):  # The event stays in the dead-letter queue.
+                matches[receipt] = list(compress(subscribed, await apply_rules(subscribed, event)))
     return matches, bool(unread)

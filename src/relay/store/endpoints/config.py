@@ -45,11 +45,14 @@ from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, Endpoi
 from relay.store.db.shared_transaction import bump_version, run_after_commit
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
+from relay.store.endpoints import older_links
 from relay.store.endpoints.listing import fetch_failing_page, fetch_page
 from relay.store.endpoints.reading import read_credentials, read_endpoints, restore_config, to_endpoint
 from relay.store.endpoints.rows import (
+    SourceLink,
     Subscription,
     config_json,
+    fits_older_releases,
     read_subscription,
     read_transport,
     store_credentials,
@@ -190,6 +193,7 @@ class EndpointStore:
         *,
         state: EndpointState | None = None,
         search: str | None = None,
+        source: str | None = None,
         failing: bool = False,
         before: UUID = NEWEST,
         limit: int,
@@ -198,12 +202,20 @@ class EndpointStore:
         async with self._database.connection() as connection:
             fetch = fetch_failing_page if failing else fetch_page
             return await read_endpoints(
-                connection, self._vault, await fetch(connection, tenant, state, search, before, limit)
+                connection, self._vault, await fetch(connection, tenant, state, search, before, limit, source)
             )
 
     async def subscriptions(self, tenant: str) -> builtins.list[Subscription]:
         """List the distinct subscriptions of all of the tenant's endpoints, newest first."""
         return [*map(read_subscription, await self._database.fetch("list_subscriptions", tenant))]
+
+    async def links(self, tenant: str, sources: Collection[str]) -> builtins.list[SourceLink]:
+        """List the endpoints of these sources, oldest first."""
+        return sorted(SourceLink(*row) for row in await self._database.fetch("list_source_links", tenant, sources))
+
+    async def check_link(self, tenant: str, endpoint_id: UUID) -> None:
+        """Give an endpoint that an earlier release wrote the source that its settings imply."""
+        await older_links.check_endpoint(self._database, self._vault, tenant, endpoint_id)
 
     async def find(self, tenant: str, reference: str, endpoint_id: UUID | None) -> Endpoint | None:
         """Return the endpoint with `endpoint_id`, or the one whose imported ID or uid is `reference`."""
@@ -445,12 +457,14 @@ async def _report_update(connection: Connection, row: asyncpg.Record, changed: S
 
 
 async def _require_sendable(connection: Connection, config: EndpointConfig) -> None:
-    """Gate the values that 0.3.0 or 0.2.0 cannot send. They are encrypted, so `gated_features` cannot see them."""
+    """Gate the values that an earlier release cannot send, and that `gated_features` cannot see."""
     urls = (config.url, config.oauth2.token_url if config.oauth2 else "")
     if max(map(len, urls)) > _OLDER_MAX_URL_CHARACTERS or not all(map(str.isascii, config.headers.values())):
         await on(connection).execute("require_feature", "long URLs and non-ASCII header values")
     if any(name.lower().startswith("ce-") for name in config.headers):
         await on(connection).execute("require_feature", "custom ce-* headers")
+    if not fits_older_releases(config):
+        await on(connection).execute("require_feature", "a source together with a filter of 64 conditions")
 
 
 def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:

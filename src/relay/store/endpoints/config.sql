@@ -9,13 +9,15 @@ with inserted as (
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
                            max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
                            public_only, portal_fields, ordering, on_dead_letter, adaptive_concurrency,
-                           max_in_flight_is_explicit, breaker_holds, other_transport, credentials, public_key)
+                           max_in_flight_is_explicit, breaker_holds, other_transport, credentials, public_key,
+                           source, sign_as_vendor, is_link_checked)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
            c.public_only, c.portal_fields, c.ordering, c.on_dead_letter, c.adaptive_concurrency,
-           c.max_in_flight_is_explicit, c.breaker_holds, c.other_transport, c.credentials, $7
+           c.max_in_flight_is_explicit, c.breaker_holds, c.other_transport, c.credentials, $7,
+           c.source, c.sign_as_vendor, true
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -91,8 +93,14 @@ select d.event_types, d.signature, d.transport, d.other_transport from (
     order by e.event_types, e.signature, e.transport, e.other_transport, e.id desc
 ) d order by d.id desc;
 
+-- name: list_source_links
+-- parameters: tenant, sources text[]
+-- index: endpoints_page or endpoints_name
+select e.id, e.name, e.source, e.sign_as_vendor from endpoints e
+where e.tenant = $1 and e.removed_at is null and e.source = any ($2::text[]);
+
 -- name: list_endpoints
--- parameters: tenant, before id, limit, state, search text
+-- parameters: tenant, before id, limit, state, search text, source
 -- index: endpoints_page
 -- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
 select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
@@ -102,10 +110,11 @@ where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null
                then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
                else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) end > 0
        or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
+  and ($6::text is null or e.source = $6)
 order by e.id desc limit $3;
 
 -- name: list_endpoints_of_all
--- parameters: organization, before id, limit, state, search text
+-- parameters: organization, before id, limit, state, search text, source
 -- index: endpoints_pkey, tenants_pkey
 -- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null. The
 -- `case` hides a condition from the planner, which without statistics would read all of endpoints_page and sort it.
@@ -118,6 +127,7 @@ where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
                then strpos(lower((e.name || ' ' || e.url || ' ' || coalesce(e.description, '')) collate "C"), (select lower($5)))
                else strpos(lower(e.name || ' ' || e.url || ' ' || coalesce(e.description, '')), (select lower($5))) end > 0
        or (select starts_with($5, 'ep_')) and starts_with('ep_' || replace(e.id::text, '-', ''), $5))
+  and ($6::text is null or e.source = $6)
 order by e.id desc limit $3;
 
 -- name: list_endpoints_among
@@ -147,7 +157,7 @@ where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
 order by e.id desc limit $3;
 
 -- name: list_failing_endpoints
--- parameters: organization or null for all, before id, limit, state, search text, tenants text[] or null
+-- parameters: organization or null for all, before id, limit, state, search text, tenants text[] or null, source
 -- index: endpoint_state_unhealthy or endpoint_state_pkey, endpoints_page or endpoints_name or endpoints_every_name, endpoints_pkey, tenants_pkey
 -- Sort the IDs of the failing endpoints, and read endpoints only until the page is full. Given tenants, examine only
 -- their endpoints, so that another organization's outage does not slow the page.
@@ -172,6 +182,7 @@ cross join lateral (
       and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
       and ($5::text is null or starts_with('ep_' || replace(e0.id::text, '-', ''), $5) and starts_with($5, 'ep_')
            or strpos(lower(e0.name || ' ' || e0.url || ' ' || coalesce(e0.description, '')), lower($5)) > 0)
+      and ($7::text is null or e0.source = $7)
     offset 0
 ) e
 order by s.endpoint_id desc limit $3;
@@ -188,7 +199,8 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     when_disabled = c.when_disabled, public_only = c.public_only, portal_fields = c.portal_fields, channels = c.channels, uid = c.uid,
     ordering = c.ordering, on_dead_letter = c.on_dead_letter, credentials = c.credentials,
     adaptive_concurrency = c.adaptive_concurrency, max_in_flight_is_explicit = c.max_in_flight_is_explicit,
-    breaker_holds = c.breaker_holds, config_secret_id = $4, is_masked = true,
+    breaker_holds = c.breaker_holds, source = c.source, sign_as_vendor = c.sign_as_vendor,
+    config_secret_id = $4, is_masked = true,
     revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
@@ -293,7 +305,7 @@ where e.id = any ($1::uuid[]);
 -- parameters: after id, limit
 -- index: endpoints_pkey
 -- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
-select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text, e.channels
+select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text, e.channels, e.source
 from endpoints e
 where e.id > $1 order by e.id limit $2;
 
@@ -321,10 +333,10 @@ select n.rules, n.credentials, n.schemas, n.mark, n.credentials_mark, n.is_compl
                   from unnest(n.tenant_changes) c)
        end::text as tenants,
        case when n.is_complete then (
-           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels))
+           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text, e.channels, e.source))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c
            cross join lateral (
-               select e0.id, e0.tenant, e0.name, e0.filter, e0.channels,
+               select e0.id, e0.tenant, e0.name, e0.filter, e0.channels, e0.source,
                       active_patterns(e0) as patterns
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e

@@ -121,6 +121,7 @@ class Destinations:
             public_only=config.public_only,
             portal_fields=config.portal_fields,
             svix_id=config.svix_id,
+            source=config.source,
             external_id=row["external_id"]
             and external_id(row["external_id"], by_customer=has_customer_credentials(config)),
             transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,

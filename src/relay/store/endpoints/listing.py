@@ -20,17 +20,18 @@ async def fetch_page(
     search: str | None,
     before: UUID,
     limit: int,
+    source: str | None,
 ) -> list[asyncpg.Record]:
     page = (before, limit, state)
     if isinstance(tenant, str):
-        return await on(connection).fetch("list_endpoints", tenant, *page, search)
+        return await on(connection).fetch("list_endpoints", tenant, *page, search, source)
     organization = tenant.organization
-    if search is None:
+    if search is None and source is None:
         if (customers := await customers_if_few(connection, organization)) is not None:
             return await on(connection).fetch("list_endpoints_among", [organization, *customers], *page)
         if state not in (None, EndpointState.ACTIVE):
             return await on(connection).fetch("list_stopped_endpoints_of_all", organization, *page)
-    return await on(connection).fetch("list_endpoints_of_all", organization, *page, search)
+    return await on(connection).fetch("list_endpoints_of_all", organization, *page, search, source)
 
 
 async def fetch_failing_page(
@@ -40,8 +41,9 @@ async def fetch_failing_page(
     search: str | None,
     before: UUID,
     limit: int,
+    source: str | None,
 ) -> list[asyncpg.Record]:
     owner = tenant if isinstance(tenant, str) else tenant.organization
     customers = [] if isinstance(tenant, str) else await customers_if_few(connection, owner)
     tenants = None if customers is None else [owner, *customers]
-    return await on(connection).fetch("list_failing_endpoints", owner, before, limit, state, search, tenants)
+    return await on(connection).fetch("list_failing_endpoints", owner, before, limit, state, search, tenants, source)

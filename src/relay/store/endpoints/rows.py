@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import fields
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from uuid import UUID
 
 import asyncpg
@@ -12,6 +12,8 @@ import msgspec
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.credentials import NO_CREDENTIALS, ReceiverCredentials
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.filters.pattern import MAX_CONDITIONS, count_conditions
 from relay.store.db.database import Connection
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
@@ -20,6 +22,7 @@ _COLUMNS = tuple(
     field.name for field in fields(EndpointConfig) if field.name not in ("has_url_credentials", "transformation")
 )
 _JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials")
+_ADDED = "relay.added"
 _ENUM_TRANSPORTS = ("http", "telegram", "discord", "slack", "pull")
 """The values of the `transport` column that version 0.2.0 reads. Later transports are stored in `other_transport`.
 
@@ -51,11 +54,41 @@ def read_subscription(row: asyncpg.Record) -> Subscription:
     return Subscription(row["event_types"], read_transport(row), SignatureProfile(row["signature"]))
 
 
+class SourceLink(NamedTuple):
+    """An endpoint that has a source."""
+
+    id: UUID
+    name: str
+    source: str
+    sign_as_vendor: bool
+
+
 def read_config(row: asyncpg.Record) -> EndpointConfig:
     """Return the configuration in a row's columns, without decrypting its credentials."""
     values = {name: row[name] for name in _COLUMNS} | {"transport": read_transport(row)}
     values |= {name: msgspec.json.decode(row[name]) for name in _JSON_COLUMNS if row[name] is not None}
+    values |= {"filter": own_filter(values["filter"], row["source"]), "metadata": _own_metadata(values["metadata"])}
     return msgspec.convert(values, EndpointConfig, dec_hook=_to_secret)
+
+
+def own_filter(stored: dict[str, Any] | None, source: str | None) -> dict[str, Any] | None:
+    """Return a stored filter without the condition that `keep_link_for_older_releases` adds."""
+    first, *rest = (stored or {}).get("$and", [None])
+    if stored is None or source is None or first != {"metadata": {"source": {"$eq": source}}}:
+        return stored
+    return {**stored, "$and": rest} if rest else {key: each for key, each in stored.items() if key != "$and"} or None
+
+
+def fits_older_releases(config: EndpointConfig) -> bool:
+    """Return whether 0.4.0 can compile the filter once it has the source's condition."""
+    return config.source is None or count_conditions(config.filter or {}) < MAX_CONDITIONS
+
+
+def _own_metadata(stored: dict[str, str]) -> dict[str, str]:
+    """Return stored metadata without the entries that `keep_link_for_older_releases` adds."""
+    if stored.get(_ADDED) != "secret_from":
+        return stored
+    return {name: value for name, value in stored.items() if name not in (_ADDED, SECRET_SOURCE)}
 
 
 def config_json(masked: EndpointConfig) -> str:

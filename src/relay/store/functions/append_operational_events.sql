@@ -49,7 +49,7 @@ begin
         ) k
         cross join lateral (
             select array_agg(s0.id order by s0.id) as subscribers from endpoints s0
-            where s0.tenant = o.id and s0.removed_at is null and active_patterns(s0) && k.patterns
+            where s0.tenant = o.id and s0.removed_at is null and s0.source is null and active_patterns(s0) && k.patterns
         ) s
         where s.subscribers is not null
         order by o.partition, n.ordinal

@@ -1,6 +1,6 @@
--- Like event_to_send, but omit a payload over 32 KiB, so that a claim does not return a copy for each delivery.
+-- Like claimed_event, without the source. Dispatchers of 0.4.0 and earlier use this function.
 --
--- The planner inlines this function. Reading a payload's length neither fetches nor decompresses it.
+-- Remove this when support for upgrades from 0.4.0 ends.
 create or replace function event_to_claim(p_day date, p_receipt uuid) returns table (
     event_id text, type text, received_at timestamptz, partition smallint, number bigint, content_type text,
     payload bytea, payload_bytes integer, payload_sha256 bytea, forwarded jsonb, hops smallint,

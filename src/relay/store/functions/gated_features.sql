@@ -69,5 +69,11 @@ language sql immutable as $$
         ('0.4.0', 'these hmac options', t = 'sources' and (
             r #> '{options,hmac}' ?| array['key_encoding', 'separator', 'timestamp_prefix', 'tolerance']
             or r #>> '{options,hmac,signed_text}' ~ '\{(url|header:[^{}]*)\}')),
-        ('0.4.0', 'a default for breaker_holds', t = 'tenants' and r #>> '{endpoint_defaults,breaker_holds}' is not null)
+        ('0.4.0', 'a default for breaker_holds', t = 'tenants' and r #>> '{endpoint_defaults,breaker_holds}' is not null),
+
+        -- With these two profiles, the endpoint has a copy of the source's secret, which 0.4.0 signs with.
+        ('0.5.0', 'sign_as_vendor', t = 'endpoints' and r ->> 'sign_as_vendor' = 'true'
+            and r ->> 'signature' not in ('stripe', 'github')),
+        -- The source's condition would take the stored filter over the limit.
+        ('0.5.0', 'a source together with a filter of 64 conditions', null)
 $$;

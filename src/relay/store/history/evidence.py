@@ -135,10 +135,10 @@ async def _match_skipped(
     rules: dict[tuple[int, str], Rule] = {}
     for index, row in enumerate(rows):
         for prefix in ("", "current_"):
-            types, pattern, channels = (row[prefix + column] for column in ("event_types", "filter", "channels"))
+            types, *conditions = (row[prefix + column] for column in ("event_types", "filter", "channels", "source"))
             if set(patterns).isdisjoint(types):
                 break
-            rules[index, prefix] = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), pattern, channels)
+            rules[index, prefix] = read_rule(row["endpoint_id"], row["name"], tenant, tuple(types), *conditions)
     accepted = set(compress(rules, await apply_rules(list(rules.values()), event)))
     return tuple(
         read_row(row, SkippedEndpoint, is_subscribed=(index, "current_") in accepted)

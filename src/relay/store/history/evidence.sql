@@ -28,7 +28,9 @@ where d.tenant = $1;
 -- name: skipped_subscriptions
 -- parameters: tenant, rules version, patterns text[], endpoints to omit uuid[], limit
 -- index: skipped_subscriptions_tenant, endpoints_pkey
+-- A past subscription's source is part of its stored filter.
 select k.endpoint_id, k.filter::text, k.channels, k.event_types, k.reason, e.name,
+       null::text as source, e.source as current_source,
        e.filter::text as current_filter, e.channels as current_channels, e.event_types as current_event_types,
        case when e.removed_at is null then e.status::text else 'removed' end as state,
        exists (select from periods_to_recover(e.id, '-infinity') p where p.rules_versions @> $2::bigint offset 0)

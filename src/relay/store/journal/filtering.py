@@ -35,7 +35,7 @@ async def accepts(rule: Rule, event: FilterInput) -> bool:
     try:
         return all(await apply_rules([rule], event))
     except TooComplex:
-        return True
+        return rule.admits(event.source)
 
 
 def _apply_to_large(rules: Sequence[Rule], event: FilterInput) -> list[bool] | None:

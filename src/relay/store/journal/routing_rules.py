@@ -6,6 +6,7 @@ therefore does not grow with the number of endpoints. The rules in a snapshot al
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
@@ -16,6 +17,7 @@ from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.pattern import Filter
 from relay.domain.shared_map import SharedMap
 from relay.store.db.database import Database
+from relay.store.endpoints.rows import own_filter
 from relay.store.journal.append import Versions
 
 PAGE_SIZE = 2_000
@@ -52,9 +54,18 @@ async def snapshot(
 
 
 def read_rule(
-    endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None, channels: Sequence[str]
+    endpoint: UUID,
+    name: str,
+    tenant: str,
+    patterns: tuple[str, ...],
+    filter_text: str | None,
+    channels: Sequence[str],
+    source: str | None,
 ) -> Rule:
     """Build a routing rule from an endpoint's columns."""
+    if source is not None and filter_text is not None:
+        own = own_filter(json.loads(filter_text), source)
+        filter_text = json.dumps(own) if own else None
     return Rule(
         endpoint,
         name,
@@ -62,6 +73,7 @@ def read_rule(
         patterns,
         None if filter_text is None else Filter(filter_text),
         frozenset(channels) or None,
+        source,
     )
 
 
@@ -76,12 +88,14 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     after, rows = _FIRST, page_size
     while rows == page_size:
         page = await database.fetch("list_rules", after, page_size)
-        for endpoint, tenant, name, event_types, filter_text, channels in page:
+        for endpoint, tenant, name, event_types, filter_text, channels, source in page:
             if event_types is None:
                 continue
             patterns = tuple(event_types)
             patterns = interned_patterns.setdefault(patterns, patterns)
-            rules.append(read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text, channels))
+            rules.append(
+                read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text, channels, source)
+            )
         rows = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
@@ -101,8 +115,8 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     rules = known.rules.with_changes(
         row["rules"],
         [
-            read_rule(endpoint, name, tenant, patterns, filter_text, channels)
-            for endpoint, tenant, name, patterns, filter_text, channels in changes
+            read_rule(endpoint, name, tenant, patterns, filter_text, channels, source)
+            for endpoint, tenant, name, patterns, filter_text, channels, source in changes
             if patterns is not None
         ],
         [(tenant, endpoint) for endpoint, tenant, _, patterns, *_ in changes if patterns is None],
@@ -116,5 +130,5 @@ def _with_tenants(partitions: SharedMap[str, int], tenants: str | None) -> Share
     return partitions.with_changes(_TENANTS.decode(tenants or "{}"))
 
 
-_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None, list[str]]])
+_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None, list[str], str | None]])
 _TENANTS = msgspec.json.Decoder(dict[str, int | None])

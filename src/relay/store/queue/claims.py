@@ -383,4 +383,5 @@ def _claimed(row: asyncpg.Record, event: asyncpg.Record, payload: bytes, token: 
         row["cut_short_tries"] or 0,
         row.get("is_free") or False,
         row.get("is_open") or False,
+        event["source"],
     )

@@ -58,7 +58,7 @@ select p.endpoint_id, p.rows, p.seconds, p.is_suspect, p.rows >= p.slots as is_f
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from picked p
 left join leased d on d.endpoint_id = p.endpoint_id
-left join lateral event_to_claim(current_date, d.receipt_id) j on true;
+left join lateral claimed_event(current_date, d.receipt_id) j on true;
 
 -- name: claim_deliveries
 -- parameters: endpoints, busy, windows, shares, stuck_endpoints, token, lease_seconds, use_breaker,
@@ -223,7 +223,7 @@ select r.endpoint_id, r.rows, r.seconds, r.is_suspect, r.rows > 0 and r.rows >= 
        (select pg_snapshot_xmax(pg_current_snapshot())) as before_xid
 from revisits r
 left join leased d on d.endpoint_id = r.endpoint_id
-left join lateral event_to_claim(current_date, d.receipt_id) j on true;
+left join lateral claimed_event(current_date, d.receipt_id) j on true;
 
 -- name: read_claimed_events
 -- parameters: journal_day date[], receipts uuid[]
@@ -231,7 +231,7 @@ left join lateral event_to_claim(current_date, d.receipt_id) j on true;
 -- Read the events that a claim did not find in today's partition.
 select r.receipt_id, j.*
 from unnest($1::date[], $2::uuid[]) as r (day, receipt_id)
-cross join lateral event_to_claim(r.day, r.receipt_id) j;
+cross join lateral claimed_event(r.day, r.receipt_id) j;
 
 -- name: read_claimed_payloads
 -- parameters: journal_day date[], receipts uuid[]

@@ -30,6 +30,7 @@ class PulledDelivery(NamedTuple):
     attempt: int
     event_id: str
     type: str
+    source: str
     content_type: str
     payload: bytes
     forwarded: dict[str, str]

@@ -6,7 +6,7 @@
 -- `cause` is null unless the endpoint is disabled.
 select t.*, c.since, c.dry_run, c.actor, c.actor_tenant, c.created_at, c.status = 'canceled' as is_canceled,
        c.endpoint_id is not null as is_named, c.user_name, now(),
-       e.name, e.event_types, e.filter::text, e.channels, e.status = 'active' as is_active,
+       e.name, e.event_types, e.filter::text, e.channels, e.source, e.status = 'active' as is_active,
        e.ordering <> 'none' as is_ordered,
        e.removed_at is null and is_in_scope(t.tenant, c.tenant, c.scope) as is_in_scope,
        (select s.breaker <> 'closed' from state_of(e.id) s) as is_blocked,
@@ -86,7 +86,8 @@ returning (select count(*) from added) as added, (select count(*) from page) < $
 -- parameters: endpoint, receipts uuid[]
 -- index: receipts_pkey, skipped_subscriptions_pkey
 -- Return the first two subscriptions under which these receipts skipped the endpoint. `starts_at` counts from 0.
-select k.endpoint_id, '' as name, k.tenant, k.event_types, k.filter::text, k.channels,
+-- A subscription's source is part of its stored filter.
+select k.endpoint_id, '' as name, k.tenant, k.event_types, k.filter::text, k.channels, null::text as source,
        array_agg(w.id) as receipts, min(w.ordinal) - 1 as starts_at
 from unnest($2::uuid[]) with ordinality as w (id, ordinal)
 cross join lateral (select r0.rules_version from receipts r0 where r0.id = w.id offset 0) r

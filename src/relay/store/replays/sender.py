@@ -24,7 +24,9 @@ from relay.store.journal.routing_rules import read_rule
 
 def endpoint_rule(row: asyncpg.Record) -> Rule:
     patterns = tuple(row["event_types"])
-    return read_rule(row["endpoint_id"], row["name"], row["tenant"], patterns, row["filter"], row["channels"])
+    return read_rule(
+        row["endpoint_id"], row["name"], row["tenant"], patterns, row["filter"], row["channels"], row["source"]
+    )
 
 
 class EventSender:

@@ -5,7 +5,7 @@
 -- index: replays_pkey, endpoints_pkey, endpoint_state_pkey, deliveries_pending
 -- `backlog` counts the pending deliveries in the endpoint's re-drive range (see functions/claim_order.sql), up to a page.
 -- Up to two pages are pending at once, and the rate limit must let them through in half of the maximum age.
-select p.*, e.name, e.event_types, e.filter::text, e.channels, e.status::text as endpoint_status,
+select p.*, e.name, e.event_types, e.filter::text, e.channels, e.source, e.status::text as endpoint_status,
        e.removed_at is not null as is_removed,
        e.status = 'disabled' or e.status = 'paused' and e.max_age_seconds is not null as is_held,
        greatest(1, least($1::integer, case when e.ordering = 'none' and not p.dry_run
@@ -85,7 +85,7 @@ order by d.id for no key update;
 -- parameters: tenant, endpoint, receipts uuid[], journal days date[], source prefix of examples
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are
--- catalog examples that were sent to another endpoint.
+-- catalog examples that were sent to another endpoint, and events from outside the endpoint's source.
 select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased,
        case when d.id is null then 'missing'
             when d.status = 'delivered' then 'delivered'
@@ -105,7 +105,8 @@ left join lateral (
       and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
     limit 1
 ) d on true
-where d.id is not null or not starts_with(j.source, $5);
+where (d.id is not null or not starts_with(j.source, $5))
+  and may_receive((select e.source from endpoints e where e.id = $2), j.source);
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]

@@ -1,0 +1,79 @@
+"""The link from an endpoint to its source.
+
+An endpoint with a `source` gets only that source's events, and the tests that are sent to the endpoint itself. The link
+is the source's name within the tenant, so a source that is deleted and created again keeps its endpoints.
+
+With `sign_as_vendor`, each request also has the vendor's authentication. Two signature profiles use the same header as
+their vendors. An endpoint that combines the two follows the source's secret: it keeps a copy as its own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.events.routing import ALL, EXAMPLE_SOURCE_PREFIX
+from relay.domain.vendors.keys import stripe_secrets
+
+VENDOR_PROFILES: Mapping[str, SignatureProfile] = {
+    "stripe": SignatureProfile.STRIPE,
+    "github": SignatureProfile.GITHUB,
+}
+"""The signature profile that has each provider's format."""
+
+OTHER_SOURCE = "the event is not from the endpoint's source"
+
+
+@dataclass(frozen=True, slots=True)
+class VendorSecret:
+    """A vendor source's secret, which is None if it is unset or unreadable."""
+
+    name: str
+    provider: str
+    secret: Secret | None
+    url_token: str | None = None
+    by_customer: bool = False
+
+    def matches(self, other: Secret | None) -> bool:
+        """Return whether the holder of `other` can sign as this vendor."""
+        if self.secret is None or other is None:
+            return False
+        if self.provider == "stripe":
+            return not set(stripe_secrets(self.secret.expose())).isdisjoint(stripe_secrets(other.expose()))
+        return self.secret == other
+
+
+def may_receive(endpoint_source: str | None, event_source: str) -> bool:
+    """Return whether an existing delivery can be sent. It may be older than the endpoint's source."""
+    return endpoint_source in (None, event_source) or event_source.startswith(EXAMPLE_SOURCE_PREFIX)
+
+
+def has_vendor_profile(config: EndpointConfig, vendor: VendorSecret | None) -> bool:
+    """Return whether the endpoint's own signature has the vendor's format, or any vendor's if the source is gone."""
+    if vendor is None:
+        return config.signature in VENDOR_PROFILES.values()
+    return config.signature is VENDOR_PROFILES.get(vendor.provider)
+
+
+def follows_secret(config: EndpointConfig, vendor: VendorSecret | None) -> bool:
+    return config.sign_as_vendor and has_vendor_profile(config, vendor)
+
+
+def forwarding_fields(source: str, provider: str, url: str) -> dict[str, object]:
+    """Return the endpoint that a source's `forward_to` stands for."""
+    profile = {"signature": VENDOR_PROFILES[provider]} if provider in VENDOR_PROFILES else {}
+    return {"name": source, "url": url, "source": source, "sign_as_vendor": True, **profile}
+
+
+def with_prefix(patterns: tuple[str, ...], old: str, new: str) -> tuple[str, ...]:
+    """Return the patterns that select the same events after a source's `type_prefix` changes."""
+
+    def rename(pattern: str) -> str:
+        if pattern == f"{old}.{ALL}":
+            return ALL
+        is_renamed = len(new) > len(old) and pattern.startswith(f"{new}.")
+        return new + pattern.removeprefix(old) if pattern.startswith(f"{old}.") and not is_renamed else pattern
+
+    return tuple(dict.fromkeys(map(rename, patterns)))

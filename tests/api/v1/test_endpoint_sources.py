@@ -1,0 +1,227 @@
+"""An endpoint with a source gets only that source's events, and only an admin directs a vendor's signature."""
+
+import json
+from urllib.parse import urlsplit
+
+import pytest
+
+from relay.domain import ids
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.store.endpoints.older_links import check_endpoints
+from tests.api.harness import ENDPOINTS, JSON, URL
+from tests.api.v1.test_customer_keys import restrict, use_own_key
+from tests.api.v1.test_portal_endpoints import change, destination, sign_in
+from tests.api.v1.test_replays import pending, replay
+from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
+from tests.api.v1.test_vendor_sources import rotate
+from tests.support.asgi import call
+from tests.support.consistency import assert_consistent
+from tests.support.pull import Consumer
+
+OTHER_URL = "https://other.example.com/hook"
+GENERATED = {"filter": {"metadata": {"source": "code"}}, "metadata": {SECRET_SOURCE: "code"}, "signature": "github"}
+SECRET = "the-vendors-own-long-secret-value"
+
+
+@pytest.fixture
+async def sources(harness):
+    await authenticate(harness)
+    return [await create_source(harness, name, provider="token") for name in ("live", "test")]
+
+
+@pytest.fixture
+async def code(harness):
+    await authenticate(harness)
+    return await create_source(harness, "code", provider="github", secret=SECRET, forward_to=URL)
+
+
+async def post(harness, source):
+    """Send a vendor's event, and return its receipt's ID."""
+    body = json.dumps({"type": "paid", "n": await harness.count("receipts")}).encode()
+    assert (
+        await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON], body=body)
+    ).status == 200
+    ((receipt,),) = await harness.sql("select receipt_id from journal where payload = $1", body)
+    return ids.write(ids.RECEIPT, receipt)
+
+
+async def link(harness, endpoint):
+    """Return the endpoint's source, its `sign_as_vendor` and its secret."""
+    shown = (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
+    return shown["source"], shown["sign_as_vendor"], (await destination(harness, endpoint)).secret.expose()
+
+
+async def edit_as_0_4_0(harness, assignments):
+    async with harness.database.transaction() as older:
+        await older.execute("set local relay.schema = '131'")
+        await older.execute(f"update endpoints set {assignments}")  # noqa: S608 - the tests' own text
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        {"filter": None},
+        {"filter": {"$or": [{"metadata": {"source": "test"}}, {"type": "token.paid"}]}},
+        {"filter": {"$and": [{"type": "token.paid"}]}},
+        {"event_types": ["*", "relay.*"], "metadata": {"team": "a"}},
+    ],
+)
+async def test_no_edit_widens_the_source(harness, sources, edit):
+    await harness.sql("update tenants set operational_events = true")
+    endpoint = await harness.create(source="live")
+    await change(harness, endpoint, **edit)
+    assert edit.items() <= (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json().items()
+    own, _ = [await post(harness, each) for each in sources]
+    await harness.post_event("token.paid")
+    await harness.post_batch(2, "token.paid")
+    assert list(await pending(harness, endpoint)) == [own]
+
+
+async def test_replay_and_redrive_keep_to_the_source(harness, sources):
+    own, other = [await post(harness, each) for each in sources]
+    endpoint = await harness.create(source="live")
+    await harness.post_event()
+    for dry_run in (True, False):
+        assert (await harness.send("POST", "/v1/dead-letters/redrive", {"dry_run": dry_run})).json()["count"] == 0
+        assert await replay(harness, endpoint, dry_run=dry_run) == 1
+    reply = await harness.send("POST", f"/v1/receipts/{other}/redrive", {"consumer": endpoint["name"]})
+    assert (reply.code, list(await pending(harness, endpoint))) == ("not_redrivable", [own])
+    assert [each["reason"] for each in await harness.pages("/v1/dead-letters")] == ["no_route"]
+
+
+async def test_applications_unrouted_event_is_redriven_to_its_endpoint(harness, sources):
+    secret = (await create_source(harness, "app", auth=["bearer"]))["secret"]
+    headers = [JSON, ("authorization", f"Bearer {secret}")]
+    own = (await call(harness.app, "POST", "/v1/events", headers=headers, body=b'{"type":"a.b"}')).json()
+    await harness.post_event("a.b")
+    endpoint = await harness.create(source="app", event_types=["a.*"])
+    assert (await harness.send("POST", "/v1/dead-letters/redrive", {})).json()["count"] == 1
+    assert list(await pending(harness, endpoint)) == [own["receipt_id"]]
+
+
+async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(harness, sources):
+    consumer = await Consumer.create(harness, ordering="endpoint")
+    endpoint = {"id": consumer.id}
+    other, own = [await post(harness, each) for each in reversed(sources)]
+    delivery = (await pending(harness, endpoint))[other]
+    await change(harness, endpoint, source="live")
+    assert [each["receipt_id"] for _ in range(2) for each in await consumer.receive()] == [own]
+    assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).code == "not_redrivable"
+    assert (await harness.send("POST", "/v1/dead-letters/redrive", {})).json()["count"] == 0
+    assert await replay(harness, endpoint, "failed") == 0
+    await change(harness, endpoint, source=None)
+    assert await replay(harness, endpoint, "failed") == 1
+    await assert_consistent(harness.dsn)
+
+
+async def test_link_survives_a_new_prefix_and_a_new_source(harness, sources):
+    endpoint = await harness.create(source="live", event_types=["token.paid"])
+    await patch(harness, sources[0], type_prefix="eu")
+    first = await post(harness, sources[0])
+    await harness.send("DELETE", f"{SOURCES}/{sources[0]['id']}")
+    second = await post(harness, await create_source(harness, "live", provider="token", type_prefix="eu"))
+    assert set(await pending(harness, endpoint)) == {first, second}
+
+
+async def test_invalid_links_name_their_field(harness, sources):
+    await create_source(harness, "app", auth=["hmac"])
+    for fields, field in (
+        ({"source": "missing"}, "/source"),
+        ({"sign_as_vendor": True}, "/sign_as_vendor"),
+        ({"source": "app", "sign_as_vendor": True}, "/sign_as_vendor"),
+        ({"source": "live", "sign_as_vendor": True, "transport": "pull", "url": None}, "/sign_as_vendor"),
+    ):
+        assert error_summary(await harness.send("POST", ENDPOINTS, {"url": URL, **fields})) == (422, "invalid", [field])
+
+
+async def test_forward_to_adds_each_url_once(harness, code):
+    await harness.create()
+    for url in (URL, OTHER_URL, OTHER_URL):
+        changed = await patch(harness, code, forward_to=url)
+        assert await link(harness, changed["endpoint"]) == ("code", True, SECRET)
+    expected = [code["endpoint"]["id"], changed["endpoint"]["id"]]
+    assert [each["id"] for each in (await harness.pages(SOURCES))[0]["endpoints"]] == expected
+    for query in ("", "&tenant=*"):
+        assert [each["id"] for each in await harness.pages(f"{ENDPOINTS}?source=code{query}", 1)] == expected[::-1]
+
+
+async def test_copy_of_the_secret_is_not_returned_and_moves_with_the_source(harness, code):
+    endpoint = await harness.create(**GENERATED)
+    assert endpoint["secret"] == "***"
+    await create_source(harness, "other", provider="github", secret="two")
+    assert (await change(harness, endpoint, source="other")).json()["filter"] is None
+    assert await link(harness, endpoint) == ("other", True, "two")
+    assert (await destination(harness, endpoint)).previous_secret is None
+
+
+@pytest.mark.parametrize("edit", [{"source": None}, {"sign_as_vendor": False}])
+async def test_endpoint_loses_the_secret_with_the_link(harness, code, edit):
+    await change(harness, code["endpoint"], **edit)
+    found = await destination(harness, code["endpoint"])
+    assert (found.secret.expose() == SECRET, found.previous_secret) == (False, None)
+
+
+async def test_own_secret_ends_the_vendors_signature(harness, code):
+    own = (await harness.send("POST", f"{ENDPOINTS}/{code['endpoint']['id']}/rotate-secret", {})).json()["secret"]
+    await rotate(harness, code, secret="next")
+    assert await link(harness, code["endpoint"]) == ("code", False, own)
+
+
+async def test_handler_built_by_hand_follows_the_secret_but_metadata_alone_does_not(harness, code):
+    handler, other = (
+        await harness.create(**GENERATED, secret=SECRET),
+        await harness.create(**GENERATED | {"filter": None}),
+    )
+    await change(harness, handler, metadata={}, filter=None)
+    await rotate(harness, code, secret="next")
+    assert await link(harness, handler) == ("code", True, "next")
+    assert await link(harness, other) == (None, False, other["secret"])
+
+
+@pytest.mark.parametrize("become", [sign_in, use_own_key])
+@pytest.mark.parametrize("power", [{"source": "code", "sign_as_vendor": True}, {"source": None, "secret": SECRET}])
+async def test_customer_cannot_direct_the_vendors_signature(harness, organization, become, power):
+    await restrict(harness, organization.id)
+    organization.act_in("ada")
+    await create_source(harness, "code", provider="github", secret=SECRET)
+    await create_source(harness, "open", provider="token")
+    handler, plain = await harness.create(signature="github", **power), await harness.create(source="code")
+    await become(harness, organization)
+    path = f"{ENDPOINTS}/{handler['id']}"
+    for method, target, body in (
+        ("POST", ENDPOINTS, {"url": OTHER_URL, "source": "code", "sign_as_vendor": True}),
+        ("PATCH", f"{ENDPOINTS}/{plain['id']}", {"sign_as_vendor": True}),
+        ("PATCH", path, {"url": OTHER_URL}),
+        ("PATCH", path, {"source": "open"}),
+        ("POST", f"{path}/test", {"type": "invoice.paid"}),
+        ("POST", f"{path}/rotate-secret", {}),
+        ("GET", f"{path}/secret", None),
+    ):
+        assert (await harness.send(method, target, body)).code == "scope_missing", (target, body)
+    assert (await change(harness, handler, url=URL, event_types=["github.push"])).status == 200
+    assert (await link(harness, await harness.create(**GENERATED)))[:2] == (None, False)
+
+
+async def test_0_4_0_sees_the_link_and_cannot_end_it(harness, code):
+    await edit_as_0_4_0(harness, """filter = '{"id": "1"}'""")
+    ((pattern, metadata),) = await harness.sql("select filter::text, metadata ->> $1 from endpoints", SECRET_SOURCE)
+    assert (json.loads(pattern), metadata) == ({"id": "1", "$and": [{"metadata": {"source": {"$eq": "code"}}}]}, "code")
+    (shown,) = await harness.pages(ENDPOINTS)
+    assert (shown["filter"], shown["metadata"], shown["sign_as_vendor"]) == ({"id": "1"}, {}, True)
+    await edit_as_0_4_0(harness, "filter = null, portal_fields = '{url}'")
+    assert (await link(harness, shown))[:2] == ("code", False)
+
+
+@pytest.mark.parametrize("step", ["migrate", "edit", "rotate"])
+async def test_handler_that_0_4_0_widened_is_linked_and_named(harness, code, step, caplog):
+    await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+    warnings = []
+    if step == "edit":
+        await change(harness, code["endpoint"], metadata={})
+    elif step == "rotate":
+        await rotate(harness, code, secret="next")
+    for _ in range(2):
+        await check_endpoints(harness.database, harness.api.state.deps.credentials.vault, warnings.append)
+    warnings += [each.fields["detail"] for each in caplog.records if each.message == "endpoint_source_migrated"]
+    assert [code["endpoint"]["id"] in each for each in warnings] == [True]
+    assert await link(harness, code["endpoint"]) == ("code", True, "next" if step == "rotate" else SECRET)
