@@ -12,9 +12,9 @@ from relay.domain.vendors.providers import PROVIDERS
 from tests.support.vendor_requests import HMAC_OPTIONS
 
 PRIVATE_HEADERS = (
-    *("Authorization", "Cookie", "X-Api-Key", "X-Hub-Signature", "X-Original-URI", "Connection", "Host", "ce-id"),
+    *("Authorization", "Cookie", "X-Api-Key", "X-Sign-Key", "X-Original-URI", "Connection", "Host", "ce-id"),
     *("Relay-Tenant", "Relay_Tenant", "Relay-Script-Params", "Svix-Id", "Content-Type", "traceparent", "a b", 1),
-    *(scheme.header for provider in PROVIDERS.values() for scheme in provider.schemes),
+    *("X-Gitlab-Token", "X-Vercel-Proxy-Signature", "Relay-Signature"),
 )
 
 
@@ -108,7 +108,6 @@ def test_invalid_hmac_options(option, values):
             {"hmac": {"header": "A", "prefix": "t=", "timestamp_prefix": "t=", "signed_text": "{timestamp}{body}"}},
             "hmac.timestamp_prefix",
         ),
-        ("hmac", {"hmac": {"header": "X-Proof"}, "forward_headers": ["x-proof"]}, "forward_headers"),
     ],
 )
 def test_invalid_combinations(provider, options, field):

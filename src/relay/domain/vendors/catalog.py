@@ -26,6 +26,7 @@ from relay.domain.vendors.schemes import (
     XHmac,
     standard_webhooks,
 )
+from relay.domain.vendors.timestamps import MILLISECONDS, RFC_3339
 
 STANDARD = Provider(
     name="standard",
@@ -140,6 +141,7 @@ CATALOG = (
             "POST{url}{body}{timestamp}",
             encoding="base64",
             timestamp_header="x-hubspot-request-timestamp",
+            timestamp_example=MILLISECONDS,
         ),
         secret_name="client secret",
         secret_help="Copy the client secret of your HubSpot app.",
@@ -148,7 +150,7 @@ CATALOG = (
     ),
     _vendor("LINE", Hmac("x-line-signature", encoding="base64"), secret_name="channel secret"),
     _like(STANDARD, "Lithic", types=("body:event_type",)),
-    _vendor("Mux", _timestamped("mux-signature"), types=("body:type",), ids=("body:id",)),
+    _vendor("Mux", _timestamped("mux-signature", lists_signatures=True), types=("body:type",), ids=("body:id",)),
     _vendor(
         "Okta",
         ApiKey("authorization"),
@@ -163,7 +165,7 @@ CATALOG = (
     _like(STANDARD, "OpenAI", checked="Test vector", retries="Yes"),
     _vendor(
         "PagerDuty",
-        Hmac("x-pagerduty-signature", prefix="v1="),
+        Hmac("x-pagerduty-signature", prefix="v1=", lists_signatures=True),
         retries="For 48 hours, but not after a 4xx other than 429",
         types=("body:event.event_type",),
         ids=("body:event.id",),
@@ -239,6 +241,7 @@ CATALOG = (
             "{header:twitch-eventsub-message-id}{timestamp}{body}",
             prefix="sha256=",
             timestamp_header="twitch-eventsub-message-timestamp",
+            timestamp_example=RFC_3339,
             tolerance_seconds=RETRY_TOLERANCE_SECONDS,
         ),
         url_help="Set the secret first. Then create an EventSub subscription with the URL as its callback.",
@@ -257,7 +260,12 @@ CATALOG = (
         forward_headers=("x-wc-webhook-source", "x-wc-webhook-topic"),
         challenge="body:webhook_id",
     ),
-    _vendor("WorkOS", _timestamped("workos-signature"), types=("body:event",), ids=("body:id",)),
+    _vendor(
+        "WorkOS",
+        _timestamped("workos-signature", joiner=", ", timestamp_example=MILLISECONDS),
+        types=("body:event",),
+        ids=("body:id",),
+    ),
     _vendor(
         "X",
         XHmac("x-twitter-webhooks-signature", encoding="base64", prefix="sha256="),

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import hmac
 import re
 from base64 import b64decode
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 
+STANDARD_PREFIX = "whsec_"
 ED25519_PREFIX = "whpk_"
 MAX_STRIPE_SECRETS = 4
 
@@ -24,7 +26,7 @@ def decode_base64(text: str) -> bytes | None:
 
 def standard_key(secret: str) -> bytes | None:
     """Decode a Standard Webhooks secret, or return None. As in its libraries, the prefix and padding are optional."""
-    return decode_base64(secret.removeprefix("whsec_"))
+    return decode_base64(secret.removeprefix(STANDARD_PREFIX))
 
 
 def _hex_key(secret: str) -> bytes | None:
@@ -44,6 +46,11 @@ KEY_ENCODINGS: Mapping[str, Callable[[str], bytes | None]] = {
 def stripe_secrets(text: str) -> list[str]:
     """Split a list of Stripe's secrets. Connect has one for the account and one for connected accounts."""
     return _BEFORE_STRIPE_SECRET.split(text, MAX_STRIPE_SECRETS - 1)
+
+
+def fingerprint(secret: str) -> str:
+    """Return a label that tells the secrets in a list apart. It is too short to reveal one."""
+    return hmac.digest(secret.encode(), b"fingerprint", "sha256")[:4].hex()
 
 
 def accepts_stripe_secrets(text: str) -> bool:

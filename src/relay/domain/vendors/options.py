@@ -17,6 +17,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, InvalidTypeFrom, TypeFrom, TypeHeader, parse_type_from
 from relay.domain.vendors.handshakes import Challenge
+from relay.domain.vendors.header_names import HeaderKind, header_kind
 from relay.domain.vendors.keys import KEY_ENCODINGS
 from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
 from relay.domain.vendors.providers import PROVIDERS, Provider
@@ -30,6 +31,7 @@ from relay.domain.vendors.schemes import (
     TOLERANCES,
     ApiKey,
     Hmac,
+    Password,
     Scheme,
 )
 
@@ -50,6 +52,7 @@ _CHALLENGE_RESPONSE = re.compile(r"text|json:([A-Za-z0-9_.-]{1,64})|header:([A-Z
 _INERT_HEADER = re.compile(r"challenge|client-?id|hook|validation|verif")
 _IN_A_SIGNATURE = re.compile(r"[A-Za-z0-9+/=]")
 _TEXT = re.compile(r"[\t\r\n -~]{0,255}")
+_SIGNATURE = re.compile(r"signature|hmac|\bsign?\b")
 # Signatures, and the headers in which proxies repeat the ingest URL.
 _OTHER_CREDENTIAL = re.compile(r"hmac|jwt|\bsig\b|(forwarded|original)-(uri|url|path)")
 # A receiver's library could take a vendor's `svix-id` for Relay's `webhook-id`.
@@ -74,6 +77,8 @@ class VendorOptions:
     types: tuple[tuple[TypeFrom | str, ...], ...]
     ids: tuple[TypeFrom, ...]
     forward_headers: tuple[str, ...]
+    # The headers that the source knows to be the vendor's, whatever their names suggest.
+    declared_headers: Mapping[str, HeaderKind] = field(hash=False)
     challenge: Challenge | None
     subject_from: Place | None
     ordering_key_from: Place | None
@@ -109,13 +114,16 @@ def parse_options(provider_name: str, options: Mapping[str, Any]) -> VendorOptio
     ids = tuple(map(parse_type_from, provider.ids))
     if "id_from" in given:
         ids = (_parse_place("id_from", given["id_from"], signature_headers),)
+    forwarded = _parse_forwarded(given.get("forward_headers", provider.forward_headers), schemes)
+    places = [*ids, *(part for entry in types for part in entry)]
     return VendorOptions(
         provider=provider,
         schemes=schemes,
         type_prefix=_check_prefix(given.get("type_prefix", provider.name)),
         types=types,
         ids=ids,
-        forward_headers=_parse_forwarded(given.get("forward_headers", provider.forward_headers), signature_headers),
+        forward_headers=forwarded,
+        declared_headers=_declare_headers(schemes, places, forwarded),
         challenge=_parse_challenge(provider, given, signature_headers),
         subject_from=_parse_any_place("subject_from", given, signature_headers),
         ordering_key_from=_parse_any_place("ordering_key_from", given, signature_headers),
@@ -232,13 +240,35 @@ def _check_prefix(value: object) -> str:
     return value
 
 
-def _parse_forwarded(value: object, signature_headers: Sequence[str]) -> tuple[str, ...]:
+def _declare_headers(
+    schemes: Sequence[Scheme], places: Sequence[TypeFrom | str], forwarded: Sequence[str]
+) -> dict[str, HeaderKind]:
+    read = [each.name for each in places if isinstance(each, TypeHeader)]
+    read += [name for scheme in schemes for name in scheme.signed_headers]
+    kinds = {
+        name: HeaderKind.ORDINARY for name in (*read, *forwarded) if header_kind(name) is not HeaderKind.CONNECTION
+    }
+    kinds |= {name: HeaderKind.PROOF for name in forwarded if _is_signature(name)}
+    return kinds | {
+        each.header: HeaderKind.SECRET if isinstance(each, Password) else HeaderKind.PROOF for each in schemes
+    }
+
+
+def _is_signature(name: str) -> bool:
+    is_passed = header_kind(name) in (HeaderKind.PROOF, HeaderKind.ORDINARY)
+    return bool(_SIGNATURE.search(name)) and is_passed
+
+
+def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...]:
     option = "forward_headers"
     if not isinstance(value, list | tuple) or len(value) > MAX_FORWARD_HEADERS:
         raise InvalidOption(option, f"use a list of at most {MAX_FORWARD_HEADERS} header names")
     names = tuple(dict.fromkeys(_header_name(option, each) for each in value))
+    passwords = [each.header for each in schemes if isinstance(each, Password)]
     for name in names:
-        if name in signature_headers or CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
+        if name not in passwords and (_is_signature(name) or any(name == each.header for each in schemes)):
+            continue
+        if name in passwords or CREDENTIAL_NAME.search(name) or _OTHER_CREDENTIAL.search(name):
             raise InvalidOption(option, f"remove {name}: headers that can hold a credential are never forwarded")
         # CGI and WSGI receivers cannot tell an underscore from a hyphen.
         hyphenated = name.replace("_", "-")

@@ -6,6 +6,8 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from relay.domain.vendors.original import Original
+
 
 class Rejection(StrEnum):
     """The cause of a rejected request. The values are stored and shown by the API."""
@@ -99,6 +101,7 @@ class VendorEvent(Struct, frozen=True):
     # These pass `check_subject` and `check_ordering_key`. The key is not among the forwarded headers yet.
     subject: str | None = None
     ordering_key: str | None = None
+    original: Original | None = None
 
     @property
     def id(self) -> str | None:

@@ -32,6 +32,8 @@ class Provider:
     split_secret: Callable[[str], list[str]] | None = None
     # A request must pass one of these. The provider `hmac` gets its scheme from the source.
     schemes: tuple[Scheme, ...] = ()
+    # Older signatures that the vendor always adds. Handlers get them, but Relay does not accept them.
+    also_signs: tuple[Scheme, ...] = ()
     # The first entry whose parts are all present is the type. A part is a `type_from` setting or a literal word.
     types: tuple[str, ...] = ()
     # The first of these that is present identifies the event.
@@ -60,3 +62,6 @@ class Provider:
     @property
     def uses_basic_authentication(self) -> bool:
         return any(isinstance(scheme, BasicAuthentication) for scheme in self.schemes)
+
+    def secret_parts(self, secret: str) -> list[str]:
+        return self.split_secret(secret) if self.split_secret else [secret]

@@ -26,10 +26,12 @@ from relay.domain.vendors.schemes import (
     TwilioHmac,
     standard_webhooks,
 )
+from relay.domain.vendors.timestamps import MILLISECONDS
 
 __all__ = ["PROVIDERS", "Provider"]
 
 _HUB_SIGNATURE = Hmac("x-hub-signature-256", prefix="sha256=")
+_HUB_SHA1 = Hmac("x-hub-signature", algorithm="sha1", prefix="sha1=")
 
 _DECLARATIONS = (
     Provider(
@@ -43,7 +45,9 @@ _DECLARATIONS = (
         secret_format=f"one line that starts with whsec_, or up to {MAX_STRIPE_SECRETS} such secrets joined by commas",
         accepts_secret=accepts_stripe_secrets,
         split_secret=stripe_secrets,
-        schemes=(Hmac("stripe-signature", "{timestamp}.{body}", prefix="v1=", timestamp_prefix="t="),),
+        schemes=(
+            Hmac("stripe-signature", "{timestamp}.{body}", prefix="v1=", timestamp_prefix="t=", lists_signatures=True),
+        ),
         types=("body:type",),
         ids=("body:id",),
         has_unique_bodies=True,
@@ -57,6 +61,7 @@ _DECLARATIONS = (
         secret_name="webhook secret",
         secret_help="Choose a random secret, and enter it in both Relay and GitHub's Secret field.",
         schemes=(_HUB_SIGNATURE,),
+        also_signs=(_HUB_SHA1,),
         types=("header:x-github-event body:action", "header:x-github-event"),
         ids=("header:x-github-delivery",),
         hook_header="x-github-hook-id",
@@ -167,6 +172,7 @@ _DECLARATIONS = (
         secret_name="app secret",
         secret_help="Copy the app secret from App settings > Basic in Meta's App Dashboard.",
         schemes=(_HUB_SIGNATURE,),
+        also_signs=(_HUB_SHA1,),
         types=("body:object",),
         has_unique_bodies=True,
         unsigned_handshake=handshakes.meta_subscription,
@@ -180,7 +186,7 @@ _DECLARATIONS = (
         url_help="In Paddle, open Developer tools > Notifications, add a destination, and paste the URL.",
         secret_name="secret key",
         secret_help="Save the destination in Paddle, then edit it to copy its secret key.",
-        schemes=(Hmac("paddle-signature", "{timestamp}:{body}", prefix="h1=", timestamp_prefix="ts="),),
+        schemes=(Hmac("paddle-signature", "{timestamp}:{body}", prefix="h1=", timestamp_prefix="ts=", joiner=";"),),
         types=("body:event_type",),
         ids=("body:event_id",),
         has_unique_bodies=True,
@@ -194,7 +200,13 @@ _DECLARATIONS = (
         secret_name="signing secret",
         secret_help="Copy the signing secret from the webhook's page in Linear.",
         schemes=(
-            Hmac("linear-signature", timestamp_field="webhookTimestamp", tolerance_seconds=RETRY_TOLERANCE_SECONDS),
+            Hmac(
+                "linear-signature",
+                timestamp_header="linear-timestamp",
+                timestamp_example=MILLISECONDS,
+                timestamp_field="webhookTimestamp",
+                tolerance_seconds=RETRY_TOLERANCE_SECONDS,
+            ),
         ),
         types=("body:type body:action", "body:type"),
         ids=("header:linear-delivery",),

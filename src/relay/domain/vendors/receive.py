@@ -10,6 +10,7 @@ import hashlib
 import re
 from collections.abc import Sequence
 from string import punctuation
+from typing import NamedTuple
 from urllib.parse import quote
 
 from msgspec.structs import replace
@@ -21,8 +22,10 @@ from relay.domain.events.ordering_key import nearest_ordering_key
 from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, SEPARATORS
 from relay.domain.events.subject import nearest_subject
 from relay.domain.events.type_from import TypeHeader
+from relay.domain.vendors.capture import capture, capture_unsigned
 from relay.domain.vendors.forms import FORM_HEADER, is_form, read_value
 from relay.domain.vendors.handshakes import bare_challenge, echo_challenge, probe
+from relay.domain.vendors.header_names import HeaderKind
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
 from relay.domain.vendors.request import VendorRequest
@@ -35,6 +38,14 @@ MAX_FORWARDED_VALUE_LENGTH = 512
 # Dots after a slash could form a relative path.
 _NOT_IN_A_TYPE = re.compile(r"[^A-Za-z0-9_/:.-]+|(?<=/)\.+")
 _USABLE_AS_KEY = re.compile(rf"(?!sha256:)[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
+
+
+class _Verified(NamedTuple):
+    """The scheme and secret that signed a request, and the request with the body that they signed."""
+
+    scheme: Scheme
+    secret: str
+    request: VendorRequest
 
 
 def receive(
@@ -52,14 +63,16 @@ def receive(
     if request.method != "POST":
         return probe(request) or Rejection.METHOD_NOT_ALLOWED
     if provider.needs_secret:
-        if provider.split_secret:
-            secrets = [Secret(text) for each in secrets for text in provider.split_secret(each.expose())]
-        signer = _authenticate_either_body(options.schemes, secrets, request, now)
+        parts = [Secret(text) for each in secrets for text in provider.secret_parts(each.expose())]
+        signer = _authenticate_either_body(options.schemes, parts, request, now)
         if isinstance(signer, Rejection):
             return signer
-        if provider.signed_handshake and (outcome := provider.signed_handshake(request, signer.expose())):
+        if provider.signed_handshake and (outcome := provider.signed_handshake(request, signer.secret)):
             return outcome
-    event = _read_event(options, request)
+        original = capture(options, signer.request, signer.scheme, signer.secret, secrets, now)
+    else:
+        original = capture_unsigned(options, request)
+    event = replace(read_event(options, request), original=original)
     # Nothing shows whether a challenge among other content is a handshake or an event, so it is treated as both.
     echo = options.challenge and echo_challenge(request, options.challenge)
     return replace(event, reply=echo) if isinstance(echo, Reply) else event
@@ -73,8 +86,7 @@ def read_subject(options: VendorOptions, request: VendorRequest) -> str | None:
 
 def _authenticate(
     schemes: Sequence[Scheme], secrets: Sequence[Secret], request: VendorRequest, now: float
-) -> Secret | Rejection:
-    """Return the secret that signed the request."""
+) -> _Verified | Rejection:
     if not secrets:
         return Rejection.SECRET_MISSING
     cause = Rejection.SIGNATURE_MISSING
@@ -87,7 +99,7 @@ def _authenticate(
         for secret in secrets:
             rejection = scheme.verify(request, secret.expose(), now)
             if rejection is None:
-                return secret
+                return _Verified(scheme, secret.expose(), request)
             if rejection is Rejection.TIMESTAMP_STALE:
                 return rejection
             cause = rejection
@@ -96,7 +108,7 @@ def _authenticate(
 
 def _authenticate_either_body(
     schemes: Sequence[Scheme], secrets: Sequence[Secret], request: VendorRequest, now: float
-) -> Secret | Rejection:
+) -> _Verified | Rejection:
     """Accept a signature of the body before or after its compression. Vendors differ in which they sign."""
     signer = _authenticate(schemes, secrets, request, now)
     if isinstance(signer, Rejection) and (compressed := request.compressed()):
@@ -106,7 +118,7 @@ def _authenticate_either_body(
     return signer
 
 
-def _read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
+def read_event(options: VendorOptions, request: VendorRequest) -> VendorEvent:
     query = _read_query(request)
     forwarded = _read_forwarded(options, request) + (((QUERY_HEADER, query),) if query else ())
     if request.is_encoded:
@@ -166,7 +178,7 @@ def _read_hook(options: VendorOptions, request: VendorRequest) -> str:
 def _read_forwarded(options: VendorOptions, request: VendorRequest) -> tuple[tuple[str, str], ...]:
     forwarded = []
     for name in options.forward_headers:
-        if raw := request.header(name).strip():
+        if options.declared_headers.get(name) is not HeaderKind.PROOF and (raw := request.header(name).strip()):
             value = encode_header_value(raw.decode(errors="replace"))
             if len(value) <= MAX_FORWARDED_VALUE_LENGTH:
                 forwarded.append((name, value))

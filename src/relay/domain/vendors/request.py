@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from binascii import a2b_qp
 from codecs import BOM_UTF8
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from copy import copy
 from dataclasses import dataclass
 
@@ -28,6 +28,7 @@ _MAX_NAME_BYTES = 4 * MAX_TYPE_FROM_LENGTH
 _UNQUOTE_BYTES = 64 * 1024
 
 _FORM_FIELD = re.compile(rb"(?=[^&])([^&=]*)=?([^&]*)")
+_NOT_HEADER_TEXT = re.compile(r"[\x00-\x08\n-\x1f\x7f\ud800-\udfff]")
 _BROKEN_ESCAPE = re.compile(rb"%(?![0-9A-Fa-f]{2})")
 
 _decode_string = msgspec.json.Decoder(str).decode
@@ -89,6 +90,12 @@ class VendorRequest:
     def header(self, name: str) -> bytes:
         """Return the header with this lowercase name. It is empty if absent."""
         return self._headers.get(name.encode(), b"")
+
+    def text_headers(self) -> Iterator[tuple[str, str]]:
+        """Yield the headers whose values are UTF-8 without control characters."""
+        for name, value in self._headers.items():
+            if not _NOT_HEADER_TEXT.search(text := value.strip().decode(errors="surrogateescape")):
+                yield name.decode("latin-1"), text
 
     def query(self) -> dict[bytes, bytes]:
         return dict(parse_form(self.url.partition("?")[2].encode()) or ())

@@ -1,8 +1,10 @@
-"""The ways in which vendors sign requests.
+"""The ways in which vendors sign requests. One declaration both verifies and signs.
 
 Comparisons take constant time. The work for a request is bounded, however many signatures it lists.
 A timestamp's age is checked last, so only an authentic request can be reported as stale.
 """
+
+# ruff: noqa: ARG002 - all schemes share the same method signatures
 
 from __future__ import annotations
 
@@ -11,10 +13,9 @@ import hmac
 import re
 from abc import ABC, abstractmethod
 from base64 import b64decode, b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from copy import copy
 from dataclasses import dataclass
-from datetime import datetime
 from functools import cached_property
 from itertools import islice
 from urllib.parse import unquote
@@ -27,9 +28,11 @@ from relay.domain.vendors.keys import (
     load_public_key,
     standard_key,
 )
+from relay.domain.vendors.original import Headers, Layout
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.request import VendorRequest, parse_form
 from relay.domain.vendors.signed_urls import spellings
+from relay.domain.vendors.timestamps import SECONDS, format_timestamp, parse_timestamp
 
 TOLERANCES = {"5m": 300, "1h": 3_600, "1d": 86_400, "7d": 604_800}
 RETRY_TOLERANCE_SECONDS = TOLERANCES["1d"]
@@ -49,6 +52,14 @@ PLACEHOLDER = re.compile(r"(\{[^{}]*\})")
 HEADER_PLACEHOLDER = "{header:"
 X_CHALLENGE = re.compile(rb"[A-Za-z0-9+/=_-]{8,1024}")
 
+USUAL_LAYOUT = Layout()
+MAX_BODY_AGE_SECONDS = 30
+"""An older time in a body is replaced before signing. Linear's library allows 60 seconds."""
+
+_MAX_TIME_FIELDS = 8
+_MAX_TEMPLATE_LENGTH = 256
+_MIN_SIGNATURE_LENGTH = 27
+_TWILIO_SETTINGS = "x-twilio-webhooks-signature-settings"
 _DECODED_BY_HUBSPOT = re.compile(r"%(?:2[14789ACF]|3[ABF]|40)", re.IGNORECASE)
 
 
@@ -63,13 +74,41 @@ class Scheme(ABC):
         """Whether verification needs the whole public URL."""
         return False
 
-    def accepts_key(self, secret: str) -> bool:  # noqa: ARG002 - subclasses use it
+    def accepts_key(self, secret: str) -> bool:
         """Return whether a signature could ever match this secret."""
         return True
 
     @abstractmethod
     def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         """Return None if the request is authentic."""
+
+    @property
+    def signed_headers(self) -> tuple[str, ...]:
+        """The other headers that verification reads."""
+        return ()
+
+    @property
+    def id_headers(self) -> tuple[str, ...]:
+        """The signed headers that must hold an ID."""
+        return ()
+
+    def can_sign(self, secret: str) -> bool:
+        """Return False for a public key, and for a secret that does not fit the scheme."""
+        return True
+
+    def layout(self, request: VendorRequest) -> Layout:
+        """Return how an authentic request spells its header."""
+        return USUAL_LAYOUT
+
+    def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
+        """Return the URL and the body to sign, with any time or hash in them brought up to date."""
+        return request.url, request.body
+
+    @abstractmethod
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        """Return the headers that make a request authentic. `secrets` are newest first, and the first `can_sign`."""
 
 
 @dataclass(frozen=True)
@@ -93,6 +132,10 @@ class Hmac(Scheme):
     timestamp_field: str | None = None
     tolerance_seconds: float = TOLERANCES["5m"]
     key: Callable[[str], bytes | None] = str.encode
+    # These affect only signing. Several secrets sign if receivers expect a list, as any `separator` implies.
+    lists_signatures: bool = False
+    joiner: str = ","
+    timestamp_example: str = SECONDS
 
     @property
     def signs_url(self) -> bool:
@@ -107,17 +150,85 @@ class Hmac(Scheme):
         if not signatures:
             return Rejection.SIGNATURE_MALFORMED
         timestamp = self._timestamp(request)
-        signed_at = _parse_timestamp(timestamp)
+        signed_at = parse_timestamp(timestamp)
         if signed_at is None and "{timestamp}" in self.signed_text:
             return Rejection.TIMESTAMP_INVALID
-        message = b"".join([_fill(part, request, timestamp) for part in self._signed_parts])
-        if not self._matches(secret, message, signatures):
+        if not self._matches(secret, self._message(request, timestamp), signatures):
             return Rejection.URL_SIGNATURE_MISMATCH if self.signs_url else Rejection.SIGNATURE_MISMATCH
         if self.timestamp_field:
-            signed_at = _parse_timestamp(request.field(self.timestamp_field).encode())
+            signed_at = parse_timestamp(request.field(self.timestamp_field).encode())
         if signed_at is not None and abs(now - signed_at) > self.tolerance_seconds:
             return Rejection.TIMESTAMP_STALE
         return None
+
+    @property
+    def signed_headers(self) -> tuple[str, ...]:
+        parts = [part for part in self._signed_parts if part.startswith(HEADER_PLACEHOLDER)]
+        names = tuple(part[len(HEADER_PLACEHOLDER) : -1].lower() for part in parts)
+        return (*names, self.timestamp_header) if self.timestamp_header else names
+
+    def can_sign(self, secret: str) -> bool:
+        return self.algorithm != ED25519 and bool(self.key(secret))
+
+    def layout(self, request: VendorRequest) -> Layout:
+        timestamp = self._timestamp(request).decode() if "{timestamp}" in self.signed_text else ""
+        example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
+        candidates = (each.decode("latin-1") for each in self._items(request, self.prefix))
+        signature = next(filter(self._encoded_signature.fullmatch, candidates), None)
+        if signature is None:
+            return Layout(timestamp=example)
+        template = request.header(self.header).decode("latin-1").replace(self.prefix + signature, "{signature}", 1)
+        if self.timestamp_prefix:
+            template = template.replace(self.timestamp_prefix + timestamp, self.timestamp_prefix + "{timestamp}")
+        template = self._other_signature.sub("", template).strip(self.separator + " ,;")
+        is_uppercase = self.encoding == "hex" and signature.isupper()
+        is_usable = template.isprintable() and len(template) <= _MAX_TEMPLATE_LENGTH and "{signature}" in template
+        if template == self._usual_template or not is_usable:
+            return Layout(timestamp=example, is_uppercase=is_uppercase)
+        return Layout(template, self._syntax, example, is_uppercase)
+
+    def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
+        return request.url, _with_time(request, self.timestamp_field, now) if self.timestamp_field else request.body
+
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        timestamp = format_timestamp(now, layout.timestamp or self.timestamp_example)
+        message = self._message(request, timestamp.encode())
+        signatures = []
+        for key in filter(None, map(self.key, secrets if self.lists_signatures or self.separator else secrets[:1])):
+            digest = hmac.digest(key, message, self.algorithm)
+            in_hex = digest.hex().upper() if layout.is_uppercase else digest.hex()
+            signatures.append(self.prefix + (in_hex if self.encoding == "hex" else b64encode(digest).decode()))
+        template = layout.template if layout.syntax == self._syntax else self._usual_template
+        listed = (self.separator or self.joiner).join(signatures)
+        signed = (self.header, template.replace("{timestamp}", timestamp).replace("{signature}", listed, 1))
+        return (signed, (self.timestamp_header, timestamp)) if self.timestamp_header else (signed,)
+
+    @property
+    def _usual_template(self) -> str:
+        start = self.timestamp_prefix + "{timestamp}" + (self.separator or self.joiner) if self.timestamp_prefix else ""
+        return start + "{signature}"
+
+    @property
+    def _syntax(self) -> str:
+        return f"{self.timestamp_prefix or ''} {self.separator} {self.prefix}"
+
+    @cached_property
+    def _encoded_signature(self) -> re.Pattern[str]:
+        alphabet = "0-9A-Fa-f" if self.encoding == "hex" else "A-Za-z0-9+/"
+        return re.compile(rf"[{alphabet}]{{{_MIN_SIGNATURE_LENGTH},}}=*")
+
+    @cached_property
+    def _other_signature(self) -> re.Pattern[str]:
+        """Matches an item that holds a signature of any version, with the separator before it."""
+        ends = re.escape(self.separator) + " ,;"
+        labeled = rf"(?:{re.escape(self.prefix) or 'v1='}|v\d[a-z]?[,=])[A-Za-z0-9+/]"
+        long = rf"(?:[^{ends}]{{1,32}}=)?[A-Za-z0-9+/]{{{_MIN_SIGNATURE_LENGTH}}}"
+        return re.compile(rf"(?:^|[{ends}]{{1,4}})(?:{labeled}|{long})[^{ends}]*")
+
+    def _message(self, request: VendorRequest, timestamp: bytes) -> bytes:
+        return b"".join([_fill(part, request, timestamp) for part in self._signed_parts])
 
     @cached_property
     def _signed_parts(self) -> list[str]:
@@ -164,9 +275,23 @@ class HubSpotHmac(Hmac):
         rejection = super().verify(request, secret, now)
         if rejection is not Rejection.URL_SIGNATURE_MISMATCH or "%" not in request.url:
             return rejection
+        return super().verify(self._decoded(request), secret, now)
+
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        """Also sign with the older version that the request names. That is a plain hash."""
+        signed = super().sign(self._decoded(request), secrets, now, layout)
+        target = {b"v1": "", b"v2": "POST" + request.url}.get(request.header("x-hubspot-signature-version"))
+        if target is None:
+            return signed
+        older = hashlib.sha256((secrets[0] + target).encode() + request.body).hexdigest()
+        return (*signed, ("x-hubspot-signature", older))
+
+    def _decoded(self, request: VendorRequest) -> VendorRequest:
         decoded = copy(request)
         decoded.url = _DECODED_BY_HUBSPOT.sub(lambda escape: unquote(escape[0]), request.url)
-        return super().verify(decoded, secret, now)
+        return decoded
 
 
 class XHmac(Hmac):
@@ -180,8 +305,12 @@ class XHmac(Hmac):
 class StandardWebhooks(Hmac):
     """An HMAC, or an Ed25519 signature of the same text if the source's secret is a public key."""
 
-    def accepts_key(self, secret: str) -> bool:  # noqa: ARG002 - the provider checks its kinds of secret
-        return True
+    def accepts_key(self, secret: str) -> bool:
+        return True  # The provider checks its kinds of secret.
+
+    @property
+    def id_headers(self) -> tuple[str, ...]:
+        return (self.header.removesuffix("signature") + "id",)
 
     def _signatures(self, request: VendorRequest, secret: str) -> list[bytes]:
         return self._items(request, "v1a," if secret.startswith(ED25519_PREFIX) else self.prefix)
@@ -201,32 +330,58 @@ def standard_webhooks(brand: str) -> StandardWebhooks:
         prefix="v1,",
         timestamp_header=f"{brand}-timestamp",
         key=standard_key,
+        lists_signatures=True,
+        joiner=" ",
     )
 
 
-class PlainSecret(Scheme):
+class Password(Scheme):
+    """A scheme whose header reveals the secret."""
+
+
+class PlainSecret(Password):
     """The secret itself, in a header."""
 
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:  # noqa: ARG002 - overrides
+    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         matches = hmac.compare_digest(secret.encode(), request.header(self.header))
         return None if matches else Rejection.SIGNATURE_MISMATCH
 
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        return ((self.header, secrets[0]),)
 
-class ApiKey(Scheme):
+
+class ApiKey(Password):
     """The secret itself in a header, with or without `Bearer`."""
 
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:  # noqa: ARG002 - overrides
+    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         value = request.header(self.header)
         matches = hmac.compare_digest(_credentials(secret.encode(), b"bearer"), _credentials(value, b"bearer"))
         return None if matches else Rejection.SIGNATURE_MISMATCH
 
+    def layout(self, request: VendorRequest) -> Layout:
+        value = request.header(self.header).strip()
+        return Layout(value.removesuffix(_credentials(value, b"bearer")).decode() + "{secret}")
 
-class BasicAuthentication(Scheme):
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        key = _credentials(secrets[0].encode(), b"bearer").decode()
+        return ((self.header, layout.template.replace("{secret}", key) or secrets[0]),)
+
+
+class BasicAuthentication(Password):
     """HTTP Basic authentication (RFC 7617). The secret is `user:password`."""
 
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:  # noqa: ARG002 - overrides
+    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         matches = hmac.compare_digest(b64encode(secret.encode()), _credentials(request.header(self.header), b"basic"))
         return None if matches else Rejection.SIGNATURE_MISMATCH
+
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        return ((self.header, "Basic " + b64encode(secrets[0].encode()).decode()),)
 
 
 class TwilioHmac(Scheme):
@@ -236,18 +391,41 @@ class TwilioHmac(Scheme):
     def signs_url(self) -> bool:
         return True
 
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:  # noqa: ARG002 - overrides
+    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         fields = self._signed_fields(request)
         if isinstance(fields, Rejection):
             return fields
-        settings = request.header("x-twilio-webhooks-signature-settings")
-        algorithm = "sha256" if b"algorithm=hmac_sha256" in settings.lower() else "sha1"
+        algorithm = self._algorithm(request)
         affordable = MAX_BYTES_FOR_SPELLINGS // (len(request.url) + len(fields))
         for url in islice(spellings(request.url), min(affordable, MAX_URL_SPELLINGS)):
             digest = hmac.digest(secret.encode(), url + fields, algorithm)
             if hmac.compare_digest(b64encode(digest), request.header(self.header)):
                 return None
         return Rejection.URL_SIGNATURE_MISMATCH
+
+    @property
+    def signed_headers(self) -> tuple[str, ...]:
+        return (_TWILIO_SETTINGS,)
+
+    def refresh(self, request: VendorRequest, now: float) -> tuple[str, bytes]:
+        is_form = not request.body or b"x-www-form-urlencoded" in request.header("content-type").lower()
+        if is_form and b"bodySHA256" not in request.query() and isinstance(self._signed_fields(request), bytes):
+            return request.url, request.body
+        base, _, query = request.url.partition("?")
+        fields = [each for each in query.split("&") if each and not each.startswith("bodySHA256=")]
+        fields.append(f"bodySHA256={hashlib.sha256(request.body).hexdigest()}")
+        return f"{base}?{'&'.join(fields)}", request.body
+
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        fields = self._signed_fields(request)
+        assert isinstance(fields, bytes), "`refresh` puts the hash of any other body in the URL"
+        digest = hmac.digest(secrets[0].encode(), request.url.encode() + fields, self._algorithm(request))
+        return ((self.header, b64encode(digest).decode()),)
+
+    def _algorithm(self, request: VendorRequest) -> str:
+        return "sha256" if b"algorithm=hmac_sha256" in request.header(_TWILIO_SETTINGS).lower() else "sha1"
 
     def _signed_fields(self, request: VendorRequest) -> bytes | Rejection:
         if body_hash := request.query().get(b"bodySHA256"):
@@ -265,7 +443,7 @@ class Ecdsa(Scheme):
 
     timestamp_header: str
 
-    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:  # noqa: ARG002 - overrides
+    def verify(self, request: VendorRequest, secret: str, now: float) -> Rejection | None:
         timestamp = request.header(self.timestamp_header)
         # Nothing separates the timestamp from the body, so only its length keeps bytes from moving between them.
         if not re.fullmatch(rb"\d{10}", timestamp):
@@ -276,6 +454,33 @@ class Ecdsa(Scheme):
             return Rejection.SIGNATURE_MALFORMED
         verifies = load_public_key(secret)
         return None if verifies and verifies(signature, timestamp + request.body) else Rejection.SIGNATURE_MISMATCH
+
+    @property
+    def signed_headers(self) -> tuple[str, ...]:
+        return (self.timestamp_header,)
+
+    def can_sign(self, secret: str) -> bool:
+        return False
+
+    def sign(
+        self, request: VendorRequest, secrets: Sequence[str], now: float, layout: Layout = USUAL_LAYOUT
+    ) -> Headers:
+        raise ValueError("a public key cannot sign")
+
+
+def _with_time(request: VendorRequest, field: str, now: float) -> bytes:
+    """Return the body with a recent time in a top-level field. No other byte changes."""
+    old = request.field(field)
+    signed_at = parse_timestamp(old.encode())
+    if signed_at is not None and abs(now - signed_at) > MAX_BODY_AGE_SECONDS:
+        new = format_timestamp(now, old)
+        # A nested object can have the same field.
+        matches = re.finditer(rf'"{re.escape(field)}"\s*:\s*"?({re.escape(old)})'.encode(), request.body)
+        for match in islice(matches, _MAX_TIME_FIELDS):
+            body = request.body[: match.start(1)] + new.encode() + request.body[match.end(1) :]
+            if VendorRequest(request.method, request.url, (), body).field(field) == new:
+                return body
+    return request.body
 
 
 def _credentials(value: bytes, scheme: bytes) -> bytes:
@@ -293,16 +498,3 @@ def _fill(part: str, request: VendorRequest, timestamp: bytes) -> bytes:
     if part.startswith(HEADER_PLACEHOLDER) and part.endswith("}"):
         return request.header(part[len(HEADER_PLACEHOLDER) : -1].lower())
     return (request.url if part == "{url}" else part).encode()
-
-
-def _parse_timestamp(text: bytes) -> float | None:
-    """Return Unix seconds for a time in seconds, in milliseconds, or in ISO 8601 with an offset."""
-    if not text:
-        return None
-    if text.isdigit():
-        return float(text) / (1_000 if len(text) > 10 else 1)
-    try:
-        time = datetime.fromisoformat(text.decode())
-    except ValueError:
-        return None
-    return time.timestamp() if time.tzinfo else None

@@ -21,6 +21,7 @@ from relay.domain.events.size_limit import size_limit_as_headers
 from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.domain.vendors.compression import ExpandsTooFar
+from relay.domain.vendors.original import original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
 from relay.domain.vendors.receive import receive
 from relay.domain.vendors.request import VendorRequest
@@ -155,7 +156,9 @@ class VendorEvents:
         context = read_trace_context(arrival.headers)
         if arrival.trace is not None:
             context = arrival.trace.forwarded_context(context)
-        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key)
+        forwarded = with_ordering_key(context + event.forwarded, event.ordering_key) + original_as_headers(
+            event.original
+        )
         if (limit := self.size_limit(source)) > self._deps.max_payload_bytes:
             forwarded += size_limit_as_headers(limit)
         subject = None if event.subject is None else subject_digest(event.subject)

@@ -1,0 +1,122 @@
+"""Describe a verified request, so that `signing` can repeat it for a handler.
+
+Every header is kept, except cookies, a proxy's headers, possible passwords, and values that contain the source's secret
+or its URL's token.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import hmac
+import re
+from base64 import b64encode
+from collections.abc import Collection, Sequence
+
+from msgspec.structs import replace
+
+from relay.domain.auth.secret import Secret
+from relay.domain.vendors.header_names import HeaderKind, header_kind
+from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.original import BodySignature, Original
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Scheme
+
+MAX_HEADERS = 48
+MAX_BYTES = 6_144
+"""The bounds for one event's kept headers. Many servers reject a request whose headers exceed 8 KiB."""
+
+_MIN_SEARCHED_LENGTH = 8
+"""A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
+
+_BODY_SIGNATURE = re.compile(r"([\w-]{1,20}=)?([A-Za-z0-9+/]{27,128}={0,2})")
+_FORMAT_BY_LENGTH = {
+    40: ("sha1", "hex"),
+    64: ("sha256", "hex"),
+    128: ("sha512", "hex"),
+    28: ("sha1", "base64"),
+    44: ("sha256", "base64"),
+    88: ("sha512", "base64"),
+}
+
+
+def original_of_test(options: VendorOptions, request: VendorRequest) -> Original:
+    """Describe the unsigned request of a test event."""
+    return replace(capture_unsigned(options, request), is_test=True)
+
+
+def capture_unsigned(options: VendorOptions, request: VendorRequest) -> Original:
+    return _capture_headers(options, request, (), ())
+
+
+def capture(
+    options: VendorOptions, request: VendorRequest, scheme: Scheme, secret: str, active: Sequence[Secret], now: float
+) -> Original:
+    """Describe a request that `scheme` verified with `secret`. `active` are the source's secrets as they are saved."""
+    verified = [each for each in options.schemes if each is scheme or _verifies(each, request, secret, now)]
+    lists = [options.provider.secret_parts(each.expose()) for each in active]
+    signed_again = [each.header for each in verified if each.can_sign(secret)]
+    original = _capture_headers(options, request, signed_again, [part for parts in lists for part in parts])
+    body_signatures = _find_body_signatures(original, request.body, secret)
+    proofs = tuple(each for each in original.proofs if each[0] not in body_signatures)
+    accounts = next(parts for parts in lists if secret in parts) if options.provider.split_secret else []
+    return replace(
+        original,
+        layouts={each.header: each.layout(request) for each in verified},
+        body_signatures=tuple(body_signatures.values()),
+        proofs=proofs,
+        body_sha256=original.body_sha256 if proofs else b"",
+        has_standard_secret=secret.startswith(STANDARD_PREFIX),
+        accounts=tuple(
+            (fingerprint(each), each == secret or _verifies(scheme, request, each, now)) for each in accounts
+        ),
+    )
+
+
+def _verifies(scheme: Scheme, request: VendorRequest, secret: str, now: float) -> bool:
+    is_present = 0 < len(request.header(scheme.header)) <= MAX_SIGNATURE_HEADER_BYTES
+    return is_present and scheme.verify(request, secret, now) is None
+
+
+def _capture_headers(
+    options: VendorOptions, request: VendorRequest, skipped: Collection[str], secrets: Sequence[str]
+) -> Original:
+    url_token = request.url.partition("?")[0].rstrip("/").rpartition("/")[2]
+    searched = [each for each in (*secrets, url_token) if len(each) >= _MIN_SEARCHED_LENGTH]
+    declared, found = options.declared_headers, []
+    for name, value in request.text_headers():
+        kind = declared.get(name) or header_kind(name)
+        if kind not in (HeaderKind.ORDINARY, HeaderKind.PROOF) or name in skipped or value in secrets:
+            continue
+        if not value[:7].lower().startswith(("basic ", "bearer ")) and not any(each in value for each in searched):
+            found.append((name not in declared, len(name) + len(value.encode()) + 4, name, value, kind))
+    headers: list[tuple[str, str]] = []
+    proofs: list[tuple[str, str]] = []
+    room = MAX_BYTES
+    # The declared headers come first, and then the shortest.
+    for _, size, name, value, kind in sorted(found)[:MAX_HEADERS]:
+        if size <= room:
+            room -= size
+            (proofs if kind is HeaderKind.PROOF else headers).append((name, value))
+    return Original(
+        options.provider.name,
+        tuple(headers),
+        has_omitted_headers=len(headers) + len(proofs) < len(found),
+        proofs=tuple(proofs),
+        body_sha256=hashlib.sha256(request.body).digest() if proofs else b"",
+    )
+
+
+def _find_body_signatures(original: Original, body: bytes, secret: str) -> dict[str, BodySignature]:
+    """Find the proofs that Relay can compute. This hashes the body at most once for each algorithm."""
+    digests: dict[str, bytes] = {}
+    found = {}
+    for name, value in original.proofs:
+        match = _BODY_SIGNATURE.fullmatch(value)
+        if match is None or len(match[2]) not in _FORMAT_BY_LENGTH:
+            continue
+        algorithm, encoding = _FORMAT_BY_LENGTH[len(match[2])]
+        digest = digests[algorithm] = digests.get(algorithm) or hmac.digest(secret.encode(), body, algorithm)
+        if hmac.compare_digest(match[2], digest.hex() if encoding == "hex" else b64encode(digest).decode()):
+            found[name] = BodySignature(name, match[1] or "", algorithm, encoding)
+    return found

@@ -1,0 +1,73 @@
+"""Classify the headers of a vendor's request by their lowercase names."""
+
+from __future__ import annotations
+
+import re
+from enum import Enum, auto
+from functools import lru_cache
+
+from relay.domain.delivery.headers import is_reserved
+
+_NAME = re.compile(r"[a-z0-9_.-]{1,64}")
+_NEVER_PASSED = re.compile(
+    r"cookie|forwarded|original-|(client|connecting|real)-?ip|proxy|method-override|rewrite-url"
+    r"|^(accept-encoding|content-type|if-.*|range|referer|via|x-http-method)$"
+)
+_FROM_A_PROXY = re.compile(
+    r"(akamai|b3|baggage|cdn|cf|cloudfront|disguised|do|fastly|fly|front-end|l5d|max-forwards|ngrok|remote|render|rndr"
+    r"|sentry-trace|ssl|tailscale-(app|funnel|headers|user)|uber-trace|was"
+    r"|x-(accel|akamai|amz-cf|amzn|appengine|appgw|appservice|arr|auth-request|authenticated|authentik|azure|b3"
+    r"|client-(cert|dn|port|verify)|cloud-trace|consumer|credential|datadog|envoy|fd|goog-(authenticated|iap)|host|kong"
+    r"|ms-(client-principal|token)|nf|nginx|ngrok|pomerium|queue-start|railway|real|remote|replaced-path"
+    r"|request-(id|start|uri)|scheme|script-name|sendfile|ssl|tls|url-scheme|varnish|vercel-(id|ip|oidc)|waws|webauth)"
+    r")(-|$)"
+)
+_SECRET = re.compile(r"auth(?!or\b)|credential|jwt|key|pass|secret|session|token")
+_DESCRIPTION = re.compile(
+    r"(idempotency-(key|token)|event-key|key-?(id|identifier)|authorization-digest"
+    r"|-(algo|algorithm|method|settings|timestamp|type|version))$"
+)
+_PROOF = re.compile(r"signature|hmac(?!.*(key|secret))|\b(checksum|digest|hash|md5|sig|sign)\b")
+
+
+class HeaderKind(Enum):
+    """The role of a header, which decides whether a handler gets it."""
+
+    ORDINARY = auto()
+    PROOF = auto()
+    """A signature or digest, which is valid for one body."""
+    SECRET = auto()
+    """A possible password, which is valid for any request."""
+    PROXY = auto()
+    """A header that proxies add, but that a source's options can claim for the vendor."""
+    CONNECTION = auto()
+    """A header that describes the request to Relay, and that no handler gets."""
+
+
+@lru_cache(maxsize=1_024)
+def _classify(name: str) -> HeaderKind:
+    if _NEVER_PASSED.search(name) or (is_reserved(name) and not name.startswith("ce-")):
+        return HeaderKind.CONNECTION
+    if _FROM_A_PROXY.match(name):
+        return HeaderKind.PROXY
+    if _DESCRIPTION.search(name):
+        return HeaderKind.ORDINARY
+    if _PROOF.search(name) and not name.endswith(("key", "secret", "token")):
+        return HeaderKind.PROOF
+    return HeaderKind.SECRET if _SECRET.search(name) else HeaderKind.ORDINARY
+
+
+def header_kind(name: str) -> HeaderKind:
+    return _classify(header_key(name)) if _NAME.fullmatch(name) else HeaderKind.CONNECTION
+
+
+def header_key(name: str) -> str:
+    """Return the name as CGI and WSGI receivers compare it. They cannot tell an underscore or a dot from a hyphen."""
+    return name.lower().replace("_", "-").replace(".", "-")
+
+
+def usual_spelling(name: str) -> str:
+    """Restore the usual case of a name, for handlers that compare it exactly. Relay receives names in lowercase."""
+    if name.startswith(("ce-", "svix-", "webhook-", "x-zm-")):
+        return name
+    return "-".join(map(str.capitalize, name.split("-"))).replace("Github", "GitHub").replace("Hubspot", "HubSpot")

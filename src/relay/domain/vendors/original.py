@@ -1,0 +1,77 @@
+"""The parts of a vendor's request that only its handlers get.
+
+They are stored among the event's forwarded headers, so they are erased with the payload. They hold neither the source's
+secret nor a signature that Relay can compute again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import msgspec
+from msgspec import Struct
+
+from relay.domain.delivery.vendor_retries import VENDOR_MARK
+
+HEADER = VENDOR_MARK[0]
+"""The name is shared with the mark, because version 0.4.0 would show any new name to `relay listen`."""
+
+Headers = tuple[tuple[str, str], ...]
+
+
+class Layout(Struct, frozen=True, omit_defaults=True):
+    """How a vendor wrote an authentication header, where its scheme accepts several spellings."""
+
+    # The header's value with placeholders, such as `t={timestamp}, {signature}`.
+    template: str = ""
+    # The scheme's prefixes and separator when the template was read. It is outdated if they change.
+    syntax: str = ""
+    timestamp: str = ""
+    is_uppercase: bool = False
+
+
+class BodySignature(Struct, frozen=True):
+    """A further header with an HMAC of the body under the source's secret, such as Gitea's."""
+
+    header: str
+    prefix: str
+    algorithm: str
+    encoding: str
+
+
+class Original(Struct, frozen=True, omit_defaults=True):
+    """A description of a vendor's request. The field names are part of the stored format."""
+
+    provider: str
+    headers: Headers = ()
+    has_omitted_headers: bool = False
+    # The headers of the schemes that verified. If there are none, a handler gets every scheme of the provider.
+    layouts: dict[str, Layout] = {}
+    body_signatures: tuple[BodySignature, ...] = ()
+    # The signatures and digests that Relay cannot compute, and the SHA-256 of the body that they cover.
+    proofs: Headers = ()
+    body_sha256: bytes = b""
+    has_standard_secret: bool = False
+    # For a list of secrets: each one's fingerprint, and whether it signed.
+    accounts: tuple[tuple[str, bool], ...] = ()
+    is_test: bool = False
+
+
+_decode = msgspec.json.Decoder(Original).decode
+
+
+def original_as_headers(original: Original | None) -> Headers:
+    return () if original is None else ((HEADER, msgspec.json.encode(original).decode()),)
+
+
+def find_original(forwarded: Iterable[tuple[str, str]]) -> Original | None:
+    """Return None for an event that came from no vendor, or that a version before 0.5.0 stored."""
+    return next((_decode(value) for name, value in forwarded if name == HEADER and value), None)
+
+
+def without_signatures(forwarded: Iterable[tuple[str, str]]) -> Headers:
+    """Return an event's stored headers without anything that was derived from a vendor's key."""
+    stored = tuple(forwarded)
+    original = find_original(stored)
+    others = tuple(each for each in stored if each[0] != HEADER)
+    return others + original_as_headers(original and msgspec.structs.replace(original, proofs=(), accounts=()))

@@ -1,0 +1,196 @@
+"""Build the request that a vendor would have sent to a handler.
+
+A shared secret signs again, with the time, URL and body of this attempt. A public-key signature is passed on as it
+came, so it needs the same body.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from typing import NamedTuple
+from urllib.parse import quote, unquote_plus, urlsplit
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import QUERY_HEADER, encode_header_id, vendor_headers
+from relay.domain.egress.url import MAX_URL_CHARACTERS
+from relay.domain.events.type_from import TypeHeader
+from relay.domain.vendors.keys import STANDARD_PREFIX, fingerprint
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.original import Headers, Original, find_original
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, PlainSecret, Scheme
+
+HEADERS_OMITTED = ("relay-headers-omitted", "true")
+
+_NOT_IN_A_QUERY = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
+
+
+class CannotSign(Exception):
+    """A request cannot have the vendor's authentication. The message names the remedy, and holds no credential."""
+
+    def __init__(self, message: str, *, is_temporary: bool = False) -> None:
+        super().__init__(message)
+        # Whether the fault is the source's, so that all of its events wait for the same fix.
+        self.is_temporary = is_temporary
+
+
+@dataclass(frozen=True, slots=True)
+class SigningSource:
+    """The current state of a handler's source. `options` is None unless it is a readable vendor source."""
+
+    name: str
+    options: VendorOptions | None
+    secret: Secret | None
+    previous_secret: Secret | None = None
+    created_at: datetime | None = None
+    is_removed: bool = False
+    # Whether requests are only shown, so that their signatures and credentials are masked.
+    is_masked: bool = False
+
+    @property
+    def secrets(self) -> list[Secret]:
+        return [each for each in (self.secret, self.previous_secret) if each] if self.secret else []
+
+
+class SignedRequest(NamedTuple):
+    """A vendor's request. Header names are lowercase, and each occurs once."""
+
+    url: str
+    body: bytes
+    # The signatures and credentials, with the headers that they cover.
+    authentication: Headers
+    headers: Headers
+    # The names of the headers whose values must not be shown.
+    private: frozenset[str]
+
+
+def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
+    options: VendorOptions,
+    secrets: Sequence[Secret],
+    forwarded: Headers,
+    *,
+    event_id: str,
+    url: str,
+    body: bytes,
+    now: float,
+    headers: Iterable[tuple[str, str]] = (),
+    body_sha256: bytes | None = None,
+) -> SignedRequest:
+    """Return the vendor's request for a stored event, or raise `CannotSign`.
+
+    `secrets` are the source's, newest first. `headers` are the others that will be sent, including `Content-Type`.
+    `body_sha256` saves hashing the body again.
+    """
+    original = find_original(forwarded) or Original(options.provider.name)
+    if original.provider != options.provider.name:
+        raise CannotSign("the event came from an earlier source with the same name, but another provider")
+    keys = _select_secrets(options, original, secrets)
+    schemes = _select_schemes(options, original, keys[0]) if keys else []
+    url = _with_query(url, dict(forwarded).get(QUERY_HEADER, ""))
+    passed = dict.fromkeys(_id_headers(options, original, schemes), encode_header_id(event_id))
+    passed |= vendor_headers(forwarded) | dict(original.headers)
+    if original.has_omitted_headers:
+        passed.update([HEADERS_OMITTED])
+    sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
+    sent |= {name.lower(): value for name, value in headers} | passed
+    pairs = [(name.encode(), value.encode()) for name, value in sent.items()]
+    is_same_body = original.proofs and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
+    proofs = dict(original.proofs) if is_same_body else {}
+    pairs += [(name.encode(), value.encode()) for name, value in proofs.items() if name not in sent]
+    for scheme in schemes:
+        url, body = scheme.refresh(VendorRequest("POST", url, pairs, body), now)
+    request = VendorRequest("POST", url, pairs, body)
+    authentication: dict[str, str] = {}
+    for scheme in [*(_further_schemes(options, original) if schemes else ()), *schemes]:
+        authentication.update(scheme.sign(request, keys, now, original.layouts.get(scheme.header, USUAL_LAYOUT)))
+    if keys and not schemes and not original.is_test:
+        schemes = _passed_on(options, original, proofs)
+        authentication = {each.header: proofs[each.header] for each in schemes}
+    covered = [name for each in schemes for name in each.signed_headers]
+    private = frozenset(authentication | proofs).difference(covered)
+    authentication = {name: passed[name] for name in covered if name in passed} | authentication
+    others = tuple(each for each in (passed | proofs).items() if each[0] not in authentication)
+    return SignedRequest(url, body, tuple(authentication.items()), others, private)
+
+
+def _select_secrets(options: VendorOptions, original: Original, secrets: Sequence[Secret]) -> list[str]:
+    if not options.provider.needs_secret:
+        return []
+    if not secrets:
+        raise CannotSign("the source's secret is missing or cannot be decrypted; set it again", is_temporary=True)
+    lists = [options.provider.secret_parts(each.expose()) for each in secrets]
+    selected = [secret for each in lists for secret in _of_same_account(each, original)]
+    if not selected:
+        raise CannotSign("the secret of the account that signed this event was removed; add it to the source's list")
+    return list(dict.fromkeys(selected))
+
+
+def _of_same_account(secrets: list[str], original: Original) -> list[str]:
+    """Return the secrets in a list that signed the event, or else those that have replaced them."""
+    if not original.accounts:
+        return secrets
+    has_signed = dict(original.accounts)
+    if same := [each for each in secrets if has_signed.get(fingerprint(each))]:
+        return same
+    new = [each for each in secrets if fingerprint(each) not in has_signed]
+    in_same_place = [each for each, (_, signed) in zip(secrets, original.accounts, strict=False) if signed]
+    return [each for each in in_same_place if each in new] or new
+
+
+def _select_schemes(options: VendorOptions, original: Original, secret: str) -> list[Scheme]:
+    """Return the schemes that the vendor used. If they are unknown or outdated, return all that fit the secret."""
+    usable = [each for each in options.schemes if each.can_sign(secret)]
+    used = [each for each in usable if each.header in original.layouts]
+    is_standard = secret.startswith(STANDARD_PREFIX)
+    if used and is_standard == original.has_standard_secret:
+        return used
+    # GitLab sends a secret token in plain text, but never a signing token.
+    return [each for each in usable if not (is_standard and isinstance(each, PlainSecret))] or usable
+
+
+def _id_headers(options: VendorOptions, original: Original, schemes: Sequence[Scheme]) -> list[str]:
+    """Return the headers that get the event's ID, unless the vendor's own values were kept."""
+    names = [name for each in schemes for name in each.id_headers]
+    if original.is_test or not (original.layouts or original.headers):
+        names += [each.name for each in options.ids if isinstance(each, TypeHeader)]
+    return names
+
+
+def _further_schemes(options: VendorOptions, original: Original) -> list[Scheme]:
+    found = {each.header: each for each in options.provider.also_signs}
+    for each in original.body_signatures:
+        found[each.header] = Hmac(each.header, algorithm=each.algorithm, encoding=each.encoding, prefix=each.prefix)
+    return list(found.values())
+
+
+def _passed_on(options: VendorOptions, original: Original, proofs: dict[str, str]) -> list[Scheme]:
+    """Return the public-key schemes whose signatures are still valid, or raise `CannotSign`."""
+    schemes = [each for each in options.schemes if each.header in dict(original.proofs)]
+    if not schemes:
+        cause = "the event was stored without the vendor's signature"
+    elif options.signs_url:
+        cause = "the vendor signed the ingest URL"
+    elif not proofs:
+        cause = "a script or decompression changed the body that the vendor signed"
+    else:
+        return schemes
+    raise CannotSign(f"{cause}, and only the vendor has the private key; turn off sign_as_vendor to send it")
+
+
+def _with_query(url: str, query: str) -> str:
+    """Add the vendor's parameters. Most vendors do not sign them, so they cannot replace the URL's own."""
+    base, _, own = url.partition("?")
+    taken = {_parameter_name(each) for each in own.split("&") if each}
+    added = "&".join(each for each in query.split("&") if _parameter_name(each) not in taken)
+    # The sender would escape these characters after the URL is signed.
+    added = _NOT_IN_A_QUERY.sub(lambda match: quote(match[0]), added)
+    fits = len(url) + len(added) < MAX_URL_CHARACTERS  # Otherwise, the request has `Relay-Query-Omitted`.
+    return f"{base}?{own}{'&' if own else ''}{added}" if added and fits else url
+
+
+def _parameter_name(field: str) -> str:
+    return unquote_plus(field.partition("=")[0]).partition("[")[0].lower()
