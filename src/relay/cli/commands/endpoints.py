@@ -6,6 +6,7 @@ stdin, because other users of the machine can see command-line arguments.
 
 from __future__ import annotations
 
+from functools import cache, partial
 from typing import Any
 
 import click
@@ -31,7 +32,7 @@ from relay.cli.input.options import example, yes_option
 from relay.cli.input.stdin import confirm_unless, require_terminal_unless
 from relay.cli.input.transformations import read_transformation, transformation_options
 from relay.cli.output.blocked import best_effort, endpoint_note
-from relay.cli.output.endpoints import show_blocked_keys, show_created, show_endpoint, state_text
+from relay.cli.output.endpoints import show_blocked_keys, show_changes, show_created, show_endpoint, state_text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
@@ -150,7 +151,7 @@ def update(
     reset: tuple[str, ...],
     **given: Any,  # noqa: ANN401 - the types depend on the flags
 ) -> None:
-    """Update an endpoint. Omitted options keep their values.
+    """Update an endpoint, and print what changed. Omitted options keep their values.
 
     Event types, success statuses, metadata, scopes and the retry policy are replaced entirely.
     `--oauth2-param NAME=` removes one parameter. To replace all of a queue's credentials, reset them too, as in
@@ -167,14 +168,19 @@ def update(
     if not body and not removed:
         raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
     path = endpoint_path(relay, endpoint)
+    current = cache(partial(relay.call, "GET", path))
     if removed or "headers" in body:
-        body["headers"] = _merge_headers(relay.call("GET", path), body.get("headers", {}), removed)
+        body["headers"] = _merge_headers(current(), body.get("headers", {}), removed)
     for group in ("tls", "oauth2", *CREDENTIALS):
         if body.get(group) and group not in reset:
-            body[group] = _merge_group(relay.call("GET", path).get(group) or {}, body[group])
+            body[group] = _merge_group(current().get(group) or {}, body[group])
+    before = None if streams.json else current()
     changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the endpoint was updated")
-    show_endpoint(changed, streams)
+    if before is None:
+        show_endpoint(changed, streams)
+    else:
+        show_changes(before, changed, body, streams)
 
 
 def _merge_group(current: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:

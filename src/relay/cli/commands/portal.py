@@ -12,6 +12,7 @@ from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
 from relay.cli.commands.tenants import tenant_path
 from relay.cli.groups import Group
+from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.files import read_bytes
 from relay.cli.input.options import example
 from relay.cli.output.streams import Streams
@@ -35,15 +36,14 @@ def command() -> None:
 
 
 @api_command(
-    command, "session", "relay portal session cus_42 --expires-in 900 --read-only", fields={"actor": "--actor"}
+    command, "session", "relay portal session cus_42 --expires-in 15m --read-only", fields={"actor": "--actor"}
 )
 @click.argument("customer")
 @click.option(
     "--expires-in",
-    type=click.IntRange(1, MAX_SESSION_SECONDS),
+    type=WholeSeconds(1, MAX_SESSION_SECONDS),
     default=DEFAULT_SESSION_SECONDS,
     show_default=True,
-    metavar="SECONDS",
     help="How long the session lasts.",
 )
 @click.option("--read-only", is_flag=True, help="Refuse changes and access to signing secrets.")

@@ -18,8 +18,9 @@ from relay.api_client import ApiClient, ApiError
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import name_owner, narrow_to, note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import endpoint_name
+from relay.cli.input.durations import Seconds
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, type_option
-from relay.cli.input.options import FiniteFloat, endpoint_option, options
+from relay.cli.input.options import endpoint_option, options
 from relay.cli.output.blocked import blocked_notes
 from relay.cli.output.receipts import RECEIPT_COLUMNS, is_settled, timeline_lines
 from relay.cli.output.streams import Streams
@@ -45,7 +46,7 @@ _MAX_EVENT_ID = 256
 
 watch_options = options(
     click.option("--watch", is_flag=True, help="Show progress until the event is delivered."),
-    click.option("--timeout", type=FiniteFloat(0), default=3600.0, show_default=True, help="Maximum seconds to watch."),
+    click.option("--timeout", type=Seconds(0), default=3600.0, show_default=True, help="Maximum time to watch."),
 )
 filter_options = options(
     click.option(

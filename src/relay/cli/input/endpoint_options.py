@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 import click
 
+from relay.cli.input.durations import SECONDS
 from relay.cli.input.files import read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import options, parse_pairs
@@ -19,16 +20,17 @@ from relay.cli.input.transformations import read_transformation, transformation_
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
+from relay.domain.endpoints.options import Option
 from relay.transports.credentials import CredentialField
 from relay.transports.registry import CREDENTIALS, describe_default
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-_RETRY_NUMBERS: Mapping[str, type[int | float]] = {
-    "max_attempts": int,
-    "base_seconds": float,
-    "max_seconds": float,
-    "window_seconds": float,
+_RETRY_NUMBERS: Mapping[str, Callable[[str], object]] = {
+    "max_attempts": click.INT,
+    "base_seconds": SECONDS,
+    "max_seconds": SECONDS,
+    "window_seconds": SECONDS,
 }
 
 _DECLARED = {
@@ -126,7 +128,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             click.option(
                 option.flag,
                 option.name,
-                type=click.Choice(option.choices) if issubclass(option.value_type, Enum) else option.value_type,
+                type=_value_type(option),
                 help=describe(option.description, describe_default(option)),
             )
             for option in OPTIONS
@@ -136,6 +138,12 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
     ]
 
     return options(*flags)
+
+
+def _value_type(option: Option) -> click.ParamType[Any] | type[Any]:
+    if issubclass(option.value_type, Enum):
+        return click.Choice(option.choices)
+    return SECONDS if option.name.endswith("_seconds") else option.value_type
 
 
 def _request_flags() -> list[Callable[[F], F]]:
@@ -287,6 +295,6 @@ def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:
             raise click.BadParameter(f"{name!r} is not one of {', '.join(_RETRY_NUMBERS)}.", param_hint="--retry")
         try:
             rule[name] = number(text)
-        except ValueError:
-            raise click.BadParameter(f"{text!r} is not a valid number for {name}.", param_hint="--retry") from None
+        except click.BadParameter as error:
+            raise click.BadParameter(f"{name}: {error.message}", param_hint="--retry") from None
     return rule

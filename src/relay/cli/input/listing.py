@@ -12,14 +12,13 @@ import click
 
 from relay.api_client import PAGE_SIZE, ApiClient
 from relay.cli.output.streams import Streams
+from relay.domain.durations import parse_duration
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 DEFAULT_LIMIT = 50
 
 _DATE = re.compile(r"\d{4}-\d\d-\d\d")
-_AGO = re.compile(r"(\d{1,6})([smhdw])")
-_UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days", "w": "weeks"}
 
 
 def limit_options(command: F) -> F:
@@ -92,22 +91,11 @@ class TimestampType(click.ParamType[str]):
         return timestamp.isoformat().replace("+00:00", "Z")
 
 
-def parse_seconds(text: str) -> int:
-    """Parse a positive number of seconds, or a duration such as `7d`. Raise `click.BadParameter` otherwise."""
-    if duration := _AGO.fullmatch(text):
-        return click.IntRange(1)(int(timedelta(**{_UNITS[duration[2]]: int(duration[1])}).total_seconds()))
-    if not text.isdecimal():
-        raise click.BadParameter(f"{text!r} is not a duration. Use seconds, or a form such as 90m, 12h or 7d.")
-    return click.IntRange(1)(text)
-
-
 def _parse_time(text: str, sign: int) -> datetime:
     if _DATE.fullmatch(text):
         return datetime.fromisoformat(text).replace(tzinfo=UTC)
-    ago = _AGO.fullmatch(text)
-    timestamp = (
-        datetime.now(UTC) + sign * timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
-    )
+    age = parse_duration(text)
+    timestamp = datetime.fromisoformat(text) if age is None else datetime.now(UTC) + sign * timedelta(seconds=age)
     if timestamp.tzinfo is None:
         raise ValueError("the timestamp has no time zone")
     return timestamp.astimezone(UTC)

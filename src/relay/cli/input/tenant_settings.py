@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.input.listing import parse_seconds
+from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.options import FiniteFloat, options, parse_pairs
 from relay.domain.auth.tenants import LIMITS, SETTINGS, Setting, TenantConfig, TenantKind, nest_limits
 
@@ -104,7 +104,7 @@ def _parse(setting: Setting, text: str) -> object:
     if setting.nullable and text == "none":
         return None
     if setting.name.endswith("_seconds"):
-        return parse_seconds(text)
+        return WholeSeconds(1)(text)
     if setting.value_type is str:
         return text
     number: Callable[..., Callable[[str], object]] = FiniteFloat if setting.value_type is float else click.IntRange

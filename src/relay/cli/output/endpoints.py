@@ -12,10 +12,13 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.domain.egress.masking import MASK
 
 Endpoint = Mapping[str, Any]
 
 _STATES = {"active": "green", "paused": "yellow", "disabled": "red"}
+_NOT_SETTINGS = {"updated_at", "warnings", "health", "failing_since", "last_error", "closed_by", "opens_at"}
+_LONG_FIELDS = {"tls", "transformation"}
 
 
 def state_text(endpoint: Endpoint) -> Text:
@@ -52,6 +55,21 @@ def show_created(endpoint: Endpoint, streams: Streams) -> None:
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
     streams.line(f"Next, {step}: {printable(command)}")
     streams.warn(*endpoint.get("warnings", ()))
+
+
+def show_changes(before: Endpoint, after: Endpoint, sent: Endpoint, streams: Streams) -> None:
+    """Print the old and new value of each setting that an update changed. `sent` is the request's body."""
+    lines = []
+    for name in after.keys() - _NOT_SETTINGS:
+        old, new = (json.dumps(each.get(name), ensure_ascii=False, sort_keys=True) for each in (before, after))
+        if old != new:
+            lines.append(f"{name}: changed" if name in _LONG_FIELDS else f"{name}: {old} -> {new}")
+        elif name in sent and MASK in new:
+            lines.append(f"{name}: saved (hidden values cannot be compared)")
+    streams.line(printable(f"Updated {after['name']}." if lines else f"No changes to {after['name']}."))
+    for line in sorted(lines):
+        streams.line(f"  {printable(line)}")
+    streams.warn(*after.get("warnings", ()))
 
 
 def _show_fields(endpoint: Endpoint, streams: Streams) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from relay.domain.durations import parse_seconds
 from relay.tools.loadtest.sink import Behavior
 
 
@@ -77,4 +78,4 @@ def parse_share(text: str) -> TimedShare:
     share, colon, seconds = text.partition(":")
     if not colon:
         raise ValueError(f"{text!r} is not of the form SHARE:SECONDS, such as 0.05:2")
-    return TimedShare(float(share), float(seconds))
+    return TimedShare(float(share), parse_seconds(seconds))

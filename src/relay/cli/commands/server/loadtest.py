@@ -11,6 +11,7 @@ from typing import Any, TypedDict, TypeVar, Unpack
 
 import click
 
+from relay.cli.input.durations import Seconds
 from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
@@ -106,7 +107,7 @@ def command() -> None:
 @click.option("--rate", type=FiniteFloat(1), default=4_000.0, show_default=True, help="Events sent per second.")
 @click.option(
     "--seconds",
-    type=FiniteFloat(0),
+    type=Seconds(0),
     default=15.0,
     show_default=True,
     help="Duration of the steady load. Use 0 to skip it.",
@@ -145,7 +146,7 @@ def bench_command(
 
 @command.command("steady", epilog=example("relay admin loadtest steady --rate 500 --seconds 10"))
 @click.option("--rate", type=FiniteFloat(1), default=500.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=FiniteFloat(1), default=10.0, show_default=True, help="Duration of the load.")
+@click.option("--seconds", type=Seconds(1), default=10.0, show_default=True, help="Duration of the load.")
 @click.option(
     "--arrivals",
     type=click.Choice([each.value for each in Arrivals]),
@@ -262,7 +263,7 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
 )
 @click.option(
     "--seconds",
-    type=FiniteFloat(0),
+    type=Seconds(0),
     default=8.0,
     show_default=True,
     help="Duration of each steady load. Use 0 to skip them.",
@@ -334,7 +335,7 @@ def _file_errors(message: str) -> Iterator[None]:
 
 @command.command("quorum", epilog=example("relay admin loadtest quorum --rate 200 --seconds 10"))
 @click.option("--rate", type=FiniteFloat(1), default=500.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=FiniteFloat(1), default=30.0, show_default=True, help="Duration of each run.")
+@click.option("--seconds", type=Seconds(1), default=30.0, show_default=True, help="Duration of each run.")
 @click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @json_option
 @click.pass_obj
@@ -353,7 +354,7 @@ def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes:
 
 @command.command("fairness", epilog=example("relay admin loadtest fairness --rate 100 --rounds 1"))
 @click.option("--rate", type=FiniteFloat(1), default=200.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=FiniteFloat(1), default=10.0, show_default=True, help="Duration of each run.")
+@click.option("--seconds", type=Seconds(1), default=10.0, show_default=True, help="Duration of each run.")
 @click.option("--healthy", type=click.IntRange(1), default=100, show_default=True, help="Number of healthy endpoints.")
 @click.option(
     "--owed",

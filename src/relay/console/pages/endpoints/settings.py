@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator, Mapping
-from decimal import Decimal
 from typing import Any, NamedTuple
 
 from relay.domain.delivery.backoff import PRESETS
+from relay.domain.durations import parse_duration
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
 from relay.services.deps import ServiceDeps
@@ -46,19 +45,6 @@ _CHOICES: Mapping[str, Mapping[str, str]] = {
 }
 _UNSET = {"max_age_seconds": "No limit", "disable_after_seconds": "Never"}
 
-_UNITS = {
-    name: Decimal(seconds)
-    for seconds, names in (
-        ("0.001", "ms"),
-        ("1", "s sec second seconds"),
-        ("60", "m min minute minutes"),
-        ("3600", "h hour hours"),
-        ("86400", "d day days"),
-    )
-    for name in names.split()
-}
-_AMOUNT = re.compile(r"(\d{1,15}(?:\.\d{1,20})?) ?([a-z]{1,7}) ?", re.ASCII)
-
 
 class Setting(NamedTuple):
     """A setting as the endpoint's page shows it. `section` is a key of `SECTIONS`."""
@@ -71,18 +57,6 @@ class Setting(NamedTuple):
 
 def is_duration(name: str) -> bool:
     return name.endswith("_seconds")
-
-
-def parse_duration(text: str) -> float | None:
-    """Return the seconds in a text such as "5 days" or "1h 30m", or None if it has another form.
-
-    A unit is required, because a user who replaces "30 days" with "7" does not mean seconds.
-    """
-    text = text.lower()
-    amounts = _AMOUNT.findall(text)
-    if not amounts or _AMOUNT.sub("", text) or any(unit not in _UNITS for _, unit in amounts):
-        return None
-    return float(sum(Decimal(number) * _UNITS[unit] for number, unit in amounts))
 
 
 def input_text(name: str, value: object) -> str:

@@ -14,12 +14,13 @@ from starlette.routing import Route
 from relay.console.links import tenant_url
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.customers import routes as customers
-from relay.console.pages.endpoints.settings import input_text, is_duration, parse_duration
+from relay.console.pages.endpoints.settings import input_text, is_duration
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import select_tenant
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import ALL_TENANTS, SETTINGS, Setting, TenantKind, nest_limits
+from relay.domain.durations import parse_duration
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
 from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
