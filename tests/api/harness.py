@@ -323,6 +323,7 @@ class Harness:
                 erasures=ErasureStore(database),
                 rejections=RejectionStore(database, vault),
                 retrier=gateway.retrier,
+                source_tester=gateway.vendor_events,
                 acks=AckStore(database),
                 audit=AuditLog(database),
                 queue=queue,

@@ -392,6 +392,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         publisher=gateway.publisher,
         rejections=RejectionStore(pools.api, vault),
         retrier=gateway.retrier,
+        source_tester=gateway.vendor_events,
         is_leaving=work.leaving.is_set,
         is_draining=work.stop.is_set,
     )

@@ -82,6 +82,7 @@ class Gateway:
     activity: ActivityRecorder
     keeper: RejectionKeeper
     retrier: RejectionRetrier
+    vendor_events: VendorEvents
 
     def app(self, fallback: ASGIApp) -> ASGIApp:
         """Return an app that serves the ingest routes, and passes other requests to `fallback`."""
@@ -150,5 +151,5 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     vendors, cache = VendorHandler(deps, events, keeper, activity), senders.credential_cache
     retrier = RejectionRetrier(events, cache, runtime)
     return Gateway(
-        routes, publisher, route_cache, cache, appender, notifier, runtime, vendors, activity, keeper, retrier
+        routes, publisher, route_cache, cache, appender, notifier, runtime, vendors, activity, keeper, retrier, events
     )

@@ -95,6 +95,10 @@ class RoutingTable:
             cached = self._cache[key] = EventRoute.to(tuple(rules))
         return cached
 
+    def route_test(self, tenant: str, event_type: str, source: str) -> EventRoute:
+        """Return the route of a source's test, which has only that source's own endpoints."""
+        return EventRoute.to(tuple(rule for rule in self._rules.route(tenant, event_type) if rule.source == source))
+
     def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:
         """Return a route to one specific endpoint. It is empty if the endpoint does not exist."""
         rules = [rule for rule in self._rules.for_tenant(tenant) if rule.endpoint_id == endpoint]

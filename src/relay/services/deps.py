@@ -16,7 +16,7 @@ from relay.domain.telemetry.events import Listener
 from relay.sandbox.pool import ValidatorPool
 from relay.sandbox.scripts import ScriptPool
 from relay.services.export.slots import ExportSlots
-from relay.services.publisher import Publisher, Retrier
+from relay.services.publisher import Publisher, Retrier, SourceTester
 from relay.services.readiness import CHECK_SECONDS, Readiness
 from relay.services.receipts.batcher import AckBatcher
 from relay.services.signals.cache import SignalsCache
@@ -122,6 +122,7 @@ class ServiceDeps:
     publisher: Publisher
     rejections: RejectionStore
     retrier: Retrier
+    source_tester: SourceTester
     runtime: Runtime
     emit: Listener
     egress: EgressPolicy

@@ -9,6 +9,7 @@ from uuid import UUID
 from pydantic import Field
 
 from relay.domain.schemas.name import SchemaName
+from relay.domain.vendors.request import VendorRequest
 from relay.services.fields import DeliveryText, EndpointText, Idempotent, ReceiptText, Timestamp
 from relay.services.readiness import DurabilityShown
 from relay.services.response_model import ResponseModel
@@ -110,3 +111,10 @@ class Retrier(Protocol):
 
     async def for_source(self, source_id: UUID, base_url: str) -> Verify:
         """Return a function that verifies with the source's latest secrets. `base_url` is Relay's public address."""
+
+
+class SourceTester(Protocol):
+    """Turns an unsigned request into a vendor source's test event."""
+
+    async def append_test(self, source_id: UUID, request: VendorRequest) -> EventAccepted:
+        """Return after the quorum has confirmed the event, or raise `ProblemError`."""

@@ -173,6 +173,9 @@ CASES: dict[tuple[str, str], Case] = {
     ("DELETE", "/v1/sources/{id}/rejections"): credential_case(
         "sources", "source.discard_rejections", SOURCE, "/rejections"
     ),
+    ("POST", "/v1/sources/{id}/test"): credential_case(
+        "sources", "source.test", {"name": "shop", "provider": "token"}, "/test"
+    ),
     ("DELETE", "/v1/sources/{id}"): credential_case("sources", "source.remove", SOURCE),
     ("POST", "/v1/tenants"): plain_case("/v1/tenants", "tenant.create", OTHER, {"id": OTHER, "name": "Other"}),
     ("PUT", "/v1/tenants/{id}"): put_customer_case,
@@ -211,6 +214,7 @@ NOT_AUDITED = {
         for verb in ("receive", "ack", "nack", "extend")
     },
     ("POST", "/v1/endpoints/{id}/release"): "only undoes a lease",
+    ("POST", "/v1/listen/sign"): "changes nothing; test_listen.py covers a revealed secret",
     ("POST", "/v1/listen"): "changes nothing",
     ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
     ("POST", "/v1/endpoints/{id}/filter/test"): "changes nothing",

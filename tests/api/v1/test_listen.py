@@ -3,8 +3,12 @@
 import asyncio
 import json
 
+import pytest
+
 from relay.store.backup.restores import record_restore
 from tests.api.harness import DEADLINE, JSON
+from tests.api.v1.test_customer_keys import restrict, use_own_key
+from tests.api.v1.test_source_tests import HANDLER, create, send_real, send_test
 from tests.support.asgi import call
 from tests.support.pull import connected
 
@@ -85,3 +89,55 @@ async def test_customer_without_endpoints_has_its_organizations_profile(harness,
     organization.act_in("ada")
     page = (await stored(harness, (await harness.post_event())["receipt_id"])).json()
     assert (page["data"][0]["signature"], page["signatures"]) == ("standard", ["standard"])
+
+
+async def test_sources_event_is_signed_as_for_its_own_handler(harness, organization):
+    source = await create(harness, forward_to=HANDLER)
+    await harness.create(name="archive", signature="standard")
+    await create(harness, "github", "code", forward_to=HANDLER)
+    own, posted = (await send_test(harness, source))["receipt_id"], (await harness.post_event())["receipt_id"]
+    (event,), (other,) = [(await stored(harness, each)).json()["data"] for each in (own, posted)]
+    assert (event["signature"], event["vendor"]["provider"]) == ("stripe", "stripe")
+    assert (other["signature"], other["vendor"]) == ("standard", None)
+    assert (await listen(harness, after=0, sources=["shop"]))[0] == [own]
+    assert (await stored(harness, own, sources=["code"])).json()["code"] == "invalid"
+    assert (await sign(harness, posted)).json()["code"] == "invalid"
+
+
+async def test_event_that_the_handlers_filter_rejects_is_marked(harness, organization):
+    source = await create(harness)
+    await harness.create(source="shop", filter={"data": {"type": "a"}})
+    for event_type in "ab":
+        receipt = (await send_test(harness, source, type=event_type))["receipt_id"]
+        (event,) = (await stored(harness, receipt, sources=["shop"])).json()["data"]
+        assert (event["is_skipped"], event["vendor"]) == (event_type == "b", None)
+
+
+async def sign(harness, receipt_id):
+    return await harness.send("POST", "/v1/listen/sign", {"receipt_id": receipt_id, "url": "http://localhost:3000/"})
+
+
+@pytest.mark.parametrize(
+    ("provider", "secret", "header"),
+    [
+        ("github", {}, "x-hub-signature-256"),
+        ("sendgrid", {}, "x-twilio-email-event-webhook-signature"),
+        ("gitlab", {"secret": "a plain token"}, "x-gitlab-token"),
+    ],
+)
+async def test_only_a_key_that_may_set_the_secret_gets_the_authentication(
+    harness, organization, provider, secret, header
+):
+    await restrict(harness, organization.id)
+    organization.act_in("ada")
+    request = await send_real(harness, await create(harness, provider, forward_to=HANDLER, **secret), **secret)
+    (receipt,), _ = await listen(harness, after=0)
+    assert (await sign(harness, receipt)).json()["headers"][header] == request.headers[header]
+    assert len((await harness.get("/v1/audit?action=source.read_secret")).json()["data"]) == len(secret)
+
+    organization.act_in()
+    await use_own_key(harness, organization)
+    page = (await stored(harness, receipt, sources=["shop"])).json()
+    assert (page["signed_sources"], page["data"][0]["vendor"]["can_sign"]) == ([], False)
+    assert request.headers[header] not in json.dumps(page)
+    assert (await sign(harness, receipt)).json()["code"] == "scope_missing"

@@ -177,6 +177,12 @@ RESPONSES = {
     f"PATCH /v1/sources/{SOURCE_ID}": SOURCE,
     f"DELETE /v1/sources/{SOURCE_ID}": None,
     f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": UNUSUAL_TEXT, "previous_secret_expires_at": AT},
+    f"POST /v1/sources/{SOURCE_ID}/test": {
+        "receipt_id": RECEIPT_ID,
+        "type": "a",
+        "deliveries": [{"consumer": UNUSUAL_TEXT}],
+        "notes": [UNUSUAL_TEXT],
+    },
     f"POST /v1/sources/{SOURCE_ID}/rejections/retry": {
         "id": SOURCE_ID,
         "accepted": 1,
@@ -262,6 +268,7 @@ WRITE_COMMANDS = [
     f"sources update {SOURCE_ID} --auth hmac",
     f"sources delete {SOURCE_ID} --yes",
     f"sources rotate-secret {SOURCE_ID}",
+    f"sources test {SOURCE_ID}",
     f"sources rejections {SOURCE_ID} --retry",
     "admin tenants create Acme --strict-schemas",
     f"admin tenants update {TENANT_ID} --strict-schemas",

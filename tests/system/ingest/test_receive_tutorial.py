@@ -20,7 +20,7 @@ from tests.support.packaging import create_repository, install, run_offline
 from tests.support.scripted_server import ScriptedServer
 from tests.support.vendor_requests import signed_request, vendor_secret
 
-pytestmark = pytest.mark.requires_tool("bash", "curl", "jq", "openssl")
+pytestmark = pytest.mark.requires_tool("bash", "jq")
 
 PAGE = "docs/receive-webhooks.md"
 SECRETS = {"github": "short", "stripe": vendor_secret("stripe")}
@@ -84,13 +84,13 @@ class Reader:
         return self.blocks.pop(0).replace("3000", self._port)
 
     def run(self, script=None):
-        """Run a script or the next block, keep the API key and the URL that it sets, and return its output."""
-        keep = 'printf "\\n%s %s" "$RELAY_API_KEY" "$URL"'
+        """Run a script or the next block, keep the API key that it sets, and return its output."""
+        keep = 'printf "\\n%s" "$RELAY_API_KEY"'
         command = ["bash", "-euo", "pipefail", "-c", f"{script or self._next()}\n{keep}"]
         done = subprocess.run(command, env=self._environment, capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == 0, done.stderr
         output, _, kept = done.stdout.rpartition("\n")
-        self._environment["RELAY_API_KEY"], self._environment["URL"] = kept.split()
+        self._environment["RELAY_API_KEY"] = kept
         return output
 
     def start(self):

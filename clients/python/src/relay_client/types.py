@@ -624,6 +624,7 @@ class ReceiptDetail(TypedDict):
     schema: str | None
     tenant: str
     source: str
+    test: bool
     received_at: str
     journal_pos: str
     content_type: str
@@ -649,6 +650,7 @@ class ListReceiptsQuery(TypedDict):
     state: NotRequired[Literal["open", "closed", "failed"]]
     search: NotRequired[str]
     type: NotRequired[str]
+    source: NotRequired[str]
     event_id: NotRequired[str]
     consumer: NotRequired[str]
     since: NotRequired[datetime | str]
@@ -663,6 +665,7 @@ class ReceiptShown(TypedDict):
     schema: str | None
     tenant: str
     source: str
+    test: bool
     received_at: str
     journal_pos: str
     content_type: str

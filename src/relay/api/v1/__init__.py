@@ -15,6 +15,7 @@ from relay.api.v1 import (
     replays,
     schemas,
     signals,
+    source_tests,
 )
 
 ROUTERS = (
@@ -31,5 +32,6 @@ ROUTERS = (
     config.router,
     credentials.router,
     rejections.router,
+    source_tests.router,
     portal.router,
 )

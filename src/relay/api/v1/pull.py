@@ -6,6 +6,7 @@ from relay.api.routing import BODY_ERRORS, ApiClient, EndpointId, Router, UntilD
 from relay.services.pull import listen as listening
 from relay.services.pull import service
 from relay.services.pull.listen import ListenedEvents, ListenOptions
+from relay.services.pull.listen_signing import EventSigned, EventToSign, sign_event
 from relay.services.pull.models import LeasesApplied, LeasesGiven, LeasesToExtend, ReceivedDeliveries, ReceiveOptions
 from relay.web.problems import ErrorCode
 
@@ -51,3 +52,12 @@ async def release(client: ApiClient, endpoint_id: EndpointId, body: LeasesGiven)
 async def listen(client: ApiClient, disconnected: UntilDisconnected, body: ListenOptions) -> ListenedEvents:
     """Read copies of events. `relay listen` uses this. It creates no deliveries and affects no receipt."""
     return await listening.listen(client, body, disconnected)
+
+
+@router.operation("sign_listened_event", "POST /listen/sign", sign_event.permission, *_ERRORS, ErrorCode.PAYLOAD_ERASED)
+async def sign_listened_event(client: ApiClient, body: EventToSign) -> EventSigned:
+    """Sign a stored event as its vendor. `relay listen --source` uses this.
+
+    You need the right to set the source's secret. If the vendor sends that secret itself, the call is audited.
+    """
+    return await sign_event(client, body)

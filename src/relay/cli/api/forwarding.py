@@ -9,6 +9,7 @@ from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 from functools import partial
+from itertools import product
 from typing import Any, NamedTuple, TypeVar
 from uuid import UUID
 
@@ -49,10 +50,24 @@ class Response(NamedTuple):
     is_truncated: bool = False
 
 
-def stored_event(relay: ApiClient, receipt_id: str) -> dict[str, Any]:
+class VendorParts(NamedTuple):
+    """The parts of a request that its vendor decides. Header names are lowercase."""
+
+    url: str
+    body: bytes
+    headers: Mapping[str, str]
+
+
+def from_sources(sources: Sequence[str]) -> dict[str, Sequence[str]]:
+    """Return the request field that selects sources, if it is needed. Relay 0.4.0 would reject it."""
+    return {"sources": sources} if sources else {}
+
+
+def stored_event(relay: ApiClient, receipt_id: str, sources: Sequence[str] = ()) -> dict[str, Any]:
     """Fetch one event. Raise `ApiError` if it is unknown or its payload is gone."""
+    body = {"receipt_id": receipt_id, **from_sources(sources)}
     try:
-        event: dict[str, Any] = relay.call("POST", PATH, body={"receipt_id": receipt_id})["data"][0]
+        event: dict[str, Any] = relay.call("POST", PATH, body=body)["data"][0]
     except ApiError as error:
         hint = ". For a customer's event, pass --tenant." if error.is_not_found else ""
         if not receipt_id.startswith("rcp_"):
@@ -62,12 +77,19 @@ def stored_event(relay: ApiClient, receipt_id: str) -> dict[str, Any]:
 
 
 def receipts_since(
-    relay: ApiClient, types: Sequence[str], since: str, last: int, limit: int = MAX_STORED_EVENTS
+    relay: ApiClient,
+    types: Sequence[str],
+    since: str,
+    last: int,
+    sources: Sequence[str] = (),
+    *,
+    limit: int = MAX_STORED_EVENTS,
 ) -> list[str]:
     """List the matching receipt IDs from a time up to the journal number `last`, in journal order."""
     numbers: dict[str, int] = {}
-    for pattern in types:
-        for receipt in relay.pages("/v1/receipts", {"since": since, "type": pattern, "deliveries": "0"}):
+    for pattern, source in product(types, sources or [""]):
+        query = {"since": since, "type": pattern, "source": source or None, "deliveries": "0"}
+        for receipt in relay.pages("/v1/receipts", query):
             number = JournalPosition.parse(receipt["journal_pos"]).number
             if number <= last and subscribes(types, receipt["type"], receipt["source"]):
                 numbers[receipt["receipt_id"]] = number
@@ -76,10 +98,12 @@ def receipts_since(
     return sorted(numbers, key=numbers.__getitem__)
 
 
-def follow(relay: ApiClient, types: Sequence[str], after: int, note: Callable[[str], None]) -> Iterator[dict[str, Any]]:
+def follow(
+    relay: ApiClient, types: Sequence[str], sources: Sequence[str], after: int, note: Callable[[str], None]
+) -> Iterator[dict[str, Any]]:
     """Yield the events after a position, forever."""
     while True:
-        body = {"event_types": types, "after": after, "wait_seconds": WAIT_SECONDS}
+        body = {"event_types": types, "after": after, "wait_seconds": WAIT_SECONDS, **from_sources(sources)}
         page = despite_outages(partial(relay.call, "POST", PATH, body=body), note)
         after = page["next_after"]
         yield from page["data"]
@@ -107,7 +131,10 @@ class Forwarder:
     otherwise the first. If `relay` is among them, every request also gets `Relay-Signature`.
     """
 
-    def __init__(self, http: httpx.Client, url: str, secrets: Mapping[SignatureProfile, Secret]) -> None:
+    def __init__(
+        self, http: httpx.Client, url: str, secrets: Mapping[SignatureProfile, Secret], headers: Mapping[str, str]
+    ) -> None:
+        self._headers = headers
         self._http = http
         self._destinations = {profile: _destination(url, profile, secret) for profile, secret in secrets.items()}
         relay = SignatureProfile.RELAY
@@ -118,15 +145,19 @@ class Forwarder:
         own = (each for each in self._destinations if each == event.get("signature"))
         return next(own, next(iter(self._destinations)))
 
-    def post(self, event: Mapping[str, Any]) -> Response:
+    def post(self, event: Mapping[str, Any], vendor: VendorParts | None) -> Response:
         """Post an event once. Raise `httpx.HTTPError` if there is no response."""
-        profile, delivery, now = self.profile_for(event), _as_delivery(event), int(time.time())
+        payload = vendor.body if vendor else b64decode(event["payload_base64"])
+        profile, delivery, now = self.profile_for(event), _as_delivery(event, payload), int(time.time())
         request = self._destinations[profile].request(delivery, timestamp=now, entropy=os.urandom(TRACE_ENTROPY_BYTES))
         headers = request.headers
         if self._relay_signer and profile is not SignatureProfile.RELAY:
             headers += self._relay_signer.headers(now, delivery.id, delivery.type, request.body)
+        merged = httpx.Headers(headers, encoding="utf-8")
+        for overrides in (vendor.headers if vendor else {}, self._headers):
+            merged.update(httpx.Headers(overrides, encoding="utf-8"))
         with self._http.stream(
-            "POST", request.url, headers=headers, content=request.body, timeout=request.timeout_seconds
+            "POST", (vendor or request).url, headers=merged, content=request.body, timeout=request.timeout_seconds
         ) as response:
             return Response(response.status_code) if response.is_success else _read_failure(response)
 
@@ -168,8 +199,8 @@ def _destination(url: str, signature: SignatureProfile, secret: Secret) -> HttpD
     return prepare(destination, user_agent=f"Relay/{__version__}", timeout_seconds=TIMEOUT_SECONDS)
 
 
-def _as_delivery(event: Mapping[str, Any]) -> ClaimedDelivery:
-    receipt_id, payload = ids.parse(ids.RECEIPT, event["receipt_id"]), b64decode(event["payload_base64"])
+def _as_delivery(event: Mapping[str, Any], payload: bytes) -> ClaimedDelivery:
+    receipt_id = ids.parse(ids.RECEIPT, event["receipt_id"])
     received_at = datetime.fromisoformat(event["received_at"])
     return ClaimedDelivery(
         id=ids.delivery_id(receipt_id, os.urandom(ids.SIBLING_BYTES)),

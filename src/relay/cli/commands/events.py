@@ -83,6 +83,7 @@ def command() -> None:
     help="Filter by status. 'failed' includes events that will be retried. 'open' is pending or failed.",
 )
 @endpoint_option("Filter by endpoint.")
+@click.option("--source", metavar="NAME", help="Filter by source.")
 @receipt.filter_options
 @limit_options
 def list_all(

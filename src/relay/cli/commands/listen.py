@@ -7,12 +7,13 @@ import queue
 import threading
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
 import click
 import httpx
+from click.core import ParameterSource
 
 from relay.api_client import ApiClient, ApiError, connect, is_loopback_url, tls_verification
 from relay.cli.api.field_errors import errors_as_options
@@ -22,13 +23,17 @@ from relay.cli.api.forwarding import (
     Response,
     despite_outages,
     follow,
+    from_sources,
     listeners_endpoint_id,
     receipts_since,
     stored_event,
 )
+from relay.cli.api.lookup import find_resource
+from relay.cli.api.vendor_requests import VendorSigner
 from relay.cli.input.endpoint_options import secret_option
 from relay.cli.input.files import read_secret
 from relay.cli.input.keyboard import Keyboard, keyboard
+from relay.cli.input.listen_options import local_secret, parse_address, parse_headers, split_lists, with_prefixes
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
@@ -38,7 +43,7 @@ from relay.command_errors import CommandFailed
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, InvalidSecret, check_secret, new_secret, public_key
+from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, InvalidSecret, new_secret, public_key
 
 KEY_POLL_SECONDS = 0.1
 MAX_BODY_LINES = 40
@@ -47,27 +52,30 @@ Event = Mapping[str, Any]
 Secrets = dict[SignatureProfile, Secret]
 
 
-def _check_url(_: click.Context, __: click.Parameter, text: str) -> str:
-    try:
-        url = httpx.URL(text if "://" in text else f"http://{text}")
-    except (httpx.InvalidURL, UnicodeError) as error:
-        raise click.BadParameter(str(error)) from None
-    if url.scheme not in ("http", "https") or not url.raw_host or not 0 < (url.port or 1) < 65_536:
-        raise click.BadParameter("Use an HTTP URL such as http://localhost:3000/hooks.")
-    return str(url)
+class _Selection(NamedTuple):
+    """The events to forward. With `follows_handlers`, their handlers' types and filters apply too."""
+
+    types: Sequence[str]
+    sources: Sequence[str]
+    follows_handlers: bool
 
 
 @click.command(
     "listen",
     epilog=example(
-        "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*'",
-        "relay listen --forward-to http://localhost:3000/hooks --since 2h",
+        "relay listen --forward-to 3000/stripe --source payments",
+        "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*' --since 2h",
     ),
 )
-@click.option("--forward-to", "url", required=True, metavar="URL", callback=_check_url, help="Your receiver's URL.")
+@click.argument("address", required=False)
+@click.argument("source", required=False)
+@click.option("-f", "--forward-to", "url", metavar="ADDRESS", help="Your receiver's URL or port.")
+@click.option("--path", metavar="PATH", help="A path to append to the address.")
+@click.option("--source", "sources", multiple=True, metavar="NAME", help="Only this source's events. Repeatable.")
 @click.option(
     "--type", "types", multiple=True, default=["*"], metavar="PATTERN", help="Event type or pattern. Repeatable."
 )
+@click.option("-e", "--events", multiple=True, metavar="LIST", help="Like --type, but without a vendor's prefix.")
 @click.option("--since", type=TIMESTAMP, help=f"First send the events stored since {TIME_FORMATS}.")
 @click.option("--receipt", "receipts", multiple=True, metavar="ID", help="Send only this stored event. Repeatable.")
 @click.option(
@@ -75,53 +83,64 @@ def _check_url(_: click.Context, __: click.Parameter, text: str) -> str:
     type=click.Choice([each.value for each in SignatureProfile]),
     help="Sign in this format only. By default, each event is signed as its real deliveries are.",
 )
-@secret_option("File with the signing secret. By default, a new one is generated and printed.")
+@secret_option("File with your receiver's secret. By default, a new one is generated and printed.")
+@click.option("--secret", metavar="TEXT", help="The secret itself. Other users of this machine can see it.")
+@click.option("-H", "--header", "--headers", multiple=True, metavar="NAME:VALUE", help="An extra header. Repeatable.")
+@click.option("--skip-verify", is_flag=True, help="Accept any TLS certificate from your receiver.")
 @json_option
 @click.pass_obj
 def command(
     streams: Streams,
+    /,
     *,
-    url: str,
-    types: tuple[str, ...],
     since: str | None,
     receipts: tuple[str, ...],
     signature: str | None,
-    secret_file: str | None,
+    **given: Any,  # noqa: ANN401 - the other options
 ) -> None:
     """Forward events to a receiver on this machine.
 
     Each event is signed and posted once. One line shows the result, followed by the body of a failed response. These
     requests are copies: they do not affect receipts, dead letters or alerts. On a terminal, press r to send the last
     event again. Press Ctrl-C to stop.
+
+    With --source, you get the events and the vendor's signatures that its handler gets. An admin key needs no secret
+    for that. ADDRESS and SOURCE are short for --forward-to and --source. Commas separate several sources or types.
     """
-    if receipts and (since or types != ("*",)):
-        raise click.UsageError("--receipt cannot be combined with --since or --type.")
+    if receipts and (since or given["events"] or given["types"] != ("*",)):
+        raise click.UsageError("--receipt cannot be combined with --since, --type or --events.")
+    url, headers, own_secret = _read_url(given), parse_headers(given["header"]), _read_secret(given, streams)
     profile = SignatureProfile(signature or SignatureProfile.RELAY)
-    secret = _signing_secret(profile, secret_file, streams)
-    with (
-        connect(read_settings()) as relay,
-        httpx.Client(trust_env=not is_loopback_url(url), verify=tls_verification(url)) as http,
-    ):
-        with errors_as_options({"event_types": "--type", "receipt_id": "--receipt"}):
-            start = relay.call("POST", PATH, body={"event_types": types})
-            chosen = [stored_event(relay, each) for each in receipts]
-        earlier = []
+    secret = _signing_secret(profile, own_secret, "--secret-file" if given["secret_file"] else "--secret")
+    verify = not given["skip_verify"] and tls_verification(url)
+    with connect(read_settings()) as relay, httpx.Client(trust_env=not is_loopback_url(url), verify=verify) as http:
+        types, sources, _ = selection = _select(relay, given, has_receipts=bool(receipts))
+        with errors_as_options({"event_types": "--type", "receipt_id": "--receipt", "sources": "--source"}):
+            start = relay.call("POST", PATH, body={"event_types": types, **from_sources(sources)})
+            chosen = [stored_event(relay, each, sources) for each in receipts]
+        after, earlier = start["next_after"], []
         if since:
-            earlier = despite_outages(partial(receipts_since, relay, types, since, start["next_after"]), streams.note)
+            earlier = despite_outages(partial(receipts_since, relay, types, since, after, sources), streams.note)
         secrets = {profile: secret} if signature else _secrets_for_all(secret, start.get("signatures", ()))
-        session = _Session(relay, Forwarder(http, url, secrets), streams, follows_tenant=not signature)
+        prefers_source = bool(sources) and not (own_secret or signature)
+        signer = None if signature else VendorSigner(relay, url, secret, prefers_source, streams.note)
+        session = _Session(relay, Forwarder(http, url, secrets, headers), streams, selection, signer)
         # If the output is piped, the keys may be meant for a pager.
         terminal = keyboard(allows_background=True, interrupts=())
         with terminal if streams.is_live_terminal else nullcontext(Keyboard(None)) as keys:
             count = len(chosen or earlier)
             stored = f"{count:,} stored {'event' if count == 1 else 'events'}"
             subject = stored if receipts else f"{stored} and then new events" if since else "new events"
-            _announce(streams, subject, url, secrets, shows_secret=not secret_file)
+            subject += f" from {', '.join(sources)}" if sources else ""
+            by_relay = start["signed_sources"] if prefers_source else []
+            _announce(streams, subject, url, secrets, by_relay, shows_secret=not own_secret)
+            for name in start.get("scripted_endpoints", ()):
+                streams.note(f"The endpoint {name} has a script, which does not run on these copies.")
             if keys.is_active:
                 streams.line("Press r to send the last event again, or Ctrl-C to stop.")
             if not receipts:
                 session.send_stored(earlier)
-                session.run(follow(relay, types, start["next_after"], streams.note), keys)
+                session.run(follow(relay, types, sources, after, streams.note), keys)
                 return
             failures = sum(not session.send(event) for event in chosen)
             if keys.is_active:
@@ -130,13 +149,48 @@ def command(
                 raise CommandFailed(f"The receiver did not accept {failures:,} of {stored}.")
 
 
-def _signing_secret(profile: SignatureProfile, file: str | None, streams: Streams) -> Secret:
-    if not file:
+def _read_url(given: Mapping[str, Any]) -> str:
+    addresses = [given[name] for name in ("address", "url") if given[name] is not None]
+    if len(addresses) != 1:
+        raise click.UsageError("Give your receiver's address once, as in --forward-to localhost:3000/hooks.")
+    return parse_address(addresses[0], given["path"])
+
+
+def _read_secret(given: Mapping[str, Any], streams: Streams) -> str | None:
+    file, text = given["secret_file"], given["secret"]
+    if file and text is not None:
+        raise click.UsageError("--secret and --secret-file cannot be used together.")
+    secret: str | None = read_secret(file, streams) if file else text and text.strip()
+    if secret is not None and not (secret and secret.isprintable()):
+        raise click.UsageError(f"{'--secret-file' if file else '--secret'}: The secret must be one line of text.")
+    return secret
+
+
+def _select(relay: ApiClient, given: Mapping[str, Any], *, has_receipts: bool) -> _Selection:
+    names = split_lists([each for each in (given["source"], *given["sources"]) if each is not None], "--source")
+    events = split_lists(given["events"], "--events")
+    has_types = click.get_current_context().get_parameter_source("types") is not ParameterSource.DEFAULT
+    types = split_lists(given["types"], "--type") if has_types or not events else []
+    if "*" in names or (events and not names):
+        found = list(relay.pages("/v1/sources"))
+    else:
+        found = [find_resource(relay, "source", name) for name in names]
+    prefixes = sorted({each["type_prefix"] or each["provider"] for each in found if each.get("provider")})
+    if not names:
+        return _Selection([*types, *with_prefixes(events, prefixes)], [], follows_handlers=False)
+    if not found:
+        raise CommandFailed("There are no sources yet. Omit the source to forward all events.")
+    sources = [each["name"] for each in found]
+    return _Selection(with_prefixes([*types, *events], prefixes), sources, not (has_types or events or has_receipts))
+
+
+def _signing_secret(profile: SignatureProfile, text: str | None, option: str) -> Secret:
+    if text is None:
         return new_secret(os.urandom(SECRET_ENTROPY_BYTES), ed25519=profile is SignatureProfile.ED25519)
     try:
-        return check_secret(profile, read_secret(file, streams))
+        return local_secret(profile, text)
     except InvalidSecret as error:
-        raise click.UsageError(f"--secret-file: {error}") from None
+        raise click.UsageError(f"{option}: {error}") from None
 
 
 def _secrets_for_all(secret: Secret, in_use: Sequence[str]) -> Secrets:
@@ -144,20 +198,24 @@ def _secrets_for_all(secret: Secret, in_use: Sequence[str]) -> Secrets:
     secrets = {SignatureProfile.RELAY: secret}
     for profile in SignatureProfile:
         with suppress(InvalidSecret):  # `_Session.send` reports the profile when an event needs it.
-            secrets[profile] = check_secret(profile, secret.expose())
+            secrets[profile] = local_secret(profile, secret.expose())
     if SignatureProfile.ED25519 in in_use:
         secrets.setdefault(SignatureProfile.ED25519, new_secret(os.urandom(SECRET_ENTROPY_BYTES), ed25519=True))
     return secrets
 
 
-def _announce(streams: Streams, subject: str, url: str, secrets: Secrets, *, shows_secret: bool) -> None:
+def _announce(
+    streams: Streams, subject: str, url: str, secrets: Secrets, by_relay: Sequence[str], *, shows_secret: bool
+) -> None:
     """Print the first line, with the secret or public key that the receiver needs."""
-    status = {"status": "listening", "forward_to": mask_url(url), "secret": None}
+    status = {"status": "listening", "forward_to": mask_url(url), "secret": None, "signed_sources": by_relay}
     text = f"Forwarding {subject} to {mask_url(url)}."
+    if by_relay:
+        text += f"\nThe vendor's signatures use the real secret of {', '.join(by_relay)}."
     first = next(iter(secrets))
     if shows_secret and not public_key(first, secrets[first]):
         status["secret"] = secrets[first].expose()
-        text += f" The signing secret is {status['secret']}"
+        text += f" {'Other signatures use' if by_relay else 'The signing secret is'} {status['secret']}"
     profile = SignatureProfile.ED25519 if SignatureProfile.ED25519 in secrets else first
     if public := public_key(profile, secrets[profile]):
         endpoint_id = listeners_endpoint_id(profile)
@@ -172,11 +230,20 @@ def _announce(streams: Streams, subject: str, url: str, secrets: Secrets, *, sho
 class _Session:
     """Sends events one at a time, prints the results, and remembers the last event."""
 
-    def __init__(self, relay: ApiClient, forwarder: Forwarder, streams: Streams, *, follows_tenant: bool) -> None:
+    def __init__(
+        self,
+        relay: ApiClient,
+        forwarder: Forwarder,
+        streams: Streams,
+        selection: _Selection,
+        signer: VendorSigner | None,
+    ) -> None:
         self._relay = relay
         self._forwarder = forwarder
         self._streams = streams
-        self._follows_tenant = follows_tenant
+        self._selection = selection
+        # None if --signature chose one format for all events.
+        self._signer = signer
         self._reported_profiles: set[str] = set()
         self._last_receipt: str | None = None
 
@@ -184,26 +251,30 @@ class _Session:
         """Send events as they arrive, and the last one again whenever r is pressed. This never returns."""
         for event in _with_pauses(events):
             if event is not None:
-                self.send(event)
+                with self._unless_gone():
+                    self.send(event)
             if b"r" in keys.pressed().lower():
                 self._repeat()
 
     def send_stored(self, receipts: Iterable[str]) -> None:
         """Send stored events, and report those that have been erased or pruned."""
         for receipt_id in receipts:
-            try:
-                self.send(despite_outages(partial(stored_event, self._relay, receipt_id), self._streams.note))
-            except ApiError as error:
-                if error.problem is None or error.problem["code"] not in ("payload_erased", "not_found"):
-                    raise
-                self._streams.note(str(error))
+            with self._unless_gone():
+                fetch = partial(stored_event, self._relay, receipt_id, self._selection.sources)
+                self.send(despite_outages(fetch, self._streams.note))
 
     def send(self, event: Event) -> bool:
         """Post an event, print the result, and return whether the receiver accepted it."""
+        if self._selection.follows_handlers and event["is_skipped"]:
+            self._streams.note(
+                f"Skipped {event['type']} {event['receipt_id']}, as its handler does. For all events, add --type '*'."
+            )
+            return False
         self._last_receipt = event["receipt_id"]
+        vendor = self._signer.sign(event) if self._signer else None
         profile = self._forwarder.profile_for(event)
         wanted = event.get("signature", profile)
-        if self._follows_tenant and wanted != profile and wanted not in self._reported_profiles:
+        if self._signer and not vendor and wanted != profile and wanted not in self._reported_profiles:
             self._reported_profiles.add(wanted)
             self._streams.note(
                 f"Real deliveries use the signature profile {wanted}, but this run has no valid secret for it. "
@@ -211,18 +282,28 @@ class _Session:
             )
         started, response, error = time.monotonic(), None, None
         try:
-            response = self._forwarder.post(event)
+            response = self._forwarder.post(event, vendor)
         except httpx.HTTPError as failure:
             error = str(failure) or type(failure).__name__
         duration_ms = round((time.monotonic() - started) * 1000)
         status, body, is_truncated = response or (None, None, False)
         record = {name: event[name] for name in ("receipt_id", "event_id", "type")}
         record |= {"status": status, "error": error, "duration_ms": duration_ms, "signature": profile}
-        record |= {"response_body": body, "response_truncated": is_truncated}
+        record |= {"response_body": body, "response_truncated": is_truncated, "signed_as_vendor": bool(vendor)}
         cells = (time.strftime("%H:%M:%S"), event["type"], event["receipt_id"], error or status, f"{duration_ms} ms")
         lines = ["  ".join(map(str, cells)), *(_body_lines(response) if response else ())]
         self._streams.status(record, "\n".join(map(printable, lines)))
         return status is not None and httpx.codes.is_success(status)
+
+    @contextmanager
+    def _unless_gone(self) -> Iterator[None]:
+        """Report an event that has been erased or pruned, and go on."""
+        try:
+            yield
+        except ApiError as error:
+            if error.problem is None or error.problem["code"] not in ("payload_erased", "not_found"):
+                raise
+            self._streams.note(str(error))
 
     def _repeat(self) -> None:
         if self._last_receipt is None:
@@ -230,7 +311,7 @@ class _Session:
             return
         try:
             # Fetch the event again, so that an erased payload is not sent.
-            self.send(stored_event(self._relay, self._last_receipt))
+            self.send(stored_event(self._relay, self._last_receipt, self._selection.sources))
         except CommandFailed as error:
             self._streams.note(str(error))
 

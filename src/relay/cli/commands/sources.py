@@ -11,7 +11,7 @@ from relay.cli.api.command import api_command, remove
 from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.api.rotation import check_overlap
-from relay.cli.commands import rejections
+from relay.cli.commands import rejections, source_test
 from relay.cli.groups import Group
 from relay.cli.input.options import example, json_option, yes_option
 from relay.cli.input.settings import read_settings
@@ -286,3 +286,4 @@ def delete(relay: ApiClient, streams: Streams, source: str, yes: bool) -> None:
 
 
 command.add_command(rejections.command)
+command.add_command(source_test.command)

@@ -36,6 +36,8 @@ class AuditAction(StrEnum):
     SOURCE_CHANGE = "source.change"
     SOURCE_ROTATE = "source.rotate"
     SOURCE_REMOVE = "source.remove"
+    SOURCE_TEST = "source.test"
+    SOURCE_READ_SECRET = "source.read_secret"  # noqa: S105 - as above
     SOURCE_RETRY_REJECTIONS = "source.retry_rejections"
     SOURCE_DISCARD_REJECTIONS = "source.discard_rejections"
     TENANT_CREATE = "tenant.create"

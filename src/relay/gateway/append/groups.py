@@ -250,6 +250,8 @@ def _route(submission: Submission, routes: RoutingTable) -> EventRoute:
     envelope, only = submission.envelope, submission.target_endpoint
     if only is not None:
         return routes.route_to(envelope.tenant, only)
+    if submission.is_source_test:
+        return routes.route_test(envelope.tenant, envelope.type, envelope.source)
     return routes.route(envelope.tenant, envelope.type, envelope.source)
 
 

@@ -72,6 +72,7 @@ class Submission(Struct, eq=False):
     batch: object | None = None
     # If set, the event is delivered only to this endpoint.
     target_endpoint: UUID | None = None
+    is_source_test: bool = False
     requested_schema: SchemaName | None = None
     # The version of the schema catalog that validated the payload, if any.
     catalog_version: int | None = None

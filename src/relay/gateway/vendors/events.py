@@ -11,6 +11,7 @@ from datetime import datetime
 from uuid import UUID
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
@@ -18,12 +19,14 @@ from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, VendorSou
 from relay.domain.events.idempotency import ANY_CONTENT, vendor_keys
 from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.events.size_limit import size_limit_as_headers
+from relay.domain.events.source_test import TEST_MARK
 from relay.domain.events.subject import subject_digest
 from relay.domain.telemetry.events import IdempotentReplay
+from relay.domain.vendors.capture import original_of_test
 from relay.domain.vendors.compression import ExpandsTooFar
 from relay.domain.vendors.original import original_as_headers
 from relay.domain.vendors.outcomes import Outcome, Rejection, VendorEvent
-from relay.domain.vendors.receive import receive
+from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.request import VendorRequest
 from relay.gateway.append.appender import STALE
 from relay.gateway.append.groups import KEY_REUSED
@@ -43,6 +46,7 @@ from relay.gateway.routes.responses import receipt_of
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.vendors.activity import ActivityRecorder
 from relay.gateway.vendors.responses import UNSUPPORTED_SOURCE
+from relay.services.publisher import EventAccepted
 from relay.store.journal.append import Journal
 from relay.web.auth.caller import CUSTOMER_CHANGED, REVOKED
 from relay.web.bodies import too_large
@@ -124,6 +128,30 @@ class VendorEvents:
                 self._activity.record(source.id, duplicate)
                 return duplicate
         raise ProblemError(STALE)
+
+    async def append_test(self, source_id: UUID, request: VendorRequest) -> EventAccepted:
+        """Make an unsigned request a durable test event. It has no idempotency key, and is not the last event."""
+        runtime, cache = self._deps.runtime, self._deps.senders.credential_cache
+        credentials, arrived = await cache.cached(), runtime.monotonic()
+        source = credentials.vendor_by_id(source_id)
+        if source is None or source.options is None:
+            raise ProblemError(STALE)
+        if len(request.body) > (limit := self.size_limit(source)):
+            raise too_large(limit)
+        event = read_event(source.options, request)
+        event = replace(
+            event, forwarded=(*event.forwarded, TEST_MARK), original=original_of_test(source.options, request)
+        )
+        arrival = Arrival({CONTENT_TYPE: request.header("content-type")}, arrived, None, credentials)
+        info = RequestInfo(cache.vendor_caller(credentials, source), runtime.now(), arrived, arrived, 0)
+        posted = self._posted_event(arrival, source, event)
+        submission = build_submission(info, posted, NOT_VALIDATED, runtime.entropy(ids.ENTROPY_BYTES), runtime)
+        submission.is_source_test = True
+        self._deps.appender.submit(submission)
+        outcome = await submission.outcome
+        if isinstance(outcome, Problem):
+            raise ProblemError(STALE if outcome in (REVOKED, CUSTOMER_CHANGED) else outcome)
+        return EventAccepted.model_validate_json(outcome.body)
 
     async def _submit(
         self, info: RequestInfo, posted: PostedEvent, keys: list[tuple[str | None, bytes | None]]

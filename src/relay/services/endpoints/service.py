@@ -118,10 +118,10 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
 
 
-async def all_endpoints(ctx: Context, tenant: str) -> AsyncIterator[Endpoint]:
+async def all_endpoints(ctx: Context, tenant: str, source: str | None = None) -> AsyncIterator[Endpoint]:
     """Yield all of a tenant's endpoints, newest first."""
     before = NEWEST
-    while page := await ctx.endpoints.list(tenant, before=before, limit=_PAGE_SIZE):
+    while page := await ctx.endpoints.list(tenant, source=source, before=before, limit=_PAGE_SIZE):
         for endpoint in page:
             yield endpoint
         before = page[-1].id

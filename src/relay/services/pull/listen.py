@@ -13,13 +13,15 @@ from uuid import UUID
 from pydantic import Field
 
 from relay.domain import ids
+from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.services.context import Context, query
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import Patterns
-from relay.services.fields import ReceiptInput, ReceiptText, Timestamp, request_config
+from relay.services.fields import ReceiptInput, ReceiptText, SourceName, Timestamp, request_config
+from relay.services.pull.handlers import Handlers, ListenedVendor
 from relay.services.pull.long_poll import NOT_REPLICATED, LongPoll, is_replicated
 from relay.services.pull.models import MAX_BATCH, MAX_RESPONSE_BYTES, PayloadText, WaitSeconds
 from relay.services.receipts.service import get_payload
@@ -41,6 +43,7 @@ class ListenOptions(RequestModel):
         None, strict=True, ge=0, le=2**53, description="`next_after` from the last response. Null starts from now."
     )
     event_types: Patterns = Field(["*"], description="Exact types or patterns, as for an endpoint.")
+    sources: list[SourceName] = Field([], max_length=MAX_VENDOR_SOURCES, description="Only these sources' events.")
     wait_seconds: WaitSeconds = Field(0, description="How long to wait if there is no new event.")
     receipt_id: ReceiptInput | None = Field(
         None, description="Return only this stored event, whatever its type. It cannot be combined with `after`."
@@ -60,11 +63,21 @@ class ListenedEvent(ResponseModel):
     headers: list[list[str]] = Field(description="The names and values of the headers that deliveries forward.")
     hops: int = Field(description="How many Relay installations forwarded the event to this one.", examples=[0])
     signature: SignatureProfile = Field(
-        description="The profile of the newest HTTP endpoint that subscribes to the type, or of a new endpoint."
+        description=(
+            "The profile of the source's handler, or else of the newest HTTP endpoint that subscribes to the event, "
+            "or of a new endpoint."
+        )
+    )
+    vendor: ListenedVendor | None = Field(description="Set if the source's handler gets the vendor's own request.")
+    is_skipped: bool = Field(
+        description="With `sources`: whether the types and filters of the source's handlers all reject the event.",
+        examples=[False],
     )
 
     @classmethod
-    def of(cls, event: FeedEvent, signature: SignatureProfile) -> ListenedEvent:
+    def of(
+        cls, event: FeedEvent, signature: SignatureProfile, vendor: ListenedVendor | None, *, is_skipped: bool
+    ) -> ListenedEvent:
         return cls(
             receipt_id=ids.write(ids.RECEIPT, event.receipt_id),
             event_id=event.event_id,
@@ -76,6 +89,8 @@ class ListenedEvent(ResponseModel):
             headers=[list(each) for each in event.forwarded],
             hops=event.hops,
             signature=signature,
+            vendor=vendor,
+            is_skipped=is_skipped,
         )
 
 
@@ -85,6 +100,8 @@ class ListenedEvents(ResponseModel):
     data: list[ListenedEvent]
     next_after: int = Field(examples=[18442913])
     signatures: list[SignatureProfile] = Field(description="The profiles that the tenant's events can have now.")
+    signed_sources: list[str] = Field(description="The `sources` whose events Relay can sign for you as the vendor.")
+    scripted_endpoints: list[str] = Field(description="The handlers of `sources` that have a script. Copies skip it.")
 
 
 @query()
@@ -95,7 +112,10 @@ async def listen(
     if options.receipt_id is not None:
         if options.after is not None:
             raise invalid([FieldError("/receipt_id", "Pass either `receipt_id` or `after`, not both.")])
-        return await _stored(ctx, ids.parse(ids.RECEIPT, options.receipt_id))
+        event = await stored_event(ctx, ids.parse(ids.RECEIPT, options.receipt_id))
+        if options.sources and event.source not in options.sources:
+            raise invalid([FieldError("/receipt_id", "The event is from another source.")])
+        return await _page(ctx, options.sources, [event], event.number)
     feed, after = ctx.deps.feed, options.after
     with LongPoll(ctx, options.wait_seconds, until_disconnected) as poll:
         while True:
@@ -103,13 +123,13 @@ async def listen(
             head = await feed.head(ctx.tenant)
             # A failover can move the head back.
             after = head.number if after is None else min(after, head.number)
-            receipts, after = await _select(ctx, options.event_types, after, head)
+            receipts, after = await _select(ctx, options, after, head)
             if receipts or not await poll.wait(ctx.deps.feed_watcher, JournalPosition(head.partition, after)):
                 break
-    return await _page(ctx, await _confirmed(ctx, receipts, timeline) if receipts else [], after)
+    return await _page(ctx, options.sources, await _confirmed(ctx, receipts, timeline) if receipts else [], after)
 
 
-async def _stored(ctx: Context, receipt_id: UUID) -> ListenedEvents:
+async def stored_event(ctx: Context, receipt_id: UUID) -> FeedEvent:
     """Return one event. Raise `ProblemError` (`not_found` or `payload_erased`) if it cannot be read."""
     timeline = ctx.deps.barrier.timeline
     # Read the event before the confirmation too, so that the confirmation covers its commit.
@@ -117,7 +137,7 @@ async def _stored(ctx: Context, receipt_id: UUID) -> ListenedEvents:
     events = await _confirmed(ctx, [receipt_id], timeline)
     if not events:
         raise reject(ErrorCode.PAYLOAD_ERASED, "The payload has expired or was erased.")
-    return await _page(ctx, events, events[0].number)
+    return events[0]
 
 
 async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> list[FeedEvent]:
@@ -127,23 +147,35 @@ async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> l
     return await ctx.deps.feed.events(ctx.tenant, receipts)
 
 
-async def _page(ctx: Context, events: Sequence[FeedEvent], after: int) -> ListenedEvents:
+async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
     """Build a response that gives each event the signature profile of its real deliveries."""
     webhooks = [each for each in await ctx.endpoints.subscriptions(ctx.tenant) if DRIVERS[each.transport].is_webhook]
     default = SignatureProfile((await inherited_defaults(ctx)).get("signature", SignatureProfile.RELAY))
+    linked = {event.source for event in events}.intersection(each.source for each in webhooks)
+    handlers = {name: await Handlers.load(ctx, name, is_selected=name in sources) for name in linked.union(sources)}
+    data = []
+    for event in events:
+        own = handlers.get(event.source, Handlers([], None))
+        profile = own.profile(event) or _profile(event, webhooks, default)
+        is_skipped = bool(sources) and await own.skip(event)
+        data.append(ListenedEvent.of(event, profile, own.show_vendor(event), is_skipped=is_skipped))
+    selected = [each.config for name in sources for each in handlers[name].endpoints]
     return ListenedEvents(
-        data=[ListenedEvent.of(event, _profile(event, webhooks, default)) for event in events],
+        data=data,
+        signed_sources=[name for name in sources if handlers[name].can_sign],
+        scripted_endpoints=[each.name for each in selected if each.transformation and each.transformation.enabled],
         next_after=after,
         signatures=sorted({default, *(each.signature for each in webhooks)}),
     )
 
 
 def _profile(event: FeedEvent, endpoints: Sequence[Subscription], default: SignatureProfile) -> SignatureProfile:
-    subscribed = (each.signature for each in endpoints if subscribes(each.event_types, event.type, event.source))
+    unlinked = (each for each in endpoints if each.source is None)
+    subscribed = (each.signature for each in unlinked if subscribes(each.event_types, event.type, event.source))
     return next(subscribed, default)
 
 
-async def _select(ctx: Context, patterns: Sequence[str], after: int, head: JournalPosition) -> tuple[list[UUID], int]:
+async def _select(ctx: Context, options: ListenOptions, after: int, head: JournalPosition) -> tuple[list[UUID], int]:
     """Return the receipt IDs of the matching events that fit in one response, and the number to continue after."""
     if head.number > after + MAX_BATCH:
         # A restore skips too many positions to page through.
@@ -152,7 +184,8 @@ async def _select(ctx: Context, patterns: Sequence[str], after: int, head: Journ
     receipts: list[UUID] = []
     size = 0
     for entry in await ctx.deps.feed.entries(ctx.tenant, after, last):
-        if subscribes(patterns, entry.type, entry.source):
+        is_selected = not options.sources or entry.source in options.sources
+        if is_selected and subscribes(options.event_types, entry.type, entry.source):
             size += entry.payload_bytes
             if receipts and size > MAX_RESPONSE_BYTES:
                 return receipts, entry.number - 1

@@ -131,6 +131,10 @@ def _unrouted(receipt: ReceiptView, skipped: str) -> Diagnosis:
         return _diagnosis(*_given_up(receipt, skipped or unsubscribed))
     if skipped:
         return _diagnosis(Code.SKIPPED_WHILE_DISABLED, skipped)
+    if receipt.is_test:
+        return _diagnosis(
+            Code.NO_SUBSCRIBERS, "Not sent: a test goes only to its source's endpoints, and none matched."
+        )
     if receipt.outcome is None:
         return _diagnosis(Code.NO_ROUTE, unsubscribed, "Once an endpoint subscribes, resend the event.")
     return _diagnosis(

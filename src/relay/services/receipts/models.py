@@ -123,6 +123,7 @@ class ReceiptShown(ResponseModel):
     schema_: str | None = Field(serialization_alias="schema")
     tenant: str = Field(examples=["acct_default"])
     source: str = Field(examples=["anonymous"])
+    test: bool = Field(description="Whether this is a test of a source or an endpoint.", examples=[False])
     received_at: Timestamp
     journal_pos: str = Field(examples=["p06:18442913"])
     content_type: str = Field(examples=["application/json"])

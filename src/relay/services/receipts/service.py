@@ -66,6 +66,7 @@ class ReceiptQuery(PageQuery):
         ),
     )
     type: TypePattern | None = Field(None, description=TYPE_HELP)
+    source: FilterText | None = Field(None, description="Filter by the name of the source that sent the event.")
     event_id: EventId | None = Field(None, description="Filter by event id, whether you or Relay assigned it.")
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
     since: TimestampInput | None = Field(
@@ -82,6 +83,7 @@ class ReceiptQuery(PageQuery):
 
 @query(portal=True)
 async def list_receipts(ctx: Context, params: ReceiptQuery, *, source: str | None = None) -> ReceiptPage:
+    source = source or params.source
     if source is not None and ":" in source and ctx.is_restricted:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")

@@ -48,6 +48,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         schema_=view.schema,
         tenant=view.tenant,
         source=view.source,
+        test=view.is_test,
         received_at=timestamps.write(view.received_at),
         journal_pos=str(view.position),
         content_type=view.content_type,

@@ -77,6 +77,9 @@ _STORED_AS = {
 Store them under their own names when support for upgrades from 0.3.0 ends.
 """
 
+_UNKNOWN_TO_0_4 = dict.fromkeys((AuditAction.SOURCE_TEST, AuditAction.SOURCE_READ_SECRET), AuditAction.SOURCE_CHANGE)
+"""Likewise, but with the real action in `details.operation`, because 0.4.0 fails on an unknown `details.action`."""
+
 _decode_changes = msgspec.json.Decoder(list[FieldChange]).decode
 _decode_details = msgspec.json.Decoder(dict[str, Any]).decode
 
@@ -101,6 +104,8 @@ async def append(
         return
     if action in _STORED_AS:
         action, details = _STORED_AS[action], {**(details or {}), "action": action}
+    elif action in _UNKNOWN_TO_0_4:
+        action, details = _UNKNOWN_TO_0_4[action], {**(details or {}), "operation": action}
     await on(connection).execute(
         "insert_audit_entry",
         id=author.entry_id,
@@ -127,6 +132,13 @@ class AuditLog:
         await append(
             self._database, author, endpoint.tenant, AuditAction.ENDPOINT_TEST, subject, name=name, details=details
         )
+
+    async def record_source_use(
+        self, author: AuditActor, tenant: str, action: AuditAction, source: UUID, name: str, **details: str
+    ) -> None:
+        """Record an action that leaves a source unchanged. This commits on its own."""
+        subject = ids.write(ids.SOURCE, source)
+        await append(self._database, author, tenant, action, subject, name=name, details=details)
 
     async def list(
         self, tenant: str | AllTenants, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int

@@ -16,12 +16,12 @@ values ($id, clock_timestamp(), $tenant, $actor, $actor_tenant, $action, $subjec
 -- and `floor_id` give the end of the window and are null at the end of the log.
 with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor_tenant, a.subject, a.name, a.changes,
-           coalesce(a.details ->> 'action', a.action) as action,
+           coalesce(a.details ->> 'operation', a.details ->> 'action', a.action) as action,
            -- Some identity providers use the email address as the subject.
            case when $hides_users::boolean and a.actor like 'user:%'
                      or $hides_outside_actors::boolean and a.actor_tenant <> a.tenant
                 then regexp_replace(a.actor, ':.*', ':***') else a.actor end as actor,
-           case when $hides_users::boolean then a.details - 'actor' else a.details end - 'action' as details
+           case when $hides_users::boolean then a.details - 'actor' else a.details end - 'action' - 'operation' as details
     from audit a
     where a.tenant = $tenant and (a.at, a.id) < ($before_at, $before_id) and a.at >= $since
     order by a.at desc, a.id desc limit $window::bigint
@@ -43,7 +43,8 @@ order by w.at desc, w.id desc;
 -- Like walk_audit, but for an organization and its customers, or for all tenants if the organization is null.
 with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.subject, a.name, a.changes,
-           coalesce(a.details ->> 'action', a.action) as action, a.details - 'action' as details
+           coalesce(a.details ->> 'operation', a.details ->> 'action', a.action) as action,
+           a.details - 'action' - 'operation' as details
     from audit a
     where (a.at, a.id) < ($before_at, $before_id) and a.at >= $since
       and ($organization::text is null or a.tenant = $organization

@@ -239,6 +239,10 @@ class CredentialStore:
         """Return the tenant's vendor sources by name."""
         return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self.vault)
 
+    async def find_source_id(self, tenant: str, name: str) -> UUID | None:
+        found: UUID | None = await self._database.fetch_value("find_source", tenant, name)
+        return found
+
     async def has_source(self, tenant: str, name: str) -> bool:
         return await self._database.fetch_one("find_source", tenant, name) is not None
 

@@ -32,6 +32,7 @@ from relay.store.history.receipts import DeliveryView, delivery_views
 from relay.store.jobs.steps import Entropy
 from relay.store.queue.probes import request_probes
 
+_TEST = "a test goes only to the endpoints that it was first sent to; send a new test"
 _ERASED = "the event's payload has expired or was erased"
 
 
@@ -100,6 +101,8 @@ class RedriveTransaction:
             redriven = await self._redrive([row["id"] for row in deliveries], "unacked")
             # A delivery that still waits for its first attempt is not re-driven, but it can probe.
             probes = {row["endpoint_id"]: row["id"] for row in deliveries if not row["is_acked"]}
+        elif found["is_source_test"]:
+            raise NotRedrivable(_TEST)
         else:
             redriven = await self._route(receipt, endpoints)
             probes = {each.endpoint_id: each.id for each in redriven}
@@ -156,6 +159,8 @@ class RedriveTransaction:
             raise NotRedrivable(OTHER_SOURCE)
         if delivery is not None:
             await self._redrive([delivery], "any")
+        elif event["is_source_test"]:
+            raise NotRedrivable(_TEST)
         else:
             (delivery,) = await self._requeuer.add_deliveries([receipt], endpoint)
         await request_probes(connection, tenant, {endpoint: delivery})

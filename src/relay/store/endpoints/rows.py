@@ -48,10 +48,11 @@ class Subscription(NamedTuple):
     event_types: list[str]
     transport: str
     signature: SignatureProfile
+    source: str | None
 
 
 def read_subscription(row: asyncpg.Record) -> Subscription:
-    return Subscription(row["event_types"], read_transport(row), SignatureProfile(row["signature"]))
+    return Subscription(row["event_types"], read_transport(row), SignatureProfile(row["signature"]), row["source"])
 
 
 class SourceLink(NamedTuple):

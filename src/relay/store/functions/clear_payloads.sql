@@ -1,7 +1,7 @@
 -- Clear the payloads, forwarded headers, channels, subjects and stored responses of locked events.
 --
 -- An event gets the hash of its empty payload, because the original hash could confirm a guess. The hashes of
--- its transformed payloads are removed for the same reason.
+-- its transformed payloads are removed for the same reason. A source's test keeps its mark.
 -- Return the number of events that were not erased before.
 create or replace function clear_payloads(p_receipts uuid[], p_deliveries uuid[]) returns bigint language plpgsql as $$
 declare
@@ -10,7 +10,8 @@ declare
 begin
     for event in select r.id, r.journal_day from receipts r where r.id = any (p_receipts) order by r.id loop
         update journal j
-        set payload = '', payload_sha256 = sha256(''), forwarded = null, channels = null, erased_at = now()
+        set payload = '', payload_sha256 = sha256(''), channels = null, erased_at = now(),
+            forwarded = case when is_source_test(j.forwarded) then '[["relay-test", "true"]]'::jsonb end
         where j.day = event.journal_day and j.receipt_id = event.id and j.erased_at is null;
         erased := erased + found::integer;
     end loop;

@@ -12,6 +12,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, Rule, matching_patterns
+from relay.domain.events.source_test import TEST_MARK
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.payload import TooComplex
 from relay.store.db.calls import on, read_row
@@ -129,7 +130,7 @@ async def read_skipped(
 async def _match_skipped(
     rows: Collection[asyncpg.Record], tenant: str, patterns: list[str], event: FilterInput | None
 ) -> tuple[SkippedEndpoint, ...]:
-    if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX):
+    if event is None or event.source.startswith(EXAMPLE_SOURCE_PREFIX) or TEST_MARK in event.forwarded:
         return ()
 
     rules: dict[tuple[int, str], Rule] = {}

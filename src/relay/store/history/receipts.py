@@ -134,6 +134,7 @@ class ReceiptView:
     erased_at: datetime | None = None
     evidence: Evidence | None = None
     query: str | None = None
+    is_test: bool = False
 
 
 @dataclass(frozen=True, slots=True)

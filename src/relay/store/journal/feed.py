@@ -42,6 +42,8 @@ class FeedEvent(msgspec.Struct, frozen=True):
     content_type: str
     payload: bytes
     forwarded: list[tuple[str, str]]
+    # The stored headers that only a handler gets. They can hold a vendor's signature.
+    from_vendor: list[tuple[str, str]]
     hops: int
 
 
@@ -78,6 +80,10 @@ class JournalFeed:
         """Load these events in journal order, except for void and erased ones."""
         await payload_memory.reserve_for(self._database, tenant, receipts)
         return [
-            read_row(row, FeedEvent, forwarded=msgspec.json.decode(row["forwarded"] or "[]"))
+            read_row(row, FeedEvent, forwarded=_headers(row["forwarded"]), from_vendor=_headers(row["from_vendor"]))
             for row in await self._database.fetch("feed_events", tenant, receipts)
         ]
+
+
+def _headers(stored: str | None) -> list[tuple[str, str]]:
+    return msgspec.json.decode(stored or "[]", type=list[tuple[str, str]])

@@ -39,7 +39,8 @@ order by j.number;
 select j.receipt_id, j.event_id, j.type, j.source, j.received_at, j.partition, j.number, j.content_type, j.payload,
        jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] != "relay-script-params" && @[0] != "relay-vendor"
                                                            && @[0] != "relay-size-limit")')
-           as forwarded, j.hops
+           as forwarded,
+       jsonb_path_query_array(j.forwarded, 'strict $[*] ? (@[0] == "relay-vendor")') as from_vendor, j.hops
 from unnest($2::uuid[]) as w (id)
 cross join lateral (
     select r0.journal_day from receipts r0 where r0.id = w.id and r0.tenant = $1 and r0.void_at is null offset 0

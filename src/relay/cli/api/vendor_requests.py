@@ -1,0 +1,71 @@
+"""Give a listener's copy of an event the request that its vendor would have sent."""
+
+from __future__ import annotations
+
+import time
+from base64 import b64decode
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from relay.api_client import ApiClient, ApiError
+from relay.cli.api.forwarding import PATH, VendorParts, despite_outages
+from relay.domain.auth.secret import Secret
+from relay.domain.vendors.options import InvalidOption, parse_options
+from relay.domain.vendors.signing import CannotSign, sign_as_vendor
+
+
+@dataclass(frozen=True, slots=True)
+class VendorSigner:
+    """Signs with the listener's `secret`, or asks Relay to sign with the source's if `prefers_source` is set.
+
+    Only Relay has the signature of a vendor with a public key. `note` reports why a request stays unsigned.
+    """
+
+    relay: ApiClient
+    url: str
+    secret: Secret
+    prefers_source: bool
+    note: Callable[[str], None]
+
+    def sign(self, event: Mapping[str, Any]) -> VendorParts | None:
+        """Return None if the event's handler gets no vendor's request, or if this run cannot sign one."""
+        vendor = event.get("vendor")
+        if vendor is None:
+            return None
+        try:
+            if vendor["can_sign"] and (self.prefers_source or vendor["has_public_key"]):
+                return self._by_relay(event["receipt_id"])
+            return self._locally(event, vendor)
+        except (CannotSign, InvalidOption) as error:
+            self.note(f"Sending an event of {vendor['source']} without the vendor's signature: {error}")
+            return None
+
+    def _by_relay(self, receipt_id: str) -> VendorParts:
+        call = partial(self.relay.call, "POST", f"{PATH}/sign", body={"receipt_id": receipt_id, "url": self.url})
+        try:
+            signed = despite_outages(call, self.note)
+        except ApiError as error:
+            if error.problem is None or error.problem["code"] != "invalid":
+                raise
+            raise CannotSign(error.problem["detail"]) from error
+        return VendorParts(signed["url"], b64decode(signed["payload_base64"]), signed["headers"])
+
+    def _locally(self, event: Mapping[str, Any], vendor: Mapping[str, Any]) -> VendorParts:
+        options = parse_options(vendor["provider"], vendor["options"])
+        if options.schemes and not any(each.can_sign(self.secret.expose()) for each in options.schemes):
+            if vendor["has_public_key"]:
+                raise CannotSign("only a key that may set the source's secret gets a public-key signature.")
+            raise CannotSign(f"pass your handler's {options.provider.secret_name} with --secret-file.")
+        signed = sign_as_vendor(
+            options,
+            [self.secret],
+            tuple((name, value) for name, value in (*event["headers"], *vendor["stored_headers"])),
+            event_id=event["event_id"],
+            url=self.url,
+            body=b64decode(event["payload_base64"]),
+            now=time.time(),
+            headers=[("content-type", event["content_type"])],
+        )
+        return VendorParts(signed.url, signed.body, dict(signed.headers + signed.authentication))

@@ -1,0 +1,10 @@
+"""The mark of an event that `relay sources test` sent through a vendor source.
+
+Such an event goes only to the endpoints that have its source when it is sent, because any other may be a third party's.
+A resend can repeat those deliveries, but never adds one.
+"""
+
+from __future__ import annotations
+
+TEST_MARK = ("relay-test", "true")
+"""The stored header. Senders cannot set it, and erasure keeps it. The SQL function `is_source_test` reads it."""

@@ -1,0 +1,178 @@
+"""Build the unsigned request of a source's test event.
+
+The type and the ID go where the source reads them. A given payload keeps its bytes, unless it needs another type or
+lacks the time that its vendor signs.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from string import Template
+from urllib.parse import urlencode
+from uuid import UUID
+
+import msgspec
+
+from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.type_from import TypeField, TypeFrom, TypeHeader
+from relay.domain.vendors.options import InvalidOption, VendorOptions, parse_options
+from relay.domain.vendors.receive import UNKNOWN_TYPE, read_event
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.samples import GENERIC, SAMPLES, Sample
+from relay.domain.vendors.schemes import Hmac
+
+_JSON, _FORM = "application/json", "application/x-www-form-urlencoded"
+_FORM_START = re.compile(rb"[\w%][\w%.\[\]+-]*=")
+_NOT_JSON = (msgspec.DecodeError, UnicodeDecodeError, RecursionError)
+
+
+@dataclass(frozen=True, slots=True)
+class SampleParts:
+    """The parts of a test that its sender chose. `type` can omit the source's prefix. Header names are lowercase."""
+
+    type: str | None = None
+    payload: bytes | None = None
+    headers: Mapping[str, str] = field(default_factory=dict)
+    query: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class _Draft:
+    headers: Mapping[str, str]
+    body: bytes
+
+    def request(self, query: str = "") -> VendorRequest:
+        headers = [(name.encode(), value.encode()) for name, value in self.headers.items()]
+        return VendorRequest("POST", f"?{query}", headers, self.body)
+
+    def type(self, options: VendorOptions) -> str:
+        return read_event(options, self.request()).type.removeprefix(f"{options.type_prefix}.")
+
+    def with_value(self, place: TypeFrom, value: str | int) -> _Draft:
+        if self.request().read(place) == value:
+            return self
+        if isinstance(place, TypeHeader):
+            return replace(self, headers={**self.headers, place.name: str(value)})
+        return replace(self, body=_with_field(self.body, place.path, value))
+
+
+def sample_request(options: VendorOptions, given: SampleParts, unique: UUID, now: datetime) -> VendorRequest:
+    """Return the request, or raise `InvalidOption` for `type` or `payload`. `now` is in UTC."""
+    sample = SAMPLES.get(options.provider.name, GENERIC)
+    wanted = None if given.type is None else _vendors_type(options, sample, given.type)
+    default_type = sample.type or "test"
+    if given.payload is None:
+        draft = _Draft({"content-type": _JSON, **given.headers}, _fill(sample, wanted or default_type, unique, now))
+    else:
+        draft = _from_payload(given.payload, given.headers)
+    if wanted:
+        draft = _with_type(draft, options, wanted, is_sample=given.payload is None)
+    # The handler reads the vendor's own places, even if the source reads others.
+    vendors = parse_options(options.provider.name, options.to_json() | {"type_from": None, "id_from": None})
+    defaults = dict.fromkeys((*vendors.ids, *options.ids), str(unique))
+    for each in (options, vendors):
+        if draft.type(each) == UNKNOWN_TYPE or (given.payload is None and not wanted):
+            defaults |= next(iter(_placements(each, default_type)), {})
+    for scheme in [each for each in options.schemes if isinstance(each, Hmac)]:
+        signed = [TypeHeader(name) for name in scheme.signed_headers if name != scheme.timestamp_header]
+        defaults = {**dict.fromkeys(signed, str(unique)), **defaults}
+        if scheme.timestamp_field and not draft.request().field(scheme.timestamp_field):
+            draft = draft.with_value(TypeField((scheme.timestamp_field,)), int(now.timestamp() * 1000))
+    for place, value in defaults.items():
+        if (given.payload is None or isinstance(place, TypeHeader)) and not draft.request().read(place):
+            draft = draft.with_value(place, value)
+    if sample.is_form and given.payload is None:
+        draft = _Draft({**draft.headers, "content-type": _FORM}, urlencode(msgspec.json.decode(draft.body)).encode())
+    return replace(draft, headers={**sample.headers(draft.type(vendors)), **draft.headers}).request(given.query)
+
+
+def guesses_type(options: VendorOptions, given: SampleParts) -> bool:
+    """Return whether a payload gets the default type, because the vendor names the type in a header."""
+    needed = {part.name for entry in options.types[:1] for part in entry if isinstance(part, TypeHeader)}
+    return given.payload is not None and given.type is None and not needed <= given.headers.keys()
+
+
+def _vendors_type(options: VendorOptions, sample: Sample, text: str) -> str:
+    try:
+        name = check_event_type(text.removeprefix(f"{options.type_prefix}."))
+    except InvalidEventType as error:
+        raise InvalidOption("type", str(error)) from None
+    return f"{sample.kinds[0]}.{name}" if sample.kinds and name.partition(".")[0] not in sample.kinds else name
+
+
+def _fill(sample: Sample, event_type: str, unique: UUID, now: datetime) -> bytes:
+    text = Template(sample.body).substitute(
+        id=unique,
+        hex=unique.hex,
+        seconds=int(now.timestamp()),
+        time=now.strftime("%Y-%m-%dT%H:%M:%SZ"),
+        resource=event_type.rpartition(".")[0].removeprefix("customer."),
+        subtype=event_type.partition(".")[2],
+    )
+    return text.encode()
+
+
+def _from_payload(payload: bytes, headers: Mapping[str, str]) -> _Draft:
+    if "content-type" in headers:
+        return _Draft(headers, payload)
+    if _FORM_START.match(payload):
+        # An editor's last line break would become part of the last value.
+        return _Draft({**headers, "content-type": _FORM}, payload.rstrip(b"\r\n"))
+    try:
+        msgspec.json.decode(payload, type=msgspec.Raw)
+    except _NOT_JSON:
+        raise InvalidOption(
+            "payload", "the payload is neither valid JSON nor a form: fix it, or add a Content-Type header"
+        ) from None
+    return _Draft({**headers, "content-type": _JSON}, payload)
+
+
+def _with_type(draft: _Draft, options: VendorOptions, wanted: str, *, is_sample: bool) -> _Draft:
+    if draft.type(options) == wanted:
+        return draft
+    for placement in _placements(options, wanted):
+        typed = draft
+        for place, value in placement.items():
+            typed = typed.with_value(place, value)
+        # A payload can add to the type, as GitHub's `action` does.
+        if f"{typed.type(options)}.".startswith(f"{wanted}."):
+            return typed
+    if not options.types:
+        raise InvalidOption("type", "this source's events have no type: omit it, or set the source's type_from")
+    remedy = "provide a payload of that type" if is_sample else "omit the type, or change the payload"
+    raise InvalidOption("type", f"the payload cannot take the type {wanted}: {remedy}")
+
+
+def _placements(options: VendorOptions, event_type: str) -> list[dict[TypeFrom, str]]:
+    """Return the ways to divide a type among the source's places, best first."""
+    found = []
+    for entry in options.types:
+        pieces = event_type.split(".", len(entry) - 1)
+        pairs = list(zip(entry, pieces, strict=False))
+        if len(pairs) == len(entry) and all(part == piece for part, piece in pairs if isinstance(part, str)):
+            found.append({part: piece for part, piece in pairs if not isinstance(part, str)})
+            if len(found[-1]) < len(entry):  # A literal word, such as Slack's `command`, decides.
+                return found[-1:]
+    return found
+
+
+def _with_field(text: bytes, path: Sequence[str], value: str | int) -> bytes:
+    """Set a field of a JSON text, and keep the other values as written. Return the text if it has no such place."""
+    if not path:
+        return msgspec.json.encode(value)
+    step, rest = path[0], path[1:]
+    try:
+        parent = msgspec.json.decode(text, type=dict[str, msgspec.Raw] | list[msgspec.Raw])
+    except _NOT_JSON:
+        return text
+    empty = b"[]" if rest and rest[0] == "0" else b"{}"
+    if isinstance(parent, dict):
+        parent[step] = msgspec.Raw(_with_field(bytes(parent.get(step, empty)), rest, value))
+    elif step.isdecimal() and (index := int(step)) <= len(parent):
+        parent[index : index + 1] = [msgspec.Raw(_with_field(bytes([*parent, empty][index]), rest, value))]
+    else:
+        return text
+    return msgspec.json.encode(parent)

@@ -1,0 +1,61 @@
+"""Decide who may act as a source's vendor, and whether Relay can sign for it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from uuid import UUID
+
+from relay.domain.auth.audit import AuditAction
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.options import VendorOptions
+from relay.services.context import Context
+from relay.services.endpoints.service import all_endpoints
+from relay.services.endpoints.source_rules import may_set_secret
+from relay.web.problems import ErrorCode, reject
+
+
+@dataclass(frozen=True, slots=True)
+class Vendor:
+    """A vendor source as a caller can use it. `is_controlled` means that the caller may set its secret."""
+
+    id: UUID
+    name: str
+    options: VendorOptions
+    secrets: list[Secret]
+    is_controlled: bool
+
+    @property
+    def lacks_secret(self) -> bool:
+        return self.options.provider.needs_secret and not self.secrets
+
+    @property
+    def has_public_key(self) -> bool:
+        schemes = self.options.schemes
+        return bool(schemes and self.secrets) and not any(each.can_sign(self.secrets[0].expose()) for each in schemes)
+
+    def require_control(self) -> None:
+        if not self.is_controlled:
+            detail = f"Only a key that may set the secret of {self.name} can act as its vendor."
+            raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN))
+
+    async def audit(self, ctx: Context, action: AuditAction, **details: str) -> None:
+        await ctx.deps.audit.record_source_use(ctx.author, ctx.tenant, action, self.id, self.name, **details)
+
+
+async def find_vendor(ctx: Context, name: str) -> Vendor | None:
+    """Return None unless the tenant has a vendor source with this name, which this version can read."""
+    source_id = await ctx.credentials.find_source_id(ctx.tenant, name)
+    credentials = await ctx.deps.authenticator.credential_cache.latest()
+    source = credentials.vendor_by_id(source_id) if source_id else None
+    if source is None or source.options is None:
+        return None
+    is_controlled = may_set_secret(ctx, VendorSecret(name, source.provider, None, by_customer=source.by_customer))
+    return Vendor(source.id, name, source.options, source.secrets(ctx.deps.runtime.monotonic()), is_controlled)
+
+
+async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:
+    """List the endpoints that have this source, newest first."""
+    return [each async for each in all_endpoints(ctx, ctx.tenant, source)]

@@ -1,0 +1,87 @@
+"""Describe how a source's own endpoints get its events, so that a listener can send the same request."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from pydantic import Field
+
+from relay.domain.endpoints.config import Endpoint, SignatureProfile
+from relay.domain.events.routing import Rule, subscribes
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.pattern import check_filter
+from relay.domain.vendors import original
+from relay.services.context import Context
+from relay.services.credentials.vendor_signing import Vendor, find_vendor, linked_endpoints
+from relay.services.response_model import ResponseModel
+from relay.store.journal.feed import FeedEvent
+from relay.store.journal.filtering import accepts
+from relay.transports.registry import DRIVERS
+
+
+class ListenedVendor(ResponseModel):
+    """The facts that a listener needs to sign as a vendor with its own secret. They include no credential."""
+
+    source: str = Field(examples=["payments"])
+    provider: str = Field(examples=["stripe"])
+    options: dict[str, Any] = Field(description="The source's options.", examples=[{}])
+    stored_headers: list[list[str]] = Field(description="The vendor's other headers, in a format for `relay listen`.")
+    has_public_key: bool = Field(description="Whether only the vendor can compute a signature.", examples=[False])
+    can_sign: bool = Field(description="Whether `POST /v1/listen/sign` can sign the event for you.")
+
+
+@dataclass(frozen=True, slots=True)
+class Handlers:
+    """A source's HTTP endpoints, newest first. `vendor` is set if its events are signed as the vendor's."""
+
+    endpoints: list[Endpoint]
+    vendor: Vendor | None
+
+    @classmethod
+    async def load(cls, ctx: Context, source: str, *, is_selected: bool) -> Handlers:
+        """Load a source's handlers. If a selected source has none, the listener stands in for the first."""
+        endpoints = [each for each in await linked_endpoints(ctx, source) if DRIVERS[each.config.transport].is_webhook]
+        signing = [each for each in endpoints if each.config.sign_as_vendor]
+        signs = signing or (is_selected and not endpoints)
+        return cls(signing or endpoints, await find_vendor(ctx, source) if signs else None)
+
+    @property
+    def can_sign(self) -> bool:
+        return self.vendor is not None and self.vendor.is_controlled and not self.vendor.lacks_secret
+
+    def profile(self, event: FeedEvent) -> SignatureProfile | None:
+        return next((each.config.signature for each in self._subscribed(event) or self.endpoints), None)
+
+    async def skip(self, event: FeedEvent) -> bool:
+        """Return whether there are handlers, but their types and filters all reject the event."""
+        content = FilterInput(
+            event.event_id,
+            event.type,
+            event.source,
+            event.received_at,
+            event.payload,
+            content_type=event.content_type,
+            forwarded=tuple(event.forwarded),
+        )
+        for each in self._subscribed(event):
+            config = each.config
+            rule = Rule(each.id, config.name, each.tenant, config.event_types, check_filter(config.filter or {}))
+            if await accepts(rule, content):
+                return False
+        return bool(self.endpoints)
+
+    def show_vendor(self, event: FeedEvent) -> ListenedVendor | None:
+        if self.vendor is None:
+            return None
+        return ListenedVendor(
+            source=self.vendor.name,
+            provider=self.vendor.options.provider.name,
+            options=self.vendor.options.to_json(),
+            stored_headers=[list(each) for each in original.without_signatures(event.from_vendor)],
+            has_public_key=self.vendor.has_public_key,
+            can_sign=self.can_sign,
+        )
+
+    def _subscribed(self, event: FeedEvent) -> list[Endpoint]:
+        return [each for each in self.endpoints if subscribes(each.config.event_types, event.type, event.source)]

@@ -1,0 +1,85 @@
+"""Sign a stored event as its vendor, for a listener whose key may set the source's secret.
+
+A listener asks just before it sends each event, because some handlers allow a signature only a few seconds.
+"""
+
+from __future__ import annotations
+
+from base64 import b64encode
+from urllib.parse import urlsplit
+
+from pydantic import Field, field_validator
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction
+from relay.domain.events.source_test import TEST_MARK
+from relay.domain.vendors.schemes import Password
+from relay.domain.vendors.signing import CannotSign, sign_as_vendor
+from relay.services.context import Context, command
+from relay.services.credentials.vendor_signing import find_vendor
+from relay.services.fields import EXAMPLE_RECEIPT, ReceiptInput, ReceiptText, request_config
+from relay.services.parsing import invalid_field
+from relay.services.pull.listen import stored_event
+from relay.services.pull.models import PayloadText
+from relay.services.request_model import RequestModel
+from relay.services.response_model import ResponseModel
+
+_EXAMPLE_URL = "http://localhost:3000/stripe"
+
+
+class EventToSign(RequestModel):
+    """A vendor's stored event, and the URL that you will send it to."""
+
+    model_config = request_config({"receipt_id": EXAMPLE_RECEIPT, "url": _EXAMPLE_URL})
+
+    receipt_id: ReceiptInput
+    url: str = Field(
+        pattern=r"^https?://[!-~]+$", max_length=2048, description="Some vendors sign it. Relay does not call it."
+    )
+
+    @field_validator("url")
+    @classmethod
+    def _check_host(cls, url: str) -> str:
+        if not urlsplit(url).hostname:
+            raise ValueError("the URL needs a host")
+        return url
+
+
+class EventSigned(ResponseModel):
+    """The request that the vendor would send now."""
+
+    receipt_id: ReceiptText
+    url: str = Field(description="The URL with the vendor's query.", examples=[_EXAMPLE_URL])
+    payload_base64: PayloadText
+    headers: dict[str, str] = Field(examples=[{"stripe-signature": "t=1767225600,v1=5257a869"}])
+
+
+@command()
+async def sign_event(ctx: Context, given: EventToSign) -> EventSigned:
+    event = await stored_event(ctx, ids.parse(ids.RECEIPT, given.receipt_id))
+    vendor = await find_vendor(ctx, event.source)
+    # An earlier application source may have had the same name. IDs sort by time, and 0.3.0 marked no vendor's event.
+    if vendor is None or not (event.from_vendor or event.receipt_id > vendor.id):
+        raise invalid_field(None, "The event is not from an existing vendor source.")
+    vendor.require_control()
+    if vendor.has_public_key and TEST_MARK in event.forwarded:
+        raise invalid_field(None, "A test has no signature, because only the vendor has the private key.")
+    try:
+        signed = sign_as_vendor(
+            vendor.options,
+            vendor.secrets,
+            (*event.forwarded, *event.from_vendor),
+            event_id=event.event_id,
+            url=given.url,
+            body=event.payload,
+            now=ctx.deps.runtime.now().timestamp(),
+            headers=[("content-type", event.content_type)],
+        )
+    except CannotSign as error:
+        raise invalid_field(None, f"Relay cannot sign the event: {error}.") from None
+    headers = dict(signed.headers + signed.authentication)
+    if any(isinstance(each, Password) and each.header in headers for each in vendor.options.schemes):
+        await vendor.audit(ctx, AuditAction.SOURCE_READ_SECRET, receipt_id=given.receipt_id)
+    return EventSigned(
+        receipt_id=given.receipt_id, url=signed.url, payload_base64=b64encode(signed.body).decode(), headers=headers
+    )

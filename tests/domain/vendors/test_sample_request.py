@@ -1,0 +1,106 @@
+"""A test event has the type, the ID and the body that its source and its handler read."""
+
+import json
+from datetime import UTC, datetime
+from uuid import uuid4
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.domain.vendors.capture import original_of_test
+from relay.domain.vendors.options import InvalidOption, parse_options
+from relay.domain.vendors.original import original_as_headers
+from relay.domain.vendors.providers import PROVIDERS
+from relay.domain.vendors.receive import read_event, receive
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.sample_request import SampleParts, guesses_type, sample_request
+from relay.domain.vendors.samples import GENERIC, SAMPLES
+from relay.domain.vendors.signing import sign_as_vendor
+from tests.domain.vendors.sending import NOW, URL
+from tests.support.vendor_requests import FORM
+
+HMAC = {"hmac": {"header": "x-sig", "signed_text": "{header:X-Nonce}.{body}"}}
+
+
+def build(provider, event_type=None, payload=None, headers=(), **overrides):
+    options = parse_options(provider, (HMAC if provider == "hmac" else {}) | overrides)
+    given = SampleParts(event_type, payload, dict(headers))
+    request = sample_request(options, given, uuid4(), datetime.fromtimestamp(NOW, UTC))
+    return options, request, read_event(options, request)
+
+
+@pytest.mark.parametrize("provider", PROVIDERS)
+def test_default_event_has_a_type_and_a_new_id_and_can_be_sent_as_a_file(provider):
+    options, request, event = build(provider)
+    assert event.type == f"{provider}.{SAMPLES.get(provider, GENERIC).type or 'unknown'}"
+    assert not options.ids or event.id != build(provider)[2].id
+    for event_type in (None, event.type):
+        _, from_file, again = build(provider, event_type, request.body)
+        assert (again.type, again.payload) == (event.type, request.body)
+        assert from_file.header("content-type") == request.header("content-type")
+
+
+@pytest.mark.parametrize("payload", [None, b'{"a": 1}'])
+@pytest.mark.parametrize("provider", sorted(PROVIDERS.keys() - {"discord", "sendgrid", "telnyx"}))
+def test_signed_test_verifies_as_the_same_event(provider, payload):
+    options, request, event = build(provider, payload=payload)
+    secrets, typed = [Secret("whsec_YWJj")], [("content-type", request.header("content-type").decode())]
+    stored = event.forwarded + original_as_headers(original_of_test(options, request))
+    signed = sign_as_vendor(options, secrets, stored, event_id="e", url=URL, body=request.body, now=NOW, headers=typed)
+    headers = [(name.encode(), value.encode()) for name, value in (*typed, *signed.headers, *signed.authentication)]
+    received = receive(options, secrets, None, VendorRequest("POST", signed.url, headers, signed.body), NOW)
+    assert (received.type, received.id) == (event.type, event.id)
+
+
+@pytest.mark.parametrize(
+    ("provider", "given", "payload", "expected", "headers"),
+    [
+        ("github", "issues.opened", None, "issues.opened", {"x-github-event": b"issues"}),
+        ("github", "issues", b'{"action": "closed"}', "issues.closed", {"x-github-event": b"issues"}),
+        ("github", "push", b"payload=%7B%7D\n", "push", {"content-type": FORM.encode()}),
+        ("gitlab", "merge_request", None, "merge_request", {"x-gitlab-event": b"Merge Request Hook"}),
+        ("shopify", "shopify.orders/paid", None, "orders/paid", {"x-shopify-topic": b"orders/paid"}),
+        ("slack", None, b"command=/deploy", "command.deploy", {}),
+        ("twitch", "channel.follow", None, "notification.channel.follow", {}),
+    ],
+)
+def test_type_goes_where_the_vendor_puts_it(provider, given, payload, expected, headers):
+    _, request, event = build(provider, given, payload)
+    assert event.type == f"{provider}.{expected}"
+    assert {name: request.header(name) for name in headers} == headers
+
+
+def test_another_type_keeps_the_other_values_as_written():
+    assert build("stripe", "b", b'{"type": "a", "n": 1.10}')[2].payload == b'{"type":"b","n":1.10}'
+
+
+def test_sources_own_places_are_filled_beside_the_vendors():
+    _, request, event = build("github", "paid", type_from="body:items.0.kind", id_from="body:key", type_prefix="a.b")
+    assert (event.type, event.id) == ("a.b.paid", json.loads(request.body)["key"])
+    assert (request.header("x-github-event"), request.header("x-github-delivery")) == (b"ping", event.id.encode())
+
+
+def test_other_formats_need_a_content_type():
+    assert build("token", None, b"<a/>\n", {"content-type": "text/xml"})[2].payload == b"<a/>\n"
+
+
+@pytest.mark.parametrize(
+    ("provider", "event_type", "payload", "field"),
+    [
+        ("stripe", "invoice.*", None, "type"),
+        ("stripe", "a", b"[]", "type"),
+        ("stripe", "a", b"type=b", "type"),
+        ("stripe", None, b'{"a": ', "payload"),
+        ("slack", "command.deploy", None, "type"),
+        ("twilio", "sms", None, "type"),
+    ],
+)
+def test_impossible_test_is_rejected(provider, event_type, payload, field):
+    with pytest.raises(InvalidOption) as raised:
+        build(provider, event_type, payload)
+    assert raised.value.field == field
+
+
+def test_only_a_type_in_a_header_is_a_guess():
+    guesses = [guesses_type(parse_options(name, {}), SampleParts(payload=b"{}")) for name in ("github", "stripe")]
+    assert guesses == [True, False]
