@@ -47,7 +47,7 @@ ingress:
   className: ""
   host: ""
   tlsSecretName: "" # With this, RELAY_PUBLIC_URL defaults to https://HOST.
-  annotations: {} # Make your controller allow bodies of 16 MiB and responses that take 70 seconds.
+  annotations: {} # Make your controller allow bodies of 25 MiB and responses that take 70 seconds.
   # Each path is relative to RELAY_PUBLIC_URL. The list omits /metrics and /readyz, which need no credential.
   paths: [/v1, /api/v1, /in, /ingest, /portal, /console, /docs, /openapi.json]
 

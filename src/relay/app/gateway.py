@@ -321,7 +321,10 @@ def _gateway(
         emit=emit,
         barrier=barrier,
         limits=IngestLimits(
-            settings.max_payload_bytes, settings.max_batch_bytes, traces=settings.otlp_endpoint is not None
+            settings.max_payload_bytes,
+            settings.max_batch_bytes,
+            traces=settings.otlp_endpoint is not None,
+            is_payload_limit_default=settings.is_payload_limit_default,
         ),
     )
 
@@ -329,6 +332,7 @@ def _gateway(
 def _endpoint_limits(settings: Settings) -> EndpointLimits:
     return EndpointLimits(
         max_payload_bytes=settings.max_payload_bytes,
+        is_payload_limit_default=settings.is_payload_limit_default,
         in_flight=settings.endpoint_concurrency,
         max_in_flight=settings.global_concurrency // 2,
         max_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from starlette.types import ASGIApp
 
-from relay.domain.auth.vendor_sources import INGEST_PATH
+from relay.domain.auth.vendor_sources import INGEST_PATH, PayloadLimit
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
 from relay.gateway.append.appender import DEFAULT_TUNING, MAX_WAITING, Appender, AppendTuning
@@ -49,6 +49,7 @@ class IngestLimits:
     max_waiting: int = MAX_WAITING
     traces: bool = False
     tuning: AppendTuning = DEFAULT_TUNING
+    is_payload_limit_default: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,7 +148,8 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     }
     publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
     activity = ActivityRecorder(rules.sources, runtime)
-    events, keeper = VendorEvents(deps, journal, activity), RejectionKeeper(rules.rejections, activity, runtime)
+    events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
+    keeper = RejectionKeeper(rules.rejections, activity, runtime)
     vendors, cache = VendorHandler(deps, events, keeper, activity), senders.credential_cache
     retrier = RejectionRetrier(events, cache, runtime)
     return Gateway(

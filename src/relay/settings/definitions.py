@@ -176,7 +176,7 @@ class Settings:
         parsers.integer(1, 64 * MIB),
         str(MIB),
         "Maximum payload size. Larger events are rejected with 413, and larger stored events are not sent. "
-        "A vendor source can set its own.",
+        "A vendor source can set its own. While this is unset, a new signed source accepts 25 MiB.",
     )
     max_batch_bytes: int = setting(
         parsers.integer(1, 256 * MIB), str(16 * MIB), "Maximum body size of a batch request."
@@ -464,6 +464,10 @@ class Settings:
     def origin(self, name: str) -> Origin:
         """Return where the environment variable `name` got its value. Raise `KeyError` if it is not a setting."""
         return self.origins[name]
+
+    @property
+    def is_payload_limit_default(self) -> bool:
+        return self.origin("RELAY_MAX_PAYLOAD_BYTES") is Origin.DEFAULT
 
     @property
     def retry(self) -> RetryPolicy:

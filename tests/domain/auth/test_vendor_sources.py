@@ -12,7 +12,7 @@ from relay.domain.auth.credentials import (
     hash_secret,
 )
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import VendorCredential, VendorRevision, VendorSource
+from relay.domain.auth.vendor_sources import PayloadLimit, VendorCredential, VendorRevision, VendorSource
 
 REVISION = VendorRevision(UUID(int=1), UUID(int=2), {})
 SECRETS = {b"new": Secret("new"), b"old": Secret("old")}
@@ -52,4 +52,11 @@ def test_only_a_customers_source_under_the_setting_is_restricted():
         credentials = CREDENTIALS.with_changes(2, changes)
         found = credentials.vendor_source("new", 0)
         assert found is credentials.vendor_by_id(SOURCE.id)
-        assert (found.size_limit(10), found.size_limit(30)) == (limit, 20)
+        assert (found.size_limit(PayloadLimit(10)), found.size_limit(PayloadLimit(30))) == (limit, 20)
+
+
+def test_a_new_source_accepts_25_mib_unless_a_limit_is_set():
+    new, unset = replace(SOURCE, allows_large_events=True), PayloadLimit(10, is_default=True)
+    assert new.size_limit(unset) == 25 * 2**20
+    assert new.size_limit(PayloadLimit(10)) == new.restricted.size_limit(unset) == SOURCE.size_limit(unset) == 10
+    assert replace(new, revision=replace(REVISION, overrides={"max_payload_bytes": 5})).size_limit(unset) == 5

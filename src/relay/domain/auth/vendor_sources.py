@@ -13,7 +13,7 @@ from typing import Any
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
-from relay.domain.vendors.options import InvalidOption, VendorOptions, parse_options
+from relay.domain.vendors.options import MAX_SOURCE_PAYLOAD_BYTES, InvalidOption, VendorOptions, parse_options
 
 INGEST_PATH = "/in/"
 TOKEN_ENTROPY_BYTES = 24
@@ -66,6 +66,19 @@ Activity = LastEvent | LastDuplicate | LastRejection | NotKept
 
 
 @dataclass(frozen=True, slots=True)
+class PayloadLimit:
+    """The value of RELAY_MAX_PAYLOAD_BYTES, and whether the operator left it unset."""
+
+    size: int
+    is_default: bool = False
+
+    def for_source(self, own: int | None, *, allows_large_events: bool, is_restricted: bool) -> int:
+        """Return a source's largest body in bytes. `own` is its `max_payload_bytes`."""
+        limit = own or (MAX_SOURCE_PAYLOAD_BYTES if allows_large_events and self.is_default else self.size)
+        return min(limit, self.size) if is_restricted else limit
+
+
+@dataclass(frozen=True, slots=True)
 class VendorRevision:
     """The state of a source that a request was verified against. The request is outdated if any of it changes."""
 
@@ -101,15 +114,18 @@ class VendorSource:
     decrypt: Callable[[bytes], Secret | None]
     by_customer: bool = False
     """Whether a customer's own key has created, changed or rotated the source."""
+    allows_large_events: bool = False
+    """Whether the source verifies a signature or password, and a release after 0.4.0 created it."""
 
     @cached_property
     def restricted(self) -> VendorSource:
         return replace(self, revision=replace(self.revision, is_restricted=True))
 
-    def size_limit(self, default: int) -> int:
-        """Return the largest body in bytes. `default` is the operator's limit."""
-        limit = (self.options and self.options.max_payload_bytes) or default
-        return min(limit, default) if self.revision.is_restricted else limit
+    def size_limit(self, installation: PayloadLimit) -> int:
+        own = self.options.max_payload_bytes if self.options else None
+        return installation.for_source(
+            own, allows_large_events=self.allows_large_events, is_restricted=self.revision.is_restricted
+        )
 
     @property
     def id(self) -> UUID:

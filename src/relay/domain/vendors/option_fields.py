@@ -62,7 +62,11 @@ FIELDS = (
         "FORM",
     ),
     OptionField(
-        "max_payload_bytes", "Size limit", "The largest body in bytes. Default: RELAY_MAX_PAYLOAD_BYTES.", "N", int
+        "max_payload_bytes",
+        "Size limit",
+        "The largest body in bytes. Default: 25 MiB for a new signed source, unless RELAY_MAX_PAYLOAD_BYTES is set.",
+        "N",
+        int,
     ),
     OptionField(
         "keep_rejected", "Keep rejected requests", "Keep requests that fail verification, for a retry.", kind=bool

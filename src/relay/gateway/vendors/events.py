@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
-from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, VendorSource
+from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, PayloadLimit, VendorSource
 from relay.domain.events.idempotency import ANY_CONTENT, vendor_keys
 from relay.domain.events.ordering_key import with_ordering_key
 from relay.domain.events.size_limit import size_limit_as_headers
@@ -72,7 +72,8 @@ class Arrival(Struct):
 class VendorEvents:
     """The steps between a vendor's request and its durable event."""
 
-    def __init__(self, deps: IngestDeps, journal: Journal, activity: ActivityRecorder) -> None:
+    def __init__(self, deps: IngestDeps, journal: Journal, activity: ActivityRecorder, limit: PayloadLimit) -> None:
+        self._limit = limit
         self._deps = deps
         self._journal = journal
         # Redeliveries take turns, so that they never hold all the connections for appends.
@@ -80,7 +81,7 @@ class VendorEvents:
         self._activity = activity
 
     def size_limit(self, source: VendorSource) -> int:
-        return source.size_limit(self._deps.max_payload_bytes)
+        return source.size_limit(self._limit)
 
     def verify(self, source: VendorSource, sent: VendorRequest, at: datetime) -> Outcome | Problem:
         """Verify and read a request as of the time `at`."""

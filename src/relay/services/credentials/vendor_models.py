@@ -94,7 +94,7 @@ class VendorSettings(SourceRotation):
         None, description="Where a vendor's requests carry the ordering key, in the form of `challenge`."
     )
     max_payload_bytes: Annotated[int, Field(ge=1, le=MAX_SOURCE_PAYLOAD_BYTES)] | None = Field(
-        None, description="The source's size limit. Defaults to `RELAY_MAX_PAYLOAD_BYTES`."
+        None, description="The source's size limit. If null, the default that `size_limit_bytes` shows applies."
     )
     keep_rejected: bool | None = Field(
         None,

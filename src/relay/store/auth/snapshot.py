@@ -59,6 +59,7 @@ class _Source(msgspec.Struct):
     options: dict[str, Any] | None
     keep_rejected: bool
     by_customer: bool
+    allows_large_events: bool
     verify_token: str | None
     sha256: str | None
     secret_id: UUID | None
@@ -194,7 +195,15 @@ def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: fl
     overrides = {**(row.options or {}), "keep_rejected": row.keep_rejected}
     revision, decrypt = VendorRevision(source_id, row.secret_id, overrides), partial(readable_secret, vault)
     return VendorSource(
-        row.tenant, row.name, row.provider, revision, row.verify_token, tuple(credentials), decrypt, row.by_customer
+        row.tenant,
+        row.name,
+        row.provider,
+        revision,
+        row.verify_token,
+        tuple(credentials),
+        decrypt,
+        row.by_customer,
+        row.allows_large_events,
     )
 
 

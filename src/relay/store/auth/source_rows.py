@@ -37,6 +37,7 @@ class VendorRow:
     last_duplicate: LastDuplicate | None
     not_kept: NotKept | None
     by_customer: bool
+    allows_large_events: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,4 +95,5 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["last_duplicate"] and msgspec.json.decode(row["last_duplicate"], type=LastDuplicate),
         row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
         row["by_customer"],
+        row["allows_large_events"],
     )
