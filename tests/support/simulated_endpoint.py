@@ -54,7 +54,7 @@ class SimulatedEndpoint:
         self.outage = None
         self.requests = Counter()
         overrides = {name: value for name, value in (endpoint["retry"] or {}).items() if value is not None}
-        self._retry = with_vendor_policy(DEFAULT).with_overrides(overrides)
+        self._retry = with_vendor_policy(DEFAULT, overrides)
         self._has_vendor_retries = False
         self._retry_on = RetryOn(endpoint["retry_on"])
 

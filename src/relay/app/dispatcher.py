@@ -41,6 +41,7 @@ from relay.dispatcher import (
 )
 from relay.dispatcher.pipeline.delivery_sender import OnResults, Requester
 from relay.domain import ids
+from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import Loop, Process
@@ -56,6 +57,7 @@ from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db import statements
 from relay.store.db.database import CommitMode, Database
 from relay.store.endpoints.destinations import Destinations
+from relay.store.endpoints.handlers import HandlerStore
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.queue.announcements import PublisherElection
@@ -143,10 +145,12 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
 async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
     """Apply changed settings at startup.
 
-    If circuit breakers are now disabled, close the open ones. Warn about endpoints whose request timeout is longer than
-    RELAY_LEASE_SECS allows.
+    If circuit breakers are now disabled, close the open ones. Store the rules of earlier releases' handlers. Warn about
+    endpoints whose request timeout is longer than RELAY_LEASE_SECS allows.
     """
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
+    defaults = HandlerDefaults(settings.retry, settings.total_timeout_secs, _max_timeout(settings), inherited={})
+    await HandlerStore(pools.records).upgrade(defaults)
     capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
     if capped:
         detail = (

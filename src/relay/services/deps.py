@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from uuid import UUID
 
+from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
@@ -74,6 +75,10 @@ class EndpointLimits:
     timeout_seconds: float = 10.0
     max_payload_bytes: int = 1_048_576
     is_payload_limit_default: bool = False
+
+    @property
+    def payload(self) -> PayloadLimit:
+        return PayloadLimit(self.max_payload_bytes, self.is_payload_limit_default)
 
 
 @dataclass(frozen=True)

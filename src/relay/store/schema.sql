@@ -1202,6 +1202,7 @@ CREATE TABLE public.sources (
     not_kept jsonb,
     last_duplicate jsonb,
     by_customer boolean DEFAULT false NOT NULL,
+    allows_large_events boolean DEFAULT false NOT NULL,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
     CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),

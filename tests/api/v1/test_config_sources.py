@@ -154,7 +154,7 @@ async def test_customers_forwarding_endpoint_has_the_retries_for_vendors(harness
     harness.default_headers.append(("relay-tenant", "ada"))
     await create_source(harness, "a", provider="github", forward_to=URL)
     endpoint = (await listed(harness, "/v1/endpoints"))["a"]
-    assert (endpoint["retry"], endpoint["retry_on"], endpoint["timeout_seconds"]) == (None, "transient", 5)
+    assert (endpoint["retry"]["max_attempts"], endpoint["retry_on"], endpoint["timeout_seconds"]) == (120, "all", 30)
 
 
 async def test_restricted_customer_can_forward(harness, organization):

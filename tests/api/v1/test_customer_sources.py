@@ -37,6 +37,8 @@ async def test_limits_follow_the_setting(harness, organization):
     for is_restricted in (True, False):
         await restrict(harness, organization.id, is_restricted)
         assert await statuses(harness, source) == (LIMITED if is_restricted else EXEMPT)
+        shown = await harness.get(f"{SOURCES}/{source['id']}")
+        assert shown.json()["size_limit_bytes"] == (2**20 if is_restricted else LARGE)
 
 
 @pytest.mark.parametrize(

@@ -82,6 +82,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "on_dead_letter": "block",
         "adaptive_concurrency": False,
         "breaker_holds": "all",
+        "vendor_rules": None,
         "success_statuses": [],
         "method": "POST",
         "description": None,

@@ -34,10 +34,23 @@ async def test_only_vendors_first_attempts_pass_the_breaker(harness, send, outag
     assert await outage.send(2) == ["shop.good", "good"]
 
 
-async def test_endpoint_with_its_own_retry_holds_vendors_events(send, outage):
-    await outage.start(retry={"max_attempts": 100})
+@pytest.mark.parametrize(
+    ("retry", "passes"),
+    [({"max_attempts": 12}, False), ({"window_seconds": 1800}, False), ({"max_attempts": 13}, True)],
+)
+async def test_only_a_short_retry_holds_vendors_events(send, outage, retry, passes):
+    await outage.start(retry=retry)
     await send("good")
-    assert await outage.send() == []
+    assert await outage.send(1) == ["shop.good"] * passes
+
+
+@pytest.mark.parametrize(("fields", "passes"), [({}, True), ({"breaker_holds": "all"}, False)])
+async def test_handlers_breaker_follows_its_option(send, outage, fields, passes):
+    await outage.create(source="shop", **fields)
+    await send("bad")
+    assert await outage.send(5) == ["shop.bad"] * 5
+    await send("good")
+    assert await outage.send(1) == ["shop.good"] * passes
 
 
 async def test_chats_default_retry_is_not_its_own(send, outage):

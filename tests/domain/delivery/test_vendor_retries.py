@@ -14,8 +14,8 @@ DAY = 86_400
 INSTALLATION = with_vendor_policy(DEFAULT)
 
 
-def attempt_times(default, draw):
-    policy, times = event_policy(with_vendor_policy(default), [VENDOR_MARK]), [0.0]
+def attempt_times(default, draw, own=None):
+    policy, times = event_policy(with_vendor_policy(default, own), [VENDOR_MARK]), [0.0]
     while delay := next_retry_delay(policy, failed_attempt=len(times), age=times[-1], draw=draw):
         times.append(times[-1] + delay)
     return times
@@ -35,14 +35,34 @@ def test_installation_can_be_more_patient():
     assert attempt_times(replace(DEFAULT, window_seconds=7 * DAY, max_attempts=500), 0.5)[-1] > 6.9 * DAY
 
 
-@pytest.mark.parametrize("retry", [{"max_attempts": 12}, {"preset": "svix"}])
-def test_own_retry_opts_out(retry):
-    own = INSTALLATION.with_overrides(retry)
+@pytest.mark.parametrize("retry", [{"max_attempts": 12}, {"window_seconds": 1800}])
+def test_short_retry_opts_out(retry):
+    own = with_vendor_policy(DEFAULT, retry)
     assert event_policy(own, [VENDOR_MARK]) is own
 
 
+def test_more_attempts_are_never_fewer_and_never_end_sooner():
+    schedules = [attempt_times(DEFAULT, 0.5, {"max_attempts": count}) for count in (1, 12, 13, 50, 120, 200)]
+    for measure in (len, max):
+        assert sorted(schedules, key=measure) == schedules
+    assert schedules[-1] == attempt_times(DEFAULT, 0.5)
+
+
+@pytest.mark.parametrize("window", [3_600, DAY, 4 * DAY])
+def test_own_window_is_filled(window):
+    times = attempt_times(DEFAULT, 0.5, {"window_seconds": window})
+    assert len(times) > DEFAULT.max_attempts
+    assert 0.9 * window < times[-1] <= window
+
+
+def test_expired_leases_back_off_and_end_at_the_endpoints_own_limit():
+    policy, leased = with_vendor_policy(DEFAULT, {"max_attempts": 50}), replace(LAST, is_from_vendor=True)
+    assert expired_attempt(replace(leased, generation_attempt=49), policy).delay_seconds == 3_600
+    assert expired_attempt(replace(leased, generation_attempt=50), policy).dead_reason == "exhausted"
+
+
 def test_chats_default_retry_does_not_opt_out():
-    chat = INSTALLATION.with_overrides(CHAT_RETRY_OVERRIDES)
+    chat = with_vendor_policy(DEFAULT, CHAT_RETRY_OVERRIDES)
     assert event_policy(chat, [VENDOR_MARK]).window_seconds > 3 * DAY > event_policy(chat, []).window_seconds
 
 

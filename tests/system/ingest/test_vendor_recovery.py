@@ -77,7 +77,9 @@ async def test_the_request_names_the_subject_and_the_ordering_key(client, receiv
 
 @pytest.mark.parametrize("size", [2 * MIB, pytest.param(24 * MIB, marks=pytest.mark.slow)])
 async def test_an_event_above_the_installations_limit_reaches_every_consumer(running, client, receiver, size):
-    source, body = create(client, max_payload_bytes=size + 100), b'{"text":"%b"}' % (b"x" * size)
+    source, body = create(client), b'{"text":"%b"}' % (b"x" * size)
+    assert source["size_limit_bytes"] == 25 * MIB
+    assert create(client, provider="token", secret=None)["size_limit_bytes"] == MIB
     pulled = client.post("/v1/endpoints", json={"transport": "pull"}).raise_for_status().json()
     add_endpoint(client, receiver.url())
     assert send(client, source, body) == 200

@@ -197,6 +197,12 @@ class TransformationShown(TypedDict):
     revision: int
 
 
+class VendorRules(TypedDict):
+    retry: dict[str, Any]
+    retry_on: RetryOn
+    breaker_holds: BreakerHolds
+
+
 class AwsShown(TypedDict):
     access_key_id: str | None
     secret_access_key: str | None
@@ -247,6 +253,7 @@ class EndpointCreated(TypedDict):
     burst: int
     max_in_flight: int
     retry: dict[str, Any] | None
+    vendor_rules: VendorRules | None
     ack: AckMode
     signature: SignatureProfile
     headers: dict[str, str]
@@ -301,6 +308,7 @@ class EndpointShown(TypedDict):
     burst: int
     max_in_flight: int
     retry: dict[str, Any] | None
+    vendor_rules: VendorRules | None
     ack: AckMode
     signature: SignatureProfile
     headers: dict[str, str]
@@ -822,6 +830,7 @@ class SourceCreated(TypedDict):
     subject_from: str | None
     ordering_key_from: str | None
     max_payload_bytes: int | None
+    size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
     last_event: SourceLastEvent | None
@@ -855,6 +864,7 @@ class SourceShown(TypedDict):
     subject_from: str | None
     ordering_key_from: str | None
     max_payload_bytes: int | None
+    size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
     last_event: SourceLastEvent | None
@@ -910,6 +920,7 @@ class SourceChanged(TypedDict):
     subject_from: str | None
     ordering_key_from: str | None
     max_payload_bytes: int | None
+    size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
     last_event: SourceLastEvent | None

@@ -169,7 +169,7 @@ def _request_flags() -> list[Callable[[F], F]]:
             metavar="NUMBER=VALUE",
             help=(
                 f"Override one retry setting: {', '.join(_RETRY_NUMBERS)}. Can be repeated. The other retry "
-                "settings come from RELAY_RETRY_*."
+                "settings come from RELAY_RETRY_*. A vendor source's handler keeps its own."
             ),
         ),
         click.option(

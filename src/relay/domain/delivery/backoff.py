@@ -26,8 +26,12 @@ class RetryPolicy:
     jitter: float
     # Fixed delays in seconds between attempts, used instead of doubling. The last delay repeats if attempts remain.
     schedule: tuple[float, ...] = ()
-    # The policy for vendors' events. Only the default policies have one: see `vendor_retries`.
+    # The policy for vendors' events, unless they follow this one: see `vendor_retries`.
     for_vendors: RetryPolicy | None = field(default=None, compare=False, repr=False)
+
+    def numbers(self) -> dict[str, float]:
+        """Return the policy as an endpoint's `retry` option, without any fixed schedule."""
+        return {name: getattr(self, name) for name in ("max_attempts", "base_seconds", "max_seconds", "window_seconds")}
 
     def with_overrides(self, overrides: Mapping[str, object]) -> RetryPolicy:
         """Return this policy with an endpoint's validated overrides applied.
@@ -39,8 +43,7 @@ class RetryPolicy:
             return self
         if "preset" in overrides:
             return PRESETS[str(overrides["preset"])]
-        for_vendors = self.for_vendors if overrides == CHAT_RETRY_OVERRIDES else None
-        policy = replace(self, for_vendors=for_vendors, **overrides)  # type: ignore[arg-type] # validated when saved
+        policy = replace(self, **overrides)  # type: ignore[arg-type] # validated when saved
         if "max_seconds" in overrides or policy.base_seconds <= policy.max_seconds:
             return policy
         # The inherited maximum is below the new base delay, so raise it to match.

@@ -18,7 +18,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.delivery.attempt import AttemptRecord
-from relay.domain.delivery.backoff import RetryPolicy, next_retry_delay
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy, next_retry_delay
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
@@ -128,12 +128,14 @@ def nacked_attempt(leased: LeasedDelivery, policy: RetryPolicy, draw: float) -> 
 
 def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecord:
     delay: float | None
-    if leased.is_in_batch or leased.generation_attempt < policy.max_attempts:
+    patient = policy.for_vendors if leased.is_from_vendor else None
+    immediate = min(policy.max_attempts, DEFAULT.max_attempts) if patient else policy.max_attempts
+    if leased.is_in_batch or leased.generation_attempt < immediate:
         delay = 0.0
-    elif leased.is_from_vendor and policy.for_vendors:
+    elif patient and leased.generation_attempt - leased.batch_expiries < patient.max_attempts:
         # Further immediate retries would use up the attempts long before the window ends.
-        failures, age = leased.generation_attempt - policy.max_attempts + 1, leased.generation_age
-        delay = next_retry_delay(policy.for_vendors, failed_attempt=failures, age=age, draw=_NO_JITTER)
+        failures, age = leased.generation_attempt - immediate + 1, leased.generation_age
+        delay = next_retry_delay(patient, failed_attempt=failures, age=age, draw=_NO_JITTER)
     else:
         delay = None
     reason = f"{ErrorClass.LEASE_EXPIRED}: the consumer did not acknowledge the delivery before its lease expired"

@@ -1,17 +1,20 @@
-"""The retry rules for a vendor's event.
+"""The retry rules for a vendor's event at an endpoint that is not a handler. The API shows them as `vendor_rules`.
 
-Relay's 200 ends the vendor's own retries, so Relay retries any failure for three days, as Stripe does. The event also
-treats an open circuit breaker as with `breaker_holds: retries`. An endpoint that has its own `retry` opts out of both.
-A chat's default `retry` is not its own. The SQL function `has_vendor_retries` applies the same rule.
+Such an endpoint's options also serve other events. Relay retries any failure of a vendor's event for three days, and
+treats an open circuit breaker as with `breaker_holds: retries`. The endpoint's own `retry` replaces only the numbers
+that it names, unless it opts out. The SQL function `has_vendor_retries` applies the same rule.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import lru_cache
+from math import inf
+from typing import Any
 
-from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.config import RetryOn
+from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, RetryPolicy
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig, RetryOn
 
 VENDOR_MARK = ("relay-vendor", "")
 """The stored header that marks a vendor's event. Its name is reserved, so it is neither accepted nor sent."""
@@ -23,17 +26,43 @@ MAX_ATTEMPTS = 120
 """More attempts than fit in the window. This ends only a delivery whose attempts are lost again and again."""
 
 
-def with_vendor_policy(default: RetryPolicy) -> RetryPolicy:
-    """Add the policy for vendors' events to the installation's. It starts as soon, and never ends earlier."""
-    max_seconds = max(default.max_seconds, MAX_DELAY_SECONDS)
-    for_vendors = replace(
+def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
+    """Extend the installation's policy to three days, and apply an endpoint's `retry` to it."""
+    # A shorter window gets shorter delays, so that it still holds its attempts.
+    share = min(1.0, own.get("window_seconds", inf) / MIN_RETRY_SECONDS)
+    max_seconds = max(default.max_seconds, MAX_DELAY_SECONDS * share)
+    return replace(
         default,
         max_attempts=max(default.max_attempts, MAX_ATTEMPTS),
         max_seconds=max_seconds,
         # The extra delay puts the last attempt after the three days, instead of just before their end.
         window_seconds=max(default.window_seconds, MIN_RETRY_SECONDS + max_seconds * (1 + default.jitter)),
-    )
-    return replace(default, for_vendors=for_vendors)
+    ).with_overrides(own)
+
+
+def opts_out(own: Mapping[str, Any]) -> bool:
+    """Return whether an endpoint's `retry` asks for no more attempts, or no more time, than other events get."""
+    attempts, window = own.get("max_attempts", inf), own.get("window_seconds", inf)
+    return bool(attempts <= DEFAULT.max_attempts or window <= DEFAULT.window_seconds)
+
+
+def with_vendor_policy(default: RetryPolicy, own: Mapping[str, Any] | None = None) -> RetryPolicy:
+    """Return the policy for an endpoint's `retry`, along with its policy for vendors' events."""
+    return _shared_policy(default, tuple((own or {}).items()))
+
+
+@lru_cache(maxsize=256)
+def _shared_policy(default: RetryPolicy, items: tuple[tuple[str, Any], ...]) -> RetryPolicy:
+    own = dict(items)
+    for_vendors = None if opts_out(own) else vendor_policy(default, {} if own == CHAT_RETRY_OVERRIDES else own)
+    return replace(default.with_overrides(own), for_vendors=for_vendors)
+
+
+def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy:
+    """Return an endpoint's policy. A handler follows only its stored options."""
+    if config.retry and config.source is not None and config.transport == DEFAULT_TRANSPORT:
+        return default.with_overrides(config.retry)
+    return with_vendor_policy(default, config.retry)
 
 
 def event_policy(policy: RetryPolicy, forwarded: Sequence[tuple[str, str]]) -> RetryPolicy:

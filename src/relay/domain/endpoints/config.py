@@ -273,7 +273,10 @@ class EndpointConfig:
             minimum=0.05,
             default_setting="RELAY_TOTAL_TIMEOUT_SECS (10 s) and RELAY_READ_TIMEOUT_SECS (5 s)",
             section="limits",
-            api_note="If null, the installation's defaults apply: 10 s per attempt and a 5 s read timeout.",
+            api_note=(
+                "If null, the installation's defaults apply: 10 s per attempt and a 5 s read timeout. "
+                "A vendor source's handler gets 30 s."
+            ),
         ),
     ] = None
     retry: dict[str, object] | None = None
@@ -445,3 +448,5 @@ class Endpoint:
     public_key: str | None = None
     # False if an earlier release wrote the endpoint last. See `relay.domain.endpoints.implied_links`.
     is_link_checked: bool = True
+    # Whether its source is a vendor's or, if it has none, whether any source of its tenant is.
+    has_vendor_source: bool = False

@@ -6,6 +6,7 @@ from datetime import datetime
 
 from relay.domain.auth.vendor_sources import LastRejection, VendorSource
 from relay.domain.events.ingest_failure import IngestFailureReason
+from relay.domain.vendors.options import MAX_SOURCE_PAYLOAD_BYTES
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.provider import Provider
 from relay.web.problems import ErrorCode, Problem
@@ -46,7 +47,9 @@ def rejection_problem(rejection: Rejection, provider: Provider) -> Problem:
 def last_rejection(problem: Problem, source: VendorSource, at: datetime) -> LastRejection:
     """Describe a problem to the source's owner, whose remedy differs from a sender's."""
     detail, cause = problem.detail, str(problem.extra.get("cause", problem.code))
-    if "limit_bytes" in problem.extra:
+    if problem.extra.get("limit_bytes") == MAX_SOURCE_PAYLOAD_BYTES:
+        detail += " That is the highest max_payload_bytes. Make the vendor send less, such as no attachments."
+    elif "limit_bytes" in problem.extra:
         detail += " Raise the source's max_payload_bytes, then resend the event from the vendor."
         if source.revision.is_restricted:
             detail += " A restricted customer's source cannot exceed RELAY_MAX_PAYLOAD_BYTES."

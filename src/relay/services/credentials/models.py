@@ -19,6 +19,7 @@ from relay.domain.auth.source_names import (
     check_tenant_id,
 )
 from relay.domain.auth.tenants import UID, check_reference
+from relay.domain.auth.vendor_sources import PayloadLimit
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.domain.vendors.options import OPTION_NAMES
 from relay.services.credentials.vendor_models import (
@@ -255,6 +256,7 @@ class SourceShown(ResponseModel):
     subject_from: str | None
     ordering_key_from: str | None
     max_payload_bytes: int | None
+    size_limit_bytes: int | None = Field(description="The largest body that the source accepts now.")
     keep_rejected: bool | None
     by_customer: bool | None = Field(
         description="Whether a customer's own key has created, changed or rotated the source. Under "
@@ -270,6 +272,7 @@ class SourceShown(ResponseModel):
         cls,
         source: SourceRow,
         base_url: str,
+        limit: PayloadLimit,
         *,
         is_admin: bool,
         is_restricted: bool = False,
@@ -281,6 +284,7 @@ class SourceShown(ResponseModel):
         fields["secret_version"] = source.secret_version
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)
+            fields["size_limit_bytes"] = source.vendor.size_limit(limit)
             if is_restricted and not source.vendor.by_customer:
                 # The customer's limits do not apply to this source, so its URL would be a way around them.
                 fields |= {"ingest_url": None, "verify_token": None}

@@ -53,7 +53,9 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
         else:
             source, secret = await vendors.create(ctx, tenant, new.provider, new), None
     await forwarding.adopt_endpoints(ctx, source)
-    return await _with_endpoints(ctx, SourceCreated.of(source, base_url, is_admin=True, secret=secret))
+    return await _with_endpoints(
+        ctx, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret)
+    )
 
 
 @query()
@@ -89,7 +91,9 @@ async def change_source(
             await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
                 await forwarding.share_secret(ctx, source, 0.0)
-    changed = SourceChanged.of(source, base_url, is_admin=True, is_restricted=ctx.is_restricted, secret=secret)
+    changed = SourceChanged.of(
+        source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
+    )
     if change.forward_to is not None:
         changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
     return await _with_endpoints(ctx, changed)
@@ -153,7 +157,9 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     except Exception:
         await remove_source(ctx.client, source.id)
         raise
-    created = SourceCreated.of(source, base_url, is_admin=True).model_copy(update={"endpoint": endpoint})
+    created = SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True).model_copy(
+        update={"endpoint": endpoint}
+    )
     return await _with_endpoints(ctx, created)
 
 
@@ -225,7 +231,13 @@ async def _rotate(ctx: Context, source_id: UUID, secret_version: str | None) -> 
 
 
 def _shown(ctx: Context, source: SourceRow, base_url: str) -> SourceShown:
-    return SourceShown.of(source, base_url, is_admin=Scope.ADMIN in ctx.caller.scopes, is_restricted=ctx.is_restricted)
+    return SourceShown.of(
+        source,
+        base_url,
+        ctx.deps.limits.payload,
+        is_admin=Scope.ADMIN in ctx.caller.scopes,
+        is_restricted=ctx.is_restricted,
+    )
 
 
 def _generate_secret(ctx: Context) -> Secret:

@@ -22,15 +22,19 @@ from pydantic import (
 )
 from pydantic_core import PydanticKnownError
 
+from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.headers import MAX_BYTES, check_custom_headers, mask_headers
+from relay.domain.delivery.vendor_retries import endpoint_policy, vendor_retry_on
 from relay.domain.endpoints.config import (
     DEFAULT_TRANSPORT,
     OPTIONS,
+    BreakerHolds,
     Endpoint,
     EndpointConfig,
     EndpointState,
     Health,
     HealthStatus,
+    RetryOn,
 )
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
@@ -299,6 +303,8 @@ class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls`,
     `source`, `transformation` or a credential object such as `oauth2`.
+
+    For a vendor source's handler, `retry` changes only the numbers that it names, and null selects a handler's default.
     """
 
     model_config = request_config(
@@ -330,6 +336,14 @@ class EndpointChange(RequestModel):
         return value if info.field_name in _NULLABLE else reject_null(value)
 
 
+class VendorRules(ResponseModel):
+    """The rules that vendors' events follow instead of the endpoint's options of the same names."""
+
+    retry: dict[str, Any]
+    retry_on: RetryOn
+    breaker_holds: BreakerHolds
+
+
 @_with_options(_response_field, _SHOWN_CREDENTIALS)
 class EndpointShown(ResponseModel, _OptionTypes):
     """An endpoint."""
@@ -350,6 +364,9 @@ class EndpointShown(ResponseModel, _OptionTypes):
     channels: list[str]  # type: ignore[assignment]  # JSON has no tuples
     uid: str | None
     retry: dict[str, Any] | None
+    vendor_rules: VendorRules | None = Field(
+        description="Null if all events follow the endpoint's own options, as at a vendor source's handler."
+    )
     headers: dict[str, str] = Field(
         description="Values that may be credentials appear as `***`. Sending `***` back keeps the stored value."
     )
@@ -377,8 +394,8 @@ class EndpointShown(ResponseModel, _OptionTypes):
     warnings: list[str] = Field(description=WARNINGS_HELP, examples=[[]])
 
     @classmethod
-    def of(cls, endpoint: Endpoint, *, full_url: bool) -> EndpointShown:
-        return cls(**_fields(endpoint, full_url=full_url))
+    def of(cls, endpoint: Endpoint, default_retry: RetryPolicy, *, full_url: bool) -> EndpointShown:
+        return cls(**_fields(endpoint, default_retry, full_url=full_url))
 
 
 class EndpointCreated(EndpointShown):
@@ -415,8 +432,8 @@ class EndpointPage(ResponseModel):
     next_cursor: str | None
 
 
-def created_endpoint(endpoint: Endpoint, secret: str) -> EndpointCreated:
-    return EndpointCreated(**_fields(endpoint, full_url=True), secret=endpoint.public_key or secret)
+def created_endpoint(endpoint: Endpoint, default_retry: RetryPolicy, secret: str) -> EndpointCreated:
+    return EndpointCreated(**_fields(endpoint, default_retry, full_url=True), secret=endpoint.public_key or secret)
 
 
 def health_fields(health: Health) -> dict[str, Any]:
@@ -452,11 +469,22 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
     }
 
 
-def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
+def _vendor_rules(config: EndpointConfig, default_retry: RetryPolicy) -> VendorRules | None:
+    own = endpoint_policy(default_retry, config)
+    policy = own.for_vendors
+    retry_on = vendor_retry_on(config.retry_on, is_webhook=DRIVERS[config.transport].is_webhook)
+    if policy is None or (policy, retry_on, BreakerHolds.RETRIES) == (own, config.retry_on, config.breaker_holds):
+        return None
+    retry = config.retry if policy.schedule and config.retry else policy.numbers()
+    return VendorRules(retry=retry, retry_on=retry_on, breaker_holds=BreakerHolds.RETRIES)
+
+
+def _fields(endpoint: Endpoint, default_retry: RetryPolicy, *, full_url: bool) -> dict[str, Any]:
     return {
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         **config_fields(endpoint.config, full_url=full_url),
+        "vendor_rules": _vendor_rules(endpoint.config, default_retry) if endpoint.has_vendor_source else None,
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
         **health_fields(endpoint.health),

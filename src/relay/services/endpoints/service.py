@@ -26,7 +26,7 @@ from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import access, portal, source_rules, transformation_rules, validation
+from relay.services.endpoints import access, handlers, portal, source_rules, transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -115,7 +115,7 @@ class DeliveryQuery(PageQuery):
 @command(portal=True)
 async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0) -> Versioned[EndpointCreated]:
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
-    return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
+    return Versioned(created_endpoint(endpoint, ctx.deps.limits.retry, secret.expose()), endpoint.revision)
 
 
 async def all_endpoints(ctx: Context, tenant: str, source: str | None = None) -> AsyncIterator[Endpoint]:
@@ -136,7 +136,7 @@ async def store_endpoint(
     replacing: int = 0,
 ) -> tuple[Endpoint, Secret]:
     """Validate and store a new endpoint, and return it with its secret. A copy of a source's secret is masked."""
-    new = with_defaults(await inherited_defaults(ctx), new)
+    new = with_defaults(await inherited_defaults(ctx), await handlers.complete_new(ctx, new))
     access.require_transport(await access.allowed_transports(ctx), validation.requested_transport(new), "transport")
     limit = DEFAULT_MAX_ENDPOINTS if ctx.is_restricted else None
     supplied = validation.read_secret(new)
@@ -145,6 +145,8 @@ async def store_endpoint(
         config = replace(await portal.read_new(ctx, new), svix_id=svix_id)
         await verify_credentials(ctx, None, config)
         config, shared = await source_rules.read_new(ctx, new, config, supplied)
+        if new.source is None:
+            config = await handlers.complete_implied(ctx, config)
         secret = shared or supplied or generate_secret(ctx, ed25519=config.signature is SignatureProfile.ED25519)
         try:
             endpoint = await ctx.endpoints.create(
@@ -171,6 +173,11 @@ async def store_endpoint(
 @query(portal=True)
 async def get_endpoint_defaults(ctx: Context) -> dict[str, Any]:
     return await inherited_defaults(ctx)
+
+
+@query(portal=True)
+async def get_handler_defaults(ctx: Context) -> dict[str, Any]:
+    return (await handlers.load_defaults(ctx)).rules
 
 
 @query(portal=True)
@@ -218,7 +225,6 @@ async def change_endpoint(
     secret: Secret | None = None,
 ) -> Versioned[EndpointShown]:
     """Apply a change. If a new `signature` moves between HMAC and Ed25519, rotate to the validated `secret`."""
-    validation.check_change(ctx.deps, change)
     try:
         changed = await _retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
     except NameTaken:
@@ -239,6 +245,9 @@ async def _change(
     endpoint = await _load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
     if not change.model_fields_set:
         return endpoint
+    if (completed := await handlers.complete_change(ctx, endpoint.config, change)) is not change:
+        change, revisions = completed, frozenset({endpoint.revision}) if revisions is None else revisions
+    validation.check_change(ctx.deps, change)
     update = await portal.read_change(ctx, endpoint, change)
     update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
     if any(validation.given_credentials(change).values()):
@@ -429,7 +438,7 @@ async def _dead_letter_removed(deps: ServiceDeps, tenant: str) -> None:
 
 def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
     endpoint = replace(endpoint, config=shown_to(ctx.customer_access, endpoint.config))
-    return EndpointShown.of(endpoint, full_url=Scope.ADMIN in ctx.caller.scopes)
+    return EndpointShown.of(endpoint, ctx.deps.limits.retry, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 
 def _versioned(ctx: Context, endpoint: Endpoint | None) -> Versioned[EndpointShown]:

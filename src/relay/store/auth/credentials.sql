@@ -148,6 +148,8 @@ returning s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_sub
 -- The anonymous source has no credential and is not listed.
 select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
        s.previous_secret_expires_at, s.created_at, s.allows_large_events,
+       s.by_customer and (select o.restrict_customer_keys from tenants o
+                          where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
        s.secret_sha256, s.secret_id, s.keep_rejected, s.by_customer, s.last_duplicate::text, s.not_kept::text,
        (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)
@@ -174,6 +176,8 @@ where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is null
 -- index: sources_page
 select s.id, s.tenant, source_name(s.name) as name, s.auth, s.certificate_subject, s.type_from,
        s.previous_secret_expires_at, s.created_at, s.allows_large_events,
+       s.by_customer and (select o.restrict_customer_keys from tenants o
+                          where o.id = (select t.parent from tenants t where t.id = s.tenant)) is true as is_restricted,
        s.provider, s.options::text, s.url_token, s.verify_token, s.last_event::text, s.last_rejection::text,
        s.secret_sha256, s.secret_id, s.keep_rejected, s.by_customer, s.last_duplicate::text, s.not_kept::text,
        (select c.ciphertext from secrets c where c.id = s.secret_id and s.provider is not null)

@@ -14,7 +14,7 @@ import msgspec
 
 from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept
+from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept, PayloadLimit
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.store.db.calls import read_row
 from relay.store.encryption.vault import DecryptionFailed, Vault
@@ -38,6 +38,13 @@ class VendorRow:
     not_kept: NotKept | None
     by_customer: bool
     allows_large_events: bool
+    is_restricted: bool
+
+    def size_limit(self, installation: PayloadLimit) -> int:
+        own = self.overrides.get("max_payload_bytes")
+        return installation.for_source(
+            own, allows_large_events=self.allows_large_events, is_restricted=self.is_restricted
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,4 +103,5 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
         row["by_customer"],
         row["allows_large_events"],
+        row["is_restricted"],
     )

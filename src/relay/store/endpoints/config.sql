@@ -23,7 +23,9 @@ with inserted as (
 ), state as (
     insert into endpoint_state (endpoint_id) select m.id from inserted m
 )
-select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health from inserted m;
+select m.*, null::text as block_reason, null::timestamptz as block_ends_at, '{}'::jsonb as health,
+       has_vendor_source(row(m.*)::endpoints)
+from inserted m;
 
 -- name: insert_secret
 -- parameters: id or null, ciphertext, key id, all key ids
@@ -58,7 +60,7 @@ where e.tenant = $1 and e.removed_at is null
 -- name: get_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 
 -- name: get_endpoints
@@ -66,7 +68,7 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 -- index: endpoints_pkey
 select e.* from unnest($2::uuid[]) as w (id)
 cross join lateral (
-    select e0.*, e0.block_reason, e0.block_ends_at, e0.health from endpoints e0 where e0.id = w.id offset 0) e
+    select e0.*, e0.block_reason, e0.block_ends_at, e0.health, e0.has_vendor_source from endpoints e0 where e0.id = w.id offset 0) e
 where e.tenant = $1 and e.removed_at is null;
 
 -- name: get_signing_secret
@@ -79,7 +81,7 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 -- name: lock_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 
 -- name: list_subscriptions
@@ -103,7 +105,7 @@ where e.tenant = $1 and e.removed_at is null and e.source = any ($2::text[]);
 -- parameters: tenant, before id, limit, state, search text, source
 -- index: endpoints_page
 -- A null state matches all states. A search for ASCII text uses the C collation, whose `lower` is much faster.
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null or e.status::text = $4)
   and ($5::text is null
        or case when (select octet_length($5::text) = length($5))
@@ -118,7 +120,7 @@ order by e.id desc limit $3;
 -- index: endpoints_pkey, tenants_pkey
 -- Like list_endpoints, for an organization and its customers, or for all tenants if the organization is null. The
 -- `case` hides a condition from the planner, which without statistics would read all of endpoints_page and sort it.
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.id < $2 and case when e.removed_at is null then $4::text is null or e.status::text = $4 end
@@ -150,7 +152,7 @@ order by e.id desc;
 -- parameters: organization, before id, limit, state
 -- index: endpoints_stopped, tenants_pkey
 -- Like list_endpoints_of_all without a search, for paused or disabled endpoints, which are usually few.
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e.tenant offset 0) t
 where ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
   and e.status = $4::endpoint_status and e.id < $2 and e.status <> 'active' and e.removed_at is null and e.tenant <> ''
@@ -176,7 +178,7 @@ from (
     order by endpoint_id desc offset 0
 ) s
 cross join lateral (
-    select e0.*, e0.block_reason, e0.block_ends_at, e0.health from endpoints e0
+    select e0.*, e0.block_reason, e0.block_ends_at, e0.health, e0.has_vendor_source from endpoints e0
     cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = e0.tenant offset 0) t
     where e0.id = s.endpoint_id and case when e0.removed_at is null then $4::text is null or e0.status::text = $4 end
       and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
@@ -204,7 +206,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at, e.health;
+returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: lock_endpoints_for_apply
 -- parameters: tenant, ids uuid[]
@@ -258,7 +260,7 @@ select e.name from endpoints e where e.timeout_seconds > $1 and e.removed_at is 
 update endpoints e
 set status = $3::text::endpoint_status, status_reason = $4, revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at, e.health;
+returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: confirm_disabled
 -- parameters: tenant, id
@@ -277,7 +279,7 @@ set secret_id = $3, previous_secret_id = e.secret_id, credential = $5,
     public_key = $6, previous_public_key = e.public_key,
     previous_secret_expires_at = now() + $4 * interval '1 second', revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
-returning e.*, e.block_reason, e.block_ends_at, e.health;
+returning e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source;
 
 -- name: remove_endpoint
 -- parameters: tenant, id

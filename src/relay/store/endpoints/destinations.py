@@ -13,7 +13,7 @@ import asyncpg
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import reduced_concurrency
-from relay.domain.delivery.vendor_retries import with_vendor_policy
+from relay.domain.delivery.vendor_retries import endpoint_policy, with_vendor_policy
 from relay.domain.endpoints.config import (
     BreakerHolds,
     Destination,
@@ -45,7 +45,7 @@ class Destinations:
     ) -> None:
         self._database = database
         self._vault = vault
-        self._default_retry = with_vendor_policy(default_retry)
+        self._default_retry = default_retry
         self._max_timeout_seconds = max_timeout_seconds
         self._secret_cache: dict[UUID, Secret] = {}
 
@@ -78,9 +78,9 @@ class Destinations:
     def retry_policy(self, overrides: dict[str, object] | None) -> RetryPolicy:
         """Return the policy for an endpoint's `retry` option, or the default policy if the option is unusable."""
         try:
-            return self._default_retry.with_overrides(overrides or {})
+            return with_vendor_policy(self._default_retry, overrides)
         except Exception:  # noqa: BLE001 - `read` returns the error that makes this endpoint unusable
-            return self._default_retry
+            return with_vendor_policy(self._default_retry)
 
     def _destination_or_error(self, row: asyncpg.Record) -> Destination | Exception:
         try:
@@ -109,7 +109,7 @@ class Destinations:
                 else None
             ),
             headers=tuple(config.headers.items()),
-            retry=self._default_retry.with_overrides(config.retry or {}),
+            retry=endpoint_policy(self._default_retry, config),
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),
             retry_on=config.retry_on,
             success_statuses=config.success_statuses,

@@ -3,12 +3,12 @@
 -- name: find_endpoint
 -- parameters: tenant, uid or svix id, id
 -- index: endpoints_svix_id, endpoints_uid, endpoints_page or endpoints_pkey
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.svix_id = $2 and coalesce(e.removed_at, 'infinity') = 'infinity'
 union all
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e where e.tenant = $1 and e.id = $3 and e.removed_at is null
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e where e.tenant = $1 and e.id = $3 and e.removed_at is null
 union all
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e where e.tenant = $1 and e.uid = $2 and e.removed_at is null
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e where e.tenant = $1 and e.uid = $2 and e.removed_at is null
 limit 1;
 
 -- name: find_imported_endpoint
@@ -20,14 +20,14 @@ select e.id from endpoints e where e.tenant = $1 and e.svix_id = $2 order by coa
 -- name: page_endpoints_ascending
 -- parameters: tenant, after id, prefix of the first event type, limit
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.id > $2 and e.removed_at is null and starts_with(e.event_types[1], $3)
 order by e.id limit $4;
 
 -- name: page_endpoints_descending
 -- parameters: tenant, before id, prefix of the first event type, limit
 -- index: endpoints_page
-select e.*, e.block_reason, e.block_ends_at, e.health from endpoints e
+select e.*, e.block_reason, e.block_ends_at, e.health, e.has_vendor_source from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null and starts_with(e.event_types[1], $3)
 order by e.id desc limit $4;
 

@@ -1,6 +1,9 @@
--- Return whether an endpoint leaves the retries of vendors' events to Relay. The planner inlines this function.
+-- Return whether vendors' events follow other rules than an endpoint's own. The planner inlines this function.
 --
--- The last value is the default of chat endpoints, CHAT_RETRY_OVERRIDES.
-create or replace function has_vendor_retries(e endpoints) returns boolean language sql immutable as $$
-    select coalesce(e.retry in ('{}', 'null', '{"max_attempts": 75, "max_seconds": 1800, "window_seconds": 86400}'), true)
+-- They do unless the endpoint opts out or is a handler. See relay.domain.delivery.vendor_retries for the numbers.
+-- Migration 0124 installs this before the column `source` exists, so that is read from JSON.
+create or replace function has_vendor_retries(e endpoints) returns boolean language sql stable as $$
+    select case when coalesce(e.retry in ('{}', 'null'), true) then true
+                when e.retry -> 'max_attempts' <= '12' or e.retry -> 'window_seconds' <= '1800' then false
+                else e.transport <> 'http' or to_jsonb(e) ->> 'source' is null end
 $$;

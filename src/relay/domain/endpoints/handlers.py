@@ -1,0 +1,91 @@
+"""The delivery rules of a handler, which is an HTTP endpoint whose `source` is a vendor's.
+
+Relay's 200 ends the vendor's own retries, so a handler starts with three days of retries after any failure, and 30
+seconds to respond. These are ordinary stored options. Changing one, or one number of `retry`, leaves the others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from relay.domain.delivery.backoff import DEFAULT, PRESETS, RetryPolicy
+from relay.domain.delivery.vendor_retries import opts_out, vendor_policy
+from relay.domain.endpoints.config import BreakerHolds, EndpointConfig, RetryOn
+
+Rules = Mapping[str, Any]
+
+TIMEOUT_SECONDS = 30.0
+FIELDS = ("retry", "retry_on", "breaker_holds", "timeout_seconds")
+
+
+def rules_of(config: EndpointConfig) -> dict[str, Any]:
+    return {name: getattr(config, name) for name in FIELDS}
+
+
+def lacks_rules(current: Rules) -> bool:
+    """Return whether a handler leaves a rule to the installation, as those of earlier releases do."""
+    retry = current["retry"] or {}
+    return current["timeout_seconds"] is None or not ("preset" in retry or retry.keys() == DEFAULT.numbers().keys())
+
+
+PLAIN_RULES: Rules = rules_of(EndpointConfig(name="", url=""))
+"""The rules of an endpoint that sets none."""
+
+
+@dataclass(frozen=True, slots=True)
+class HandlerDefaults:
+    """The installation's settings, and the `inherited` defaults of the tenant's organization."""
+
+    retry: RetryPolicy
+    timeout_seconds: float
+    max_timeout_seconds: float
+    inherited: Rules
+    is_restricted: bool = False
+
+    @property
+    def rules(self) -> dict[str, Any]:
+        """The rules of a new handler. A restricted key's stay within its organization's defaults."""
+        if self.is_restricted:
+            allowed = {**PLAIN_RULES, "retry_on": RetryOn.ALL, "timeout_seconds": self.timeout_seconds}
+            return {name: self.inherited.get(name, value) for name, value in allowed.items()}
+        timeout = max(TIMEOUT_SECONDS, self.inherited.get("timeout_seconds", self.timeout_seconds))
+        return {
+            "retry": vendor_policy(self.retry, {}).numbers(),
+            "retry_on": RetryOn.ALL,
+            "breaker_holds": BreakerHolds.RETRIES,
+            "timeout_seconds": min(timeout, self.max_timeout_seconds),
+        }
+
+    def changed(self, current: Rules, given: Rules) -> dict[str, Any]:
+        """Return the rules after a change. In `given`, None selects the default."""
+        defaults = self.rules
+        rules = {name: given.get(name, current[name]) or defaults[name] for name in FIELDS}
+        if (numbers := given.get("retry")) and "preset" not in numbers:
+            rules["retry"] = self._as_numbers(current["retry"] or defaults["retry"]).with_overrides(numbers).numbers()
+        return rules
+
+    def adopted(self, current: Rules) -> dict[str, Any]:
+        """Return the rules of an endpoint that becomes a handler. It keeps the values that differ from its defaults."""
+        ordinary = {**PLAIN_RULES, **self.inherited}
+        chosen = {name: current[name] for name in FIELDS if current[name] != ordinary[name]}
+        if (own := chosen.get("retry")) and "preset" not in own and not self.is_restricted:
+            chosen["retry"] = vendor_policy(self.retry, own).numbers()
+        return self.changed(self.rules, chosen)
+
+    def upgraded(self, current: Rules) -> dict[str, Any]:
+        """Return the rules of a handler that an earlier release stored. One that opted out gains only the timeout."""
+        if opts_out(own := current["retry"] or {}):
+            timeout = self.adopted(current)["timeout_seconds"]
+            return {**current, "retry": self.retry.with_overrides(own).numbers(), "timeout_seconds": timeout}
+        return self.adopted({name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS})
+
+    def _as_numbers(self, retry: Rules | None) -> RetryPolicy:
+        if self.is_restricted:
+            return self.retry.with_overrides(retry or {})
+        if retry and "preset" in retry:
+            # Doubling delays need more attempts than a preset's to fill its window.
+            retry = PRESETS[retry["preset"]].numbers()
+            del retry["max_attempts"]
+        return vendor_policy(self.retry, retry or {})

@@ -1,0 +1,35 @@
+"""Find handlers, and store the rules of those that an earlier release wrote."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from uuid import UUID
+
+from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults
+from relay.store.db.database import Database
+
+
+class HandlerStore:
+    """The queries behind `relay.domain.endpoints.handlers`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def is_vendor_source(self, tenant: str, name: str) -> bool:
+        return bool(await self._database.fetch_value("is_vendor_source", tenant, name))
+
+    async def upgrade(self, installation: HandlerDefaults) -> None:
+        """Store the rules of every handler that lacks them. A migration cannot, because it does not know the settings.
+
+        Remove this with the support for upgrades from 0.4.0.
+        """
+        after = UUID(int=0)
+        while rows := await self._database.fetch("handlers_without_rules", after):
+            changes = []
+            for row in rows:
+                defaults = replace(installation, inherited=json.loads(row["inherited"] or "{}"))
+                current = {name: row[name] for name in FIELDS} | {"retry": json.loads(row["retry"] or "null")}
+                changes.append({"id": str(row["id"]), "revision": row["revision"], **defaults.upgraded(current)})
+            await self._database.execute("store_handler_rules", json.dumps(changes))
+            after = rows[-1]["id"]

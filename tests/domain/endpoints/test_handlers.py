@@ -1,0 +1,56 @@
+"""A handler's default rules, and how changes combine with them."""
+
+from dataclasses import replace
+
+import pytest
+
+from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.delivery.vendor_retries import endpoint_policy
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.handlers import PLAIN_RULES, HandlerDefaults, lacks_rules
+
+DEFAULTS = HandlerDefaults(DEFAULT, 10, 55, {})
+RETRY = {"max_attempts": 120, "base_seconds": 2, "max_seconds": 3_600, "window_seconds": 263_520}
+RULES = {"retry": RETRY, "retry_on": "all", "breaker_holds": "retries", "timeout_seconds": 30}
+INHERITED = {"retry": {"preset": "patient"}, "retry_on": "any", "breaker_holds": "retries", "timeout_seconds": 15}
+IN_ORGANIZATION = replace(DEFAULTS, inherited=INHERITED)
+
+
+def test_defaults_follow_the_installations_limits():
+    assert DEFAULTS.rules == IN_ORGANIZATION.rules == RULES
+    assert replace(DEFAULTS, max_timeout_seconds=20).rules["timeout_seconds"] == 20
+    patient = replace(DEFAULTS, timeout_seconds=50, retry=replace(DEFAULT, window_seconds=1e6)).upgraded(PLAIN_RULES)
+    assert (patient["timeout_seconds"], patient["retry"]["window_seconds"]) == (50, 1e6)
+
+
+def test_restricted_key_stays_within_its_organizations_defaults():
+    restricted = replace(IN_ORGANIZATION, is_restricted=True)
+    assert restricted.rules == INHERITED
+    assert restricted.changed(INHERITED, {"retry": {"base_seconds": 9}})["retry"]["max_attempts"] == 10
+
+
+def test_numbers_after_a_preset_keep_its_window():
+    retry = DEFAULTS.changed(INHERITED, {"retry": {"max_attempts": 200}})["retry"]
+    assert retry == PATIENT.numbers() | {"max_attempts": 200}
+
+
+@pytest.mark.parametrize("defaults", [DEFAULTS, IN_ORGANIZATION])
+def test_only_chosen_values_survive_becoming_a_handler(defaults):
+    ordinary = {**PLAIN_RULES, **defaults.inherited}
+    assert defaults.adopted(ordinary) == defaults.upgraded(PLAIN_RULES) == RULES
+    chosen = ordinary | {"retry": {"max_attempts": 200}, "timeout_seconds": 3}
+    expected = RULES | {"retry": RETRY | {"max_attempts": 200}, "timeout_seconds": 3}
+    assert defaults.adopted(chosen) == defaults.upgraded(chosen) == expected
+    assert (lacks_rules(chosen), lacks_rules(expected)) == (True, False)
+
+
+def test_upgrade_keeps_an_opt_out():
+    rules = DEFAULTS.upgraded({**PLAIN_RULES, "retry": {"max_attempts": 3}})
+    assert rules == {**PLAIN_RULES, "retry": DEFAULT.numbers() | {"max_attempts": 3}, "timeout_seconds": 30}
+
+
+def test_only_a_handler_has_no_other_policy_for_vendors():
+    handler = EndpointConfig(name="", url="", source="shop", retry=RETRY)
+    assert endpoint_policy(DEFAULT, handler).for_vendors is None
+    for change in ({"source": None}, {"retry": None}, {"transport": "pull"}):
+        assert endpoint_policy(DEFAULT, replace(handler, **change)).for_vendors.numbers() == RETRY
