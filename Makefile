@@ -75,7 +75,7 @@ run-portal: $(RUNTIME)  ## Start Relay with a sample organization, and print a l
 .PHONY: test-tools
 test-tools: .tools/debian .tools/npm .tools/sqlalchemy .tools/svix .tools/typescript  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors: | $(DEV)
+.tools/npm .tools/sqlalchemy .tools/svix .tools/wheels .tools/kubernetes .tools/typescript .tools/vendors .tools/handlers: | $(DEV)
 .tools/typescript: clients/typescript/package-lock.json
 .tools/wheels: requirements.lock pyproject.toml clients/python/pyproject.toml
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
@@ -138,7 +138,7 @@ SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
 SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver)
 SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq vendors)
-SLOW_TOOLS_system := .tools/vendors
+SLOW_TOOLS_system := .tools/vendors .tools/handlers
 .PHONY: test-slow
 test-slow:  ## Run one part of the slow tests, such as PART=faults (about 10 minutes)
 	$(if $(SLOW_PATHS_$(PART))$(SLOW_RUN_$(PART)),,$(error $(if $(PART),Unknown part '$(PART)',No part given). Set PART to one of: $(SLOW_PARTS)))

@@ -72,6 +72,23 @@ VENDOR_PYTHON_PACKAGES = (
     "slack-sdk==3.53.0",
     "twilio==9.14.1",
 )
+HANDLER_NPM_PACKAGES = (
+    "@easypost/api@8.9.0",
+    "@elevenlabs/elevenlabs-js@2.77.0",
+    "@hubspot/api-client@14.0.1",
+    "@line/bot-sdk@11.3.0",
+    "@mux/mux-node@15.3.0",
+    "@workos-inc/node@12.3.0",
+    "discord-interactions@4.4.0",
+    "github-webhook-handler@1.0.0",
+    "gocardless-nodejs@10.1.2",
+    "lithic@0.145.0",
+    "openai@7.79.0",
+    "razorpay@2.9.8",
+    "replicate@1.4.0",
+    "square@46.0.0",
+    "telnyx@7.24.0",
+)
 KAFKA = ("org.apache.kafka:kafka_2.13:4.4.0", "org.slf4j:slf4j-simple:1.7.36")
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 SQLALCHEMY_2_0 = "sqlalchemy==2.0.59"
@@ -199,6 +216,12 @@ def install_vendors(target: Path) -> None:
     npm("install", "--prefix", target, "--no-save", "--no-package-lock", *VENDOR_NPM_PACKAGES)
 
 
+def install_handlers(target: Path) -> None:
+    """Install programs and libraries that receive vendors' webhooks."""
+    unpack_debian(["webhook"], target, installed=os.devnull)
+    npm("install", "--prefix", target.resolve(), "--no-save", "--no-package-lock", *HANDLER_NPM_PACKAGES)
+
+
 def install_conda(packages: Sequence[str], target: Path) -> None:
     """Install conda-forge packages. Their files contain their own path, so they get the directory's final name."""
     target.rmdir()
@@ -211,6 +234,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "elasticmq": partial(download_jars, ["org.elasticmq:elasticmq-server_2.13:1.6.12"]),
     "etcd": partial(unpack_debian, ["etcd-server"]),
+    "handlers": install_handlers,
     "helm": partial(install_conda, ["kubernetes-helm=4.2.0"]),
     "kafka": partial(download_jars, KAFKA),
     "kube-apiserver": partial(install_conda, ["kubernetes-server=1.34.3", "etcd=3.4.16"]),

@@ -81,7 +81,8 @@ def test_echoed_request_is_stored_without_credentials_or_signature(
     stored = prepared.read(SendResult(200, snippet=echo.encode())).snippet.decode()
     assert not [value for value in VALUES if value in stored]
     signed = dict(set(request.headers) - set(unsigned.headers))
-    (signature,) = {value for name, value in signed.items() if "signature" in name.lower()}
+    signature = ",".join(value for name, value in signed.items() if "signature" in name.lower())
+    assert signature
     pieces = signature.replace(" ", ",").split(",")
     assert not [piece for piece in pieces if len(piece) > 40 and piece in stored]
     assert "Relay-Event-Type: invoice.paid" in stored

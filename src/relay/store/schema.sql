@@ -1695,6 +1695,8 @@ CREATE INDEX sources_page ON public.sources USING btree (tenant, id) WHERE (remo
 
 CREATE INDEX sources_previous_secret ON public.sources USING btree (previous_secret_id) WHERE (previous_secret_id IS NOT NULL);
 
+CREATE INDEX sources_removed ON public.sources USING btree (tenant, name) WHERE (removed_at IS NOT NULL);
+
 CREATE UNIQUE INDEX sources_secret ON public.sources USING btree (secret_sha256);
 
 CREATE INDEX sources_secret_id ON public.sources USING btree (secret_id) WHERE (secret_id IS NOT NULL);

@@ -216,3 +216,16 @@ def test_text_profiles_accept_printable_ascii() -> None:
     ]
     for profile, text in itertools.product(TEXT_PROFILES, texts):
         assert check_secret(profile, text).expose() == text
+
+
+def test_only_github_has_an_older_signature() -> None:
+    secrets = (Secret("It's a Secret to Everybody"),)
+    expected = (("X-Hub-Signature", "sha1=01dc10d0c83e72ed246219cdd91669667fe2ca59"),)
+    assert create_signer(SignatureProfile.GITHUB, secrets).older_headers(b"Hello, World!") == expected
+    assert create_signer(SignatureProfile.RELAY, secrets).older_headers(b"") == ()
+
+
+def test_standard_signatures_can_cover_another_senders_id() -> None:
+    signer = create_signer(SignatureProfile.STANDARD, (new_secret(bytes(32)),))
+    usual = dict(signer.headers(1, UUID(int=1), "", b"{}"))["webhook-signature"]
+    assert signer.standard_signatures(f"{UUID(int=1)}.1.".encode(), b"{}") == usual

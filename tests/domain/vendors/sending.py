@@ -19,10 +19,10 @@ def with_headers(request, headers):
     return replace(request, headers=request.headers | headers)
 
 
-def send(provider, request, *, secrets=None, method="POST", verify_token=None, **overrides):
+def send(provider, request, *, secrets=None, method="POST", verify_token=None, now=NOW, **overrides):
     options = parse_options(provider, {"hmac": source_fields(provider).get("hmac"), **overrides})
     texts = [vendor_secret(provider)] if secrets is None else secrets
     checked = [check_secret(options.provider, text) for text in texts if text]
     headers = [(name.encode(), value.encode()) for name, value in request.headers.items()]
     sent = VendorRequest(method, request.url, headers, request.body).decompressed(1 << 20)
-    return receive(options, checked, verify_token, sent, NOW)
+    return receive(options, checked, verify_token, sent, now)

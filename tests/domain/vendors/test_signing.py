@@ -31,11 +31,11 @@ SHARED_SECRETS = sorted(PROVIDERS.keys() - PUBLIC_KEYS)
 class Stored:
     """An event that a source has accepted."""
 
-    def __init__(self, provider, request=None, secret=None, **overrides):
+    def __init__(self, provider, request=None, secret=None, now=NOW, **overrides):
         self.request = request or vendor_request(provider, INGEST, NOW)
         self.secret = secret or secret_of(provider)
         self.options = parse_options(provider, {"hmac": source_fields(provider).get("hmac"), **overrides})
-        self.event = send(provider, self.request, secrets=[self.secret], **overrides)
+        self.event = send(provider, self.request, secrets=[self.secret], now=now, **overrides)
         self.forwarded = self.event.forwarded + original_as_headers(self.event.original)
 
     def sign(self, *secrets, url=HANDLER, body=None, now=NOW, content_type=None):

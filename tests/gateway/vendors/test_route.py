@@ -104,10 +104,8 @@ async def test_relay_headers_are_ignored(harness):
     headers = dict.fromkeys([*(f"relay-{name}" for name in names), "idempotency-key", "ce-id", "ce-type"], "x")
     for _ in range(2):
         assert (await vendor.send(headers=headers | {"authorization": "Bearer x"})).status == 200
-    except_for_handlers = (
-        """jsonb_path_query_array(forwarded, 'strict $[*] ? (@[0] != "relay-vendor" || @[1] == "")')"""
-    )
-    rows = await harness.sql(f"select tenant, type, {except_for_handlers} from journal")
+    # The entry before the last describes the request for handlers.
+    rows = await harness.sql("select tenant, type, forwarded - -2 from journal")
     forwarded = '[["x-github-hook-id", "42"], ["x-github-event", "issues"], ["relay-vendor", ""]]'
     assert list(map(tuple, rows)) == [(TENANT, "github.issues.opened", forwarded)] * 2
     assert await harness.count("event_subjects") == 0

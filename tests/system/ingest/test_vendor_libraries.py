@@ -1,4 +1,4 @@
-"""A real gateway accepts the requests that the vendors' own libraries verify, and GitHub's published examples."""
+"""The vendors' own libraries agree with a real gateway, and accept the requests that handlers get."""
 
 import json
 import os
@@ -10,15 +10,30 @@ from uuid import UUID, uuid4
 
 import pytest
 
+from relay.domain.auth.secret import Secret
+from tests.domain.vendors.test_signing import INGEST, Stored
+from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
 from tests.support.installation import UNLIMITED, api
 from tests.support.tools import downloaded, node
-from tests.support.vendor_requests import JSON, SAMPLE_TYPES, signed_request, source_fields, vendor_secret
+from tests.support.vendor_requests import (
+    JSON,
+    SAMPLE_TYPES,
+    SignedRequest,
+    signed_request,
+    source_fields,
+    vendor_secret,
+)
 from tests.support.vendors import PROGRAMS
 from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, shared_installation
+from tests.transports.http.test_handler import build, headers_of
 
 DEADLINE = 120.0
 
-NPM_LIBRARIES = {"octokit", "linear", "zoom"}
+HANDLER_LIBRARIES = (
+    *("discord", "easypost", "elevenlabs", "gocardless", "hubspot", "line", "lithic", "mux", "openai", "razorpay"),
+    *("replicate", "square", "telnyx", "workos"),
+)
+NPM_LIBRARIES = {"octokit", "linear", "zoom", *HANDLER_LIBRARIES}
 LARGE_LIBRARIES = ("linear", "paddle", "sendgrid", "shopify", "slack", "twilio", "zoom")
 CHECKS_AGE = {"gitlab", "paddle", "slack", "standard", "stripe"}
 TWILIO_SHA256 = {"x-twilio-webhooks-signature-settings": "key=shared,algorithm=HMAC_SHA256"}
@@ -65,7 +80,8 @@ def types_and_bodies(receiver):
 
 
 def library_verifies(library, secret, requests):
-    directory = downloaded("vendors" if library in LARGE_LIBRARIES else "npm")
+    kinds = dict.fromkeys(LARGE_LIBRARIES, "vendors") | dict.fromkeys(HANDLER_LIBRARIES, "handlers")
+    directory = downloaded(kinds.get(library, "npm"))
     command = [sys.executable, PROGRAMS / "verify.py"]
     if library in NPM_LIBRARIES:
         command = [node(), "--input-type=module", "--eval", (PROGRAMS / "verify.mjs").read_text()]
@@ -115,6 +131,27 @@ async def test_the_gateway_agrees_with_the_library(running, admin, receiver, pro
     assert post_all(running.gateway, requests) == [200 if valid else 401 for valid in expected]
     await running.wait_until_delivered(sum(expected), DEADLINE)
     assert (SAMPLE_TYPES[provider], authentic.body) in types_and_bodies(receiver)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("provider", "library"),
+    [
+        *((name, name) for name in ("stripe", *LARGE_LIBRARIES, *HANDLER_LIBRARIES)),
+        *((name, "octokit") for name in ("github", "meta")),
+        *((name, "standardwebhooks") for name in ("standard", "gitlab")),
+        *((name, "svix") for name in ("clerk", "resend")),
+    ],
+)
+def test_the_library_accepts_a_handlers_retry_after_a_rotation(provider, library):
+    now = int(time.time())
+    sent_at, seed = (now, "first") if provider in PUBLIC_KEYS else (now - 3_600, "next")
+    stored = Stored(provider, vendor_request(provider, INGEST + "?a=b%20c", sent_at), now=sent_at)
+    secret = secret_of(provider, seed)
+    retry = build(stored, now=now, source={"secret": Secret(secret), "previous_secret": Secret(stored.secret)})
+    received = SignedRequest(retry.url, headers_of(retry), retry.body)
+    altered = replace(received, body=received.body.replace(b"sample", b"simple"))
+    assert library_verifies(library, secret, [received, altered]) == [True, False]
 
 
 async def test_githubs_examples_arrive_once_and_unchanged(running, admin, receiver, payloads):

@@ -1,7 +1,8 @@
 """Cache endpoint configuration by id and revision.
 
 Each claim returns its endpoints' current revisions, and an entry is reloaded when a claim has a newer one. A delivery
-is therefore never sent with configuration older than its claim.
+is therefore never sent with configuration older than its claim. A source has no revision, so the source of an endpoint
+with `sign_as_vendor` is read after each claim.
 """
 
 from __future__ import annotations
@@ -21,6 +22,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.delivery.vendor_retries import vendor_retry_on
 from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, TlsOptions
+from relay.domain.vendors.signing import SigningSource
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.destinations import Destinations
 from relay.transports.connector import Connector, Network
@@ -62,6 +64,7 @@ class CachedEndpoint:
     vendor_status_rules: StatusRules = DEFAULT_STATUS_RULES
     vendor_failing_limit: int = 1
     source: str | None = None
+    vendor: SigningSource | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,13 +98,19 @@ class EndpointCache:
         """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
         found: dict[UUID, CachedEndpoint | UnusableEndpoint] = {}
         stale: list[UUID] = []
+        handlers: dict[UUID, SigningSource] = {}
         for endpoint, revision in {each.endpoint_id: each.endpoint_revision for each in claimed}.items():
             cached = self._cache.get(endpoint)
             if cached is not None and cached.revision >= revision:
                 self._cache.move_to_end(endpoint)
                 found[endpoint] = cached
+                if cached.vendor is not None:
+                    handlers[endpoint] = cached.vendor
             else:
                 stale.append(endpoint)
+        if handlers:
+            current = await self._destinations.signing_sources({each: handlers[each].name for each in handlers})
+            stale += [each for each, source in handlers.items() if current.get(each) != source]
         if stale:
             found |= await self._load(stale)
         while len(self._cache) > self._capacity:
@@ -157,6 +166,7 @@ class EndpointCache:
             _shared_status_rules(for_vendors, found.success_statuses, is_svix),
             found.vendor_failing_limit,
             found.source,
+            found.vendor,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

@@ -34,6 +34,8 @@ from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.events.size_limit import size_limit
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
+from relay.domain.vendors.signing import CannotSign
+from relay.transports.http.handler import HandlerRequest, redact_echo
 from relay.transports.interface import Outgoing
 
 
@@ -65,6 +67,9 @@ class Executor:
             trace_entropy = entropy[index * TRACE_ENTROPY_BYTES : (index + 1) * TRACE_ENTROPY_BYTES]
             try:
                 request = self._build_request(delivery, trace_entropy)
+            except CannotSign as error:
+                self._fail_unsigned(delivery, error)
+                continue
             except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
                 self._abort(delivery, error)
                 continue
@@ -81,9 +86,20 @@ class Executor:
             return None
         timestamp = int(_database_time(delivery, now).timestamp())
         request = delivery.endpoint.prepared.request(delivery.claimed, timestamp=timestamp, entropy=entropy)
+        if type(request) is HandlerRequest:
+            delivery.vendor_credentials = request.credentials
         delivery.trace_entropy = entropy
         delivery.started_at = now
         return request
+
+    def _fail_unsigned(self, delivery: InFlightDelivery, error: CannotSign) -> None:
+        """Retry until the source is fixed, or dead-letter an event that no retry can sign."""
+        cause = f"cannot sign as the vendor: {error}"
+        self.in_flight.finish(delivery)
+        if error.is_temporary:
+            self.failures.add(delivery.claimed, delivery.endpoint, cause)
+        else:
+            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.INTERNAL_ERROR, cause)
 
     def _submit(self, requests: list[tuple[InFlightDelivery, Outgoing]]) -> None:
         assert self.sender is not None, "the sender must be set before deliveries are claimed"
@@ -124,8 +140,11 @@ class Executor:
     def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         if result.defer_seconds:
             self._recorder.release([delivery.lease], HandBackReason.GATE, result.defer_seconds)
-        else:
-            self._record(delivery, delivery.endpoint.prepared.read(result), now)
+            return
+        result = delivery.endpoint.prepared.read(result)
+        if delivery.vendor_credentials:
+            result = redact_echo(result, delivery.vendor_credentials)
+        self._record(delivery, result, now)
 
     def _record(self, delivery: InFlightDelivery, result: SendResult, now: float) -> None:
         claimed, endpoint = delivery.claimed, delivery.endpoint

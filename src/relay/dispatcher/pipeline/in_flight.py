@@ -41,6 +41,7 @@ class InFlightDelivery:
         "retry",
         "started_at",
         "trace_entropy",
+        "vendor_credentials",
     )
 
     def __init__(
@@ -62,6 +63,7 @@ class InFlightDelivery:
         self.is_finished = False
         self.queue: EndpointQueue | None = None
         self.trace_entropy = b""
+        self.vendor_credentials: tuple[str, ...] = ()
 
     def __str__(self) -> str:
         return f"delivery {self.claimed.id}"

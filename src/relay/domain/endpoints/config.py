@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from datetime import datetime
 from enum import StrEnum
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
@@ -17,6 +17,9 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.endpoints.options import Option
 from relay.domain.options import declared_options
 from relay.domain.transformations.script import Script
+
+if TYPE_CHECKING:
+    from relay.domain.vendors.signing import SigningSource
 
 _YEAR_SECONDS = 365 * 86_400
 
@@ -194,6 +197,8 @@ class Destination:
     rate_per_second: float = 0.0
     # The identifier in the trust policy of a cloud role. It is loaded only along with `credentials`.
     external_id: str | None = None
+    # Set if the endpoint has `sign_as_vendor`. It can change without a new revision.
+    vendor: SigningSource | None = None
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None
     # Whether the endpoint has ever had a script.

@@ -7,7 +7,7 @@ Every profile signs the exact body bytes, by default with HMAC-SHA256, so that t
     standard   base64-decoded after whsec_   <id>.<seconds>.<body>   webhook-signature: v1,<base64>[ v1,<base64>]
     svix       as `standard`                 as `standard`           webhook-signature, and the same in svix-signature
     stripe     UTF-8 of the whole secret     <seconds>.<body>        Stripe-Signature: t=<seconds>,v1=<hex>[,v1=<hex>]
-    github     UTF-8 of the whole secret     <body>                  X-Hub-Signature-256: sha256=<hex>
+    github     UTF-8 of the whole secret     <body>                  X-Hub-Signature-256: sha256=<hex>, and SHA-1
     ed25519    an Ed25519 private key        see `ed25519`           webhook-signature: v1a,<base64> v2a,<base64>
     none       –                             –                       –
 
@@ -30,6 +30,7 @@ Secrets are validated when they are saved, so signing cannot fail:
 from __future__ import annotations
 
 import hashlib
+import hmac
 import re
 from base64 import b64decode, b64encode
 from dataclasses import dataclass, field
@@ -116,6 +117,24 @@ class Signer:
             case _:
                 assert_never(self.profile)
 
+    def standard_signatures(self, prefix: bytes, body: bytes) -> str:
+        """Return the Standard Webhooks signatures for another sender's `<id>.<seconds>.`."""
+        return " ".join(["v1," + b64encode(key.mac(prefix, body)).decode() for key in self.keys])
+
+    def older_headers(self, body: bytes) -> Headers:  # noqa: ARG002 - a subclass uses it
+        """Return the signatures for older HTTP receivers. Their names are not reserved."""
+        return ()
+
+
+@dataclass(frozen=True, slots=True)
+class _GitHubSigner(Signer):
+    """A signer that also has GitHub's SHA-1 signature."""
+
+    secret: Secret
+
+    def older_headers(self, body: bytes) -> Headers:
+        return (("X-Hub-Signature", "sha1=" + hmac.digest(self.secret.expose().encode(), body, "sha1").hex()),)
+
 
 @dataclass(frozen=True, slots=True)
 class _Ed25519Signer(Signer):
@@ -127,11 +146,14 @@ class _Ed25519Signer(Signer):
     def headers(self, timestamp: int, signed_id: UUID, event_type: str, body: bytes) -> Headers:  # noqa: ARG002 - overrides
         is_svix = self.profile is SignatureProfile.SVIX
         message_id = ids.encode(ids.MESSAGE, signed_id) if is_svix else str(signed_id)
-        content = f"{message_id}.{timestamp}.".encode() + body
-        signature = " ".join(self._sign(key, content) for key in self.mixed_keys)
+        signature = self.standard_signatures(f"{message_id}.{timestamp}.".encode(), body)
         values = (("id", message_id), ("timestamp", str(timestamp)), ("signature", signature))
         prefixes = ("webhook", "svix") if is_svix else ("webhook",)
         return tuple((f"{prefix}-{name}", value) for prefix in prefixes for name, value in values)
+
+    def standard_signatures(self, prefix: bytes, body: bytes) -> str:
+        content = prefix + body
+        return " ".join(self._sign(key, content) for key in self.mixed_keys)
 
     def _sign(self, key: _HmacKey | PrivateKey, content: bytes) -> str:
         if isinstance(key, PrivateKey):
@@ -155,6 +177,8 @@ def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...], endpoi
         texts += [each for text in texts for each in stripe_secrets(text) if each != text]
     keys = tuple(_key(profile, text) for text in texts)
     hmac_keys = tuple(key for key in keys if isinstance(key, _HmacKey))
+    if profile is SignatureProfile.GITHUB:
+        return _GitHubSigner(profile, hmac_keys, secrets[0])
     return Signer(profile, hmac_keys) if hmac_keys == keys else _Ed25519Signer(profile, hmac_keys, keys, endpoint_id)
 
 

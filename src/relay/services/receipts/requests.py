@@ -89,11 +89,12 @@ def _mask(name: str, value: str) -> str:
 
 
 def mask_destination(destination: Destination, mask: Callable[[str, str], str]) -> Destination:
-    """Mask the custom headers, and add a placeholder for the OAuth2 token."""
+    """Mask the custom headers and a vendor's authentication, and add a placeholder for the OAuth2 token."""
     headers = {name.lower(): (name, mask(name, value)) for name, value in destination.headers}
     if destination.oauth2 is not None:
         headers["authorization"] = ("Authorization", f"Bearer {MASK}")
-    return replace(destination, headers=tuple(headers.values()))
+    vendor = destination.vendor and replace(destination.vendor, is_masked=True)
+    return replace(destination, headers=tuple(headers.values()), vendor=vendor)
 
 
 def _claim(delivery: DeliveryView, event: DeliveryEvent, attempt: AttemptView, revision: int) -> ClaimedDelivery:

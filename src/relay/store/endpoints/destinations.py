@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 import math
 import sys
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from uuid import UUID
 
 import asyncpg
 
 from relay.domain.auth.secret import Secret
+from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import reduced_concurrency
 from relay.domain.delivery.vendor_retries import endpoint_policy, with_vendor_policy
@@ -23,6 +25,8 @@ from relay.domain.endpoints.credentials import (
 )
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script
+from relay.domain.vendors.options import VendorOptions
+from relay.domain.vendors.signing import SigningSource
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import decrypt_credentials, read_config
@@ -30,6 +34,11 @@ from relay.store.endpoints.tokens import SharedToken
 from relay.store.endpoints.transformations import read_script
 
 _SECRET_CACHE_SIZE = 50_000
+
+
+@lru_cache(maxsize=4_096)
+def _vendor_options(provider: str, overrides: str) -> VendorOptions | None:
+    return stored_options(provider, json.loads(overrides))
 
 
 class Destinations:
@@ -52,7 +61,24 @@ class Destinations:
     async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | Exception]:
         """Load endpoints, including removed ones. An unreadable one maps to its error, such as `DecryptionFailed`."""
         rows = await self._database.fetch("destinations", list(endpoint_ids))
-        return {row["id"]: self._destination_or_error(row) for row in rows}
+        handlers = {row["id"]: row["source"] for row in rows if row["sign_as_vendor"]}
+        sources = await self.signing_sources(handlers) if handlers else {}
+        return {row["id"]: self._destination_or_error(row, sources.get(row["id"])) for row in rows}
+
+    async def signing_sources(self, handlers: Mapping[UUID, str]) -> dict[UUID, SigningSource]:
+        """Load the current options and secrets of each endpoint's named source."""
+        rows = await self._database.fetch("signing_sources", list(handlers), list(handlers.values()))
+        return {
+            row["id"]: SigningSource(
+                row["source"],
+                row["provider"] and _vendor_options(row["provider"], row["options"]),
+                self._decrypt_optional(row["secret_id"], row["ciphertext"]),
+                self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
+                row["created_at"],
+                row["is_removed"],
+            )
+            for row in rows
+        }
 
     async def script(self, endpoint_id: UUID, revision: int) -> Script | None:
         """Load a revision of an endpoint's script, or None if it was pruned. Can raise `DecryptionFailed`."""
@@ -82,13 +108,13 @@ class Destinations:
         except Exception:  # noqa: BLE001 - `read` returns the error that makes this endpoint unusable
             return with_vendor_policy(self._default_retry)
 
-    def _destination_or_error(self, row: asyncpg.Record) -> Destination | Exception:
+    def _destination_or_error(self, row: asyncpg.Record, vendor: SigningSource | None) -> Destination | Exception:
         try:
-            return self._destination(row)
+            return self._destination(row, vendor)
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
 
-    def _destination(self, row: asyncpg.Record) -> Destination:
+    def _destination(self, row: asyncpg.Record, vendor: SigningSource | None) -> Destination:
         config = read_config(row)
         if row["config_ciphertext"]:
             config = restore_credentials(config, decrypt_credentials(self._vault, row["config_ciphertext"]))
@@ -103,11 +129,8 @@ class Destinations:
             signature=config.signature,
             ack=config.ack,
             secret=self._decrypt(row["secret_id"], row["ciphertext"]),
-            previous_secret=(
-                self._decrypt_previous(row["previous_secret_id"], row["previous_ciphertext"])
-                if row["previous_ciphertext"]
-                else None
-            ),
+            previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
+            vendor=vendor,
             headers=tuple(config.headers.items()),
             retry=endpoint_policy(self._default_retry, config),
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),
@@ -132,10 +155,10 @@ class Destinations:
             rate_per_second=config.rate_per_second,
         )
 
-    def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
-        """Decrypt an endpoint's previous signing secret. Return None if its encryption key is missing."""
+    def _decrypt_optional(self, secret_id: UUID, ciphertext: bytes | None) -> Secret | None:
+        """Return None if there is no secret, or if its encryption key is missing."""
         try:
-            return self._decrypt(secret_id, ciphertext)
+            return self._decrypt(secret_id, ciphertext) if ciphertext else None
         except DecryptionFailed:
             return None
 

@@ -71,6 +71,9 @@ language sql immutable as $$
             or r #>> '{options,hmac,signed_text}' ~ '\{(url|header:[^{}]*)\}')),
         ('0.4.0', 'a default for breaker_holds', t = 'tenants' and r #>> '{endpoint_defaults,breaker_holds}' is not null),
 
+        ('0.5.0', 'a signature in forward_headers', t = 'sources' and (
+            r #>> '{options,forward_headers}' ~* 'sign|hmac|\msig\M'
+            or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}'))),
         -- With these two profiles, the endpoint has a copy of the source's secret, which 0.4.0 signs with.
         ('0.5.0', 'sign_as_vendor', t = 'endpoints' and r ->> 'sign_as_vendor' = 'true'
             and r ->> 'signature' not in ('stripe', 'github')),

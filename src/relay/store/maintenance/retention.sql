@@ -109,11 +109,18 @@ returning e.id;
 -- parameters: batch integer, grace seconds
 -- index:
 -- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.
+-- A removed source keeps them until its handlers have finished their deliveries.
 with obsolete as materialized (
     select s.id from sources s
-    where s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
-       or ((s.secret_id is not null or s.previous_secret_id is not null)
-           and s.removed_at < now() - $2::double precision * interval '1 second')
+    where (s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
+           or ((s.secret_id is not null or s.previous_secret_id is not null)
+               and s.removed_at < now() - $2::double precision * interval '1 second'))
+      and (s.removed_at is null or not exists (
+          select from endpoints e
+          where e.tenant = s.tenant and e.removed_at is null and e.sign_as_vendor and e.source = source_name(s.name)
+            and (exists (select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' offset 0)
+                 or exists (select from deliveries d where d.endpoint_id = e.id and d.status = 'in_flight' offset 0))
+          offset 0))
     limit $1
     for no key update skip locked
 )

@@ -13,6 +13,7 @@ from relay.transports.redaction import Redactor, find_credentials
 SIGNATURE = re.compile(
     rb"(?P<kept>\b(?:v1[=,]|v[12]a,|sha256=))"
     rb"(?:[0-9A-Za-z+/]{86}==|[0-9a-f]{64}|[0-9A-Za-z+/]{43}=|[0-9a-f]{8,63}\Z|[0-9A-Za-z+/]{8,86}=?\Z)"
+    rb"|(?<=\bsha1=)(?:[0-9a-f]{40}|[0-9a-f]{8,39}\Z)"
 )
 """Matches a request signature in any of Relay's formats.
 
@@ -33,6 +34,8 @@ def build_redactor(destination: Destination, from_script: Iterable[str] = (), *,
     owned = {each.removeprefix(KEY_PREFIX) for each in destination.portal_fields}
     first: list[str] = []
     last = [each.expose() for each in (destination.secret, destination.previous_secret) if each is not None]
+    if destination.vendor is not None:
+        first += [each.expose() for each in destination.vendor.secrets]
     for name, value in private_headers(destination.headers):
         (last if header_field(name) in owned else first).append(value)
     (last if by_customer else first).extend(from_script)

@@ -1,7 +1,7 @@
 """Build an HTTP delivery: the exact payload, its signature, and headers that identify the delivery and attempt.
 
 Each header name appears once, unless the event's producer repeated it. Header values contain only visible ASCII, spaces
-and tabs, except in custom headers.
+and tabs, except in custom headers and a handler's vendor headers.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from base64 import b64encode
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
+from hashlib import sha256
 
 from relay.domain import ids
 from relay.domain.delivery.headers import (
@@ -30,6 +31,7 @@ from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer, signed_endpoint_id
 from relay.domain.events import ordering_key
+from relay.transports.http.handler import Handler
 from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
@@ -57,9 +59,25 @@ class HttpDestination:
     content_type: str | None = None
     options: RequestOptions | None = None
     public_only: bool = False
+    handler: Handler | None = None
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-        return build(claimed, self, timestamp=timestamp, entropy=entropy)
+        """Build one attempt. For a handler, this can raise `CannotSign`."""
+        if self.handler is None:
+            return build(claimed, self, timestamp=timestamp, entropy=entropy)
+        content_type = ("Content-Type", self.content_type or encode_header_value(claimed.content_type))
+        signed = self.handler.sign(claimed, self.url, (content_type, *self.static_headers), timestamp)
+        if signed is None:
+            return build(claimed, self, timestamp=timestamp, entropy=entropy)
+        if signed.body is not claimed.payload:
+            claimed = claimed._replace(payload=signed.body, payload_sha256=sha256(signed.body).digest())
+        own = build(claimed, self, timestamp=timestamp, entropy=entropy)
+        return self.handler.combine(own, signed, self.signer_for(claimed), self.static_headers)
+
+    def signer_for(self, claimed: ClaimedDelivery) -> Signer:
+        # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
+        rotating = claimed.sign_with_previous or claimed.endpoint_revision < self.revision
+        return self.overlap_signer if rotating else self.signer
 
     def read(self, result: SendResult) -> SendResult:
         """Note where a redirect points, and redact any credentials and signatures that the receiver echoed."""
@@ -67,7 +85,7 @@ class HttpDestination:
             result = describe_redirect(result)
         result = self.redactor.redact(result)
         echoed = result.snippet + result.header_lines
-        if b"v1" not in echoed and b"v2a" not in echoed and b"sha256=" not in echoed:
+        if b"v1" not in echoed and b"v2a" not in echoed and b"sha" not in echoed:
             return result
         snippet, header_lines = mask_signatures(result.snippet), mask_signatures(result.header_lines)
         if snippet + header_lines == echoed:
@@ -105,6 +123,7 @@ def prepare(
         content_type=None if content_type is None else content_type[1],
         options=None if is_plain else RequestOptions(destination.method, destination.tls),
         public_only=destination.public_only,
+        handler=Handler.of(destination, user_agent),
     )
 
 
@@ -115,14 +134,14 @@ def _default_headers(user_agent: str) -> Headers:
 
 
 def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-    # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
-    rotating = claimed.sign_with_previous or claimed.endpoint_revision < prepared.revision
-    signer = prepared.overlap_signer if rotating else prepared.signer
+    signer = prepared.signer_for(claimed)
     signed_id = claimed.receipt_id if signer.profile is SignatureProfile.SVIX else claimed.id
-    event_name = claimed.type
+    event_name, static_headers = claimed.type, prepared.static_headers
     if signer.profile is SignatureProfile.GITHUB:
         # A handler that was written for GitHub expects GitHub's own name for the event, such as `issues`.
         event_name = encode_header_value(dict(claimed.forwarded).get("x-github-event", event_name))
+        if not any(name.lower() == "x-hub-signature" for name, _ in static_headers):
+            static_headers += signer.older_headers(claimed.payload)
     return OutboundRequest(
         url=prepared.url,
         display_url=prepared.display_url,
@@ -140,7 +159,7 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
             ("Relay-Hops", str(claimed.hops + 1)),
             ("Content-Digest", f"sha-256=:{b64encode(claimed.payload_sha256).decode()}:"),
             *_forwarded_headers(claimed.forwarded, entropy, prepared),
-            *prepared.static_headers,
+            *static_headers,
         ),
         body=claimed.payload,
         timeout_seconds=prepared.timeout_seconds,

@@ -1,0 +1,150 @@
+"""Give the requests of an endpoint with `sign_as_vendor` the vendor's authentication and headers.
+
+Each header name is sent once. The first of these that has it wins:
+
+1. The vendor's signatures, and the headers that they cover. The endpoint's own signature joins a list of its format.
+2. The endpoint's OAuth2 token, script headers, custom headers and signature.
+3. The vendor's password or API key, and its other headers.
+4. Relay's `User-Agent`, and the event name and ID of the `github` profile.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+
+from relay.domain.delivery.headers import SIGNATURE_HEADERS
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.signing import STANDARD_PROFILES, Headers, Signer
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
+from relay.domain.vendors.header_names import header_key, usual_spelling
+from relay.domain.vendors.schemes import Password
+from relay.domain.vendors.signing import CannotSign, SignedRequest, SigningSource, sign_as_vendor
+from relay.transports.redaction import Redactor, find_credentials
+
+_PROFILES_WITH_SOURCE_SECRET = (SignatureProfile.STRIPE, SignatureProfile.GITHUB)
+_GITHUB_LABELS = ("x-github-delivery", "x-github-event")
+_ENCODED_SIGNATURE = re.compile(r"[A-Za-z0-9+/]{27,}")
+
+
+@dataclass(slots=True)
+class HandlerRequest(OutboundRequest):
+    """A request with a vendor's `credentials`. They can have any format, so only their values identify them."""
+
+    credentials: tuple[str, ...] = field(default=(), repr=False)
+
+
+def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:
+    """Redact a request's signatures and passwords from its response."""
+    if not (result.snippet or result.header_lines or result.detail):
+        return result
+    signatures = [each for value in credentials for each in _ENCODED_SIGNATURE.findall(value)]
+    return Redactor(find_credentials([*credentials, *signatures])).redact(result)
+
+
+@dataclass(frozen=True, slots=True)
+class Handler:
+    """The vendor's side of an endpoint's requests."""
+
+    source: SigningSource
+    has_oauth2: bool
+    default_user_agent: str
+
+    @classmethod
+    def of(cls, destination: Destination, user_agent: str) -> Handler | None:
+        source = destination.vendor
+        if source is None:
+            return None
+        if source.is_removed and not source.secret and destination.signature in _PROFILES_WITH_SOURCE_SECRET:
+            return None
+        return cls(source, destination.oauth2 is not None, user_agent)
+
+    def sign(self, claimed: ClaimedDelivery, url: str, headers: Headers, timestamp: int) -> SignedRequest | None:
+        """Return the vendor's request, or None for an endpoint's own test event. Raise `CannotSign`."""
+        if claimed.source.startswith(EXAMPLE_SOURCE_PREFIX):
+            return None
+        try:
+            return self._sign(claimed, url, headers, timestamp)
+        except CannotSign:
+            if self.source.is_masked:  # A sample or a past attempt is shown without the vendor's headers.
+                return None
+            raise
+
+    def _sign(self, claimed: ClaimedDelivery, url: str, headers: Headers, timestamp: int) -> SignedRequest:
+        source, options = self.source, self.source.options
+        if options is None or (source.is_removed and options.provider.needs_secret and not source.secret):
+            remedy = "create it again, or turn off sign_as_vendor"
+            raise CannotSign(f"the vendor source {source.name} is deleted or unreadable; {remedy}", is_temporary=True)
+        if not (VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)):
+            raise CannotSign(f"the event did not come from the vendor source {source.name}")
+        signed = sign_as_vendor(
+            options,
+            source.secrets,
+            claimed.forwarded,
+            event_id=claimed.event_id,
+            url=url,
+            body=claimed.payload,
+            now=timestamp,
+            headers=headers,
+            body_sha256=claimed.payload_sha256,
+        )
+        if self.has_oauth2 and "authorization" in dict(signed.authentication).keys() - self._password_headers():
+            raise CannotSign("both its signature and OAuth2 need Authorization; remove oauth2", is_temporary=True)
+        return signed
+
+    def _is_from_source(self, claimed: ClaimedDelivery) -> bool:
+        """Exclude an earlier application source of the same name. Version 0.3.0 did not mark vendors' events."""
+        created_at = self.source.created_at
+        is_vendors = VENDOR_MARK in claimed.forwarded or created_at is None or claimed.received_at >= created_at
+        return claimed.source == self.source.name and is_vendors
+
+    def _password_headers(self) -> set[str]:
+        schemes = self.source.options.schemes if self.source.options else ()
+        return {each.header for each in schemes if isinstance(each, Password)}
+
+    def combine(self, own: OutboundRequest, signed: SignedRequest, signer: Signer, custom: Headers) -> HandlerRequest:
+        """Merge the endpoint's usual request with the vendor's. `custom` are the endpoint's and script's headers."""
+        headers = {header_key(name): (name, value) for name, value in own.headers}
+        authentication = dict(signed.authentication)
+        vendors = (
+            dict(signed.headers) | authentication | _with_own_signatures(authentication, headers, signer, signed.body)
+        )
+        chosen = {header_key(name) for name, value in custom if value != self.default_user_agent}
+        fixed = chosen | SIGNATURE_HEADERS[signer.profile].difference(_GITHUB_LABELS)
+        signatures = authentication.keys() - self._password_headers()
+        for name, value in vendors.items():
+            if name in signatures or header_key(name) not in fixed:
+                is_hidden = self.source.is_masked and name in signed.private
+                headers[header_key(name)] = (usual_spelling(name), MASK if is_hidden else value)
+        return HandlerRequest(
+            url=signed.url,
+            display_url=own.display_url,
+            headers=tuple(headers.values()),
+            body=signed.body,
+            timeout_seconds=own.timeout_seconds,
+            silence_seconds=own.silence_seconds,
+            options=own.options,
+            public_only=own.public_only,
+            credentials=tuple(vendors[name] for name in signed.private),
+        )
+
+
+def _with_own_signatures(
+    vendors: dict[str, str], own: dict[str, tuple[str, str]], signer: Signer, body: bytes
+) -> dict[str, str]:
+    """Return the lists of signatures that the vendor and the endpoint's profile share, with both parties' items."""
+    merged = {}
+    for name in vendors.keys() & SIGNATURE_HEADERS[signer.profile]:
+        brand = name.removesuffix("signature")
+        if signer.profile is SignatureProfile.STRIPE:
+            merged[name] = ",".join(dict.fromkeys(f"{vendors[name]},{own[name][1]}".split(",")))
+        elif signer.profile in STANDARD_PROFILES and {f"{brand}id", f"{brand}timestamp"} <= vendors.keys():
+            added = signer.standard_signatures(
+                f"{vendors[f'{brand}id']}.{vendors[f'{brand}timestamp']}.".encode(), body
+            )
+            merged[name] = " ".join(dict.fromkeys(f"{vendors[name]} {added}".split()))
+    return merged

@@ -1,0 +1,214 @@
+"""A real installation sends each provider's handler the request that the vendor would have sent."""
+
+import asyncio
+import json
+import socket
+import time
+from contextlib import asynccontextmanager, suppress
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from threading import Thread
+
+import httpx
+import pytest
+
+from relay.domain.vendors.providers import PROVIDERS
+from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
+from tests.support.installation import UNLIMITED, api, eventually, free_port
+from tests.support.tools import downloaded, node
+from tests.support.vendor_requests import SignedRequest, signed_request, source_fields
+
+DEADLINE = 120.0
+
+
+class Echo(BaseHTTPRequestHandler):
+    """Keeps each request, and returns its headers."""
+
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["content-length"]))
+        headers = {name.lower(): ", ".join(self.headers.get_all(name)) for name in self.headers}
+        self.server.requests.append(SignedRequest(f"http://{headers['host']}{self.path}", headers, body))
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps(headers).encode())
+
+    def log_message(self, *_):
+        pass
+
+
+class EchoServer(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self):
+        super().__init__(("127.0.0.1", 0), Echo)
+        self.url, self.requests = f"http://127.0.0.1:{self.server_port}", []
+
+    async def take(self, count):
+        await eventually(lambda: asyncio.sleep(0, len(self.requests) >= count), DEADLINE, f"{count} requests")
+        taken, self.requests = self.requests, []
+        assert len(taken) == count
+        return taken
+
+
+@pytest.fixture
+def echo():
+    with EchoServer() as server:
+        Thread(target=server.serve_forever, args=(0.05,)).start()
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture
+def call(installation):
+    """Call the API of a running installation with an admin key."""
+    gateway, dispatcher = installation.gateway(), installation.dispatcher()
+    assert dispatcher.started
+    with api(gateway) as client:
+
+        def call(method, path, **body):
+            response = client.request(method, f"/v1/{path}", json=body or None)
+            assert response.is_success, response.text
+            return response.content and response.json()
+
+        client.headers["authorization"] = f"Bearer {call('POST', 'keys', name='admin', scopes=['admin'])['secret']}"
+        yield call
+
+
+def connect(call, provider, url, **fields):
+    secret = {"secret": secret_of(provider)} if secret_of(provider) else {}
+    return call("POST", "sources", name=provider, forward_to=url, **source_fields(provider) | secret | fields)
+
+
+def post(request):
+    httpx.post(request.url, headers=request.headers, content=request.body, verify=False).raise_for_status()  # noqa: S501 - plain HTTP
+
+
+def resend(call, source):
+    call("POST", f"endpoints/{source['endpoint']['id']}/replays", since=source["created_at"], mode="all")
+
+
+def is_as_from(provider, received, since, seed):
+    """Return whether the vendor could have sent this request at some time since `since`."""
+    times = range(since, int(time.time()) + 2)
+    sent = (vendor_request(provider, received.url, now, seed, received.body) for now in times)
+    return any(each.headers.items() <= received.headers.items() for each in sent)
+
+
+async def test_every_provider_before_and_after_a_new_secret(installation, long_timeouts, call, echo, receiver):
+    call("POST", "endpoints", url=receiver.url(), **UNLIMITED)
+    sources = {name: connect(call, name, f"{echo.url}/{name}") for name in PROVIDERS}
+    start, sent = int(time.time()), {}
+    for name, source in sources.items():
+        post(sent.setdefault(name, vendor_request(name, source["ingest_url"] + "?a=b%20c", int(time.time()))))
+    first = {each.url: each for each in await echo.take(len(sources))}
+    await installation.wait_until_delivered(len(sources), DEADLINE)
+
+    elsewhere = str([each.headers for each in receiver.received()])
+    for name, source in sources.items():
+        received = first[f"{echo.url}/{name}?a=b%20c"]
+        if name in PUBLIC_KEYS:
+            assert sent[name].headers.items() <= received.headers.items()
+        else:
+            assert is_as_from(name, received, start, "first"), received
+        listened = call("POST", "listen", receipt_id=received.headers["relay-receipt-id"])
+        shown = str([call("GET", f"deliveries/{received.headers['relay-delivery-id']}"), listened])
+        assert f"{name}/1.0" in shown
+        for header in {"x-hub-signature", *(each.header for each in PROVIDERS[name].schemes)} & received.headers.keys():
+            assert received.headers[header][-16:] not in shown + elsewhere, name
+        if name not in (*PUBLIC_KEYS, "token"):
+            call("PATCH", f"sources/{source['id']}", secret=secret_of(name, "next"))
+            resend(call, source)
+
+    for received in await echo.take(len(sources) - len(PUBLIC_KEYS) - 1):
+        assert is_as_from(httpx.URL(received.url).path[1:], received, start, "next"), received
+
+
+@pytest.mark.slow
+async def test_a_script_and_a_deleted_source(installation, call, echo):
+    source, start = connect(call, "square", echo.url + "/a"), int(time.time())
+    code = "function handler(w) { w.url += '/b'; w.payload = w.event.headers; return w; }"
+    call("PATCH", f"endpoints/{source['endpoint']['id']}", transformation={"code": code})
+    post(vendor_request("square", source["ingest_url"], start))
+    [first] = await echo.take(1)
+    assert (first.url, first.body, is_as_from("square", first, start, "first")) == (echo.url + "/a/b", b"{}", True)
+    await installation.wait_until_delivered(1, DEADLINE)
+
+    call("DELETE", f"sources/{source['id']}")
+    resend(call, source)
+    assert is_as_from("square", *await echo.take(1), start, "first")
+    await eventually(
+        lambda: installation.fetch("select 1 from deliveries where status = 'delivered'"), DEADLINE, "a 200"
+    )
+
+    await installation.fetch("update sources set secret_id = null")  # As retention does.
+    resend(call, source)
+    failed = "select 1 from deliveries where internal_failures > 0 and last_error is not null"
+    await eventually(lambda: installation.fetch(failed), DEADLINE, "a failure")
+    assert not echo.requests
+    call("POST", "sources", name="square", provider="square", secret=secret_of("square", "next"))
+    assert is_as_from("square", *await echo.take(1), start, "next")
+
+
+async def test_a_body_that_only_the_vendor_can_sign_is_a_dead_letter(installation, call, echo):
+    source = connect(call, "telnyx", echo.url)
+    code = "function handler(w) { w.payload = {}; return w; }"
+    call("PATCH", f"endpoints/{source['endpoint']['id']}", transformation={"code": code})
+    post(vendor_request("telnyx", source["ingest_url"], int(time.time())))
+    dead = "select 1 from deliveries where dead_reason = 'internal_error'"
+    await eventually(lambda: installation.fetch(dead), DEADLINE, "a dead letter")
+    assert not echo.requests
+
+
+PUSH = {"ref": "refs/heads/master", "head_commit": {"id": "abc"}, "pusher": {"name": "a", "email": "a@example.com"}}
+NODE_HANDLER = """
+const handler = require("github-webhook-handler")({ path: "/hooks/webhook", secret: "mysecret" });
+handler.on("push", (event) => require("fs").appendFileSync(process.argv[2], event.payload.head_commit.id));
+require("http").createServer((request, response) => handler(request, response, () => response.end()))
+  .listen(process.argv[1], "127.0.0.1");
+"""
+
+
+def debian_webhook(port, runs):
+    """Use the packaged example, with a script that the response waits for."""
+    script, config = runs.with_name("deploy.sh"), runs.with_name("hooks.json")
+    script.write_text(f'#!/bin/sh\nprintf %s "$1" >> {runs.name}\nsleep 7\n')
+    script.chmod(0o700)
+    [hook] = json.loads((downloaded("handlers") / "usr/share/doc/webhook/hooks.json.example").read_text())
+    paths = {"execute-command": str(script), "command-working-directory": str(runs.parent)}
+    config.write_text(json.dumps([hook | paths | {"include-command-output-in-response": True}]))
+    return [downloaded("handlers") / "usr/bin/webhook", "-hooks", config, "-ip", "127.0.0.1", "-port", str(port)]
+
+
+def github_webhook_handler(port, runs):
+    return [node(), "--eval", NODE_HANDLER, str(port), runs]
+
+
+@asynccontextmanager
+async def serving(command, port):
+    async def is_listening():
+        with suppress(ConnectionRefusedError), socket.create_connection(("127.0.0.1", port), DEADLINE):
+            return True
+        return False
+
+    process = await asyncio.create_subprocess_exec(*command, cwd=downloaded("handlers"))
+    try:
+        await eventually(is_listening, DEADLINE, "the handler's port")
+        yield
+    finally:
+        process.kill()
+        await process.wait()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("program", [debian_webhook, github_webhook_handler])
+async def test_an_unchanged_program_runs_once(installation, call, tmp_path, program):
+    port, runs = free_port(), tmp_path / "runs"
+    async with serving(program(port, runs), port):
+        url = connect(call, "github", f"http://127.0.0.1:{port}/hooks/webhook", secret="mysecret")["ingest_url"]
+        post(
+            signed_request(
+                "github", url, json.dumps(PUSH).encode(), secret="mysecret", headers={"x-github-event": "push"}
+            )
+        )
+        await installation.wait_until_delivered(1, DEADLINE)
+        await eventually(lambda: asyncio.sleep(0, runs.exists() and runs.read_text()), DEADLINE, "a run")
+    assert runs.read_text() == "abc"
