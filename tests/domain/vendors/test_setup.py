@@ -18,7 +18,10 @@ LATER = {"at": "2026-12-01T09:00:00.5Z", "cause": "signature_mismatch"}
 
 
 def page(pattern, cursor=None, state="active", when_disabled="skip"):
-    return {"data": [{"event_types": [pattern], "state": state, "when_disabled": when_disabled}], "next_cursor": cursor}
+    return {
+        "data": [{"name": "app", "event_types": [pattern], "state": state, "when_disabled": when_disabled}],
+        "next_cursor": cursor,
+    }
 
 
 @pytest.mark.parametrize(

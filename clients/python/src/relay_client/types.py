@@ -817,6 +817,7 @@ class SourceCreated(TypedDict):
     created_at: str
     has_secret: bool
     endpoints: list[LinkedEndpoint]
+    warnings: list[str]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None
@@ -851,6 +852,7 @@ class SourceShown(TypedDict):
     created_at: str
     has_secret: bool
     endpoints: list[LinkedEndpoint]
+    warnings: list[str]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None
@@ -907,6 +909,7 @@ class SourceChanged(TypedDict):
     created_at: str
     has_secret: bool
     endpoints: list[LinkedEndpoint]
+    warnings: list[str]
     provider: str | None
     ingest_url: str | None
     verify_token: str | None

@@ -87,6 +87,10 @@ class ApiReader:
         others = await self._list_endpoints(query, first)
         return Listing([*{each["id"]: each for each in (*own.items, *others.items)}.values()], others.is_complete)
 
+    async def sources(self, tenant: str | None) -> Listing:
+        page = await self._get("/v1/sources", {"limit": _PAGE_SIZE}, tenant)
+        return Listing(page["data"], is_complete=not page["next_cursor"])
+
     async def _is_organization(self, tenant: str) -> bool:
         return bool((await self._get(f"/v1/tenants/{tenant}", {}))["kind"] == TenantKind.ORGANIZATION)
 

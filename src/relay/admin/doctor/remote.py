@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import httpx
 
-from relay.admin.doctor import backlog, customers, failing
+from relay.admin.doctor import backlog, customers, failing, sources
 from relay.admin.doctor.api import MAX_TENANTS, ApiFailed, ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, skipped, warning, with_timeout
@@ -24,9 +24,10 @@ CHECKS = ("customers", "endpoints", "backlog", "dead letters")
 API = "api"
 """The check that fails if the API cannot be read."""
 
-_TOTAL_SECONDS = 30.0
+_TOTAL_SECONDS = 35.0
 _ENDPOINTS_SECONDS = 15.0
 _BREAKERS_SECONDS = 5.0
+_SOURCES_SECONDS = 5.0
 _TIMEOUT_ADVICE = "Check the gateway's log and the database's load."
 _KEY_ADVICE = "Set RELAY_API_KEY to a key with the `read` scope."
 
@@ -60,6 +61,7 @@ async def _diagnose_all(api: ApiReader) -> Findings:
         # These have their own timeouts, so that a slow list cannot hide an outage that the signals show.
         *await _run_check(_diagnose_endpoints(api, signals), _ENDPOINTS_SECONDS),
         *await _run_check(_diagnose_breakers(api, [*signals.values()]), _BREAKERS_SECONDS),
+        *await _run_check(sources.diagnose_flows_through_api(api, tenants.items), _SOURCES_SECONDS),
         *_backlog_findings([*signals.values()]),
         *_signal_findings(signals),
     ]
@@ -156,7 +158,8 @@ async def _diagnose_endpoints(api: ApiReader, signals: Mapping[str, Json]) -> Fi
     if not listing.is_complete:
         advice = "The console's Customers page lists every failing customer."
         findings.append(skipped("endpoints", f"Only {len(endpoints):,} endpoints were read. {advice}"))
-    return tuple(findings) or (ok("endpoints", f"None of {len(endpoints):,} is failing"),)
+    findings = findings or [ok("endpoints", f"None of {len(endpoints):,} is failing")]
+    return (*findings, *sources.missing_source_findings(endpoints))
 
 
 async def _read_blocked(api: ApiReader, signals: Sequence[Json], known: set[str]) -> list[Json]:

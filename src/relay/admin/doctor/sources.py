@@ -1,16 +1,23 @@
-"""Warn about vendor sources whose kept rejections probably met a wrong or missing secret."""
+"""Warn about sources that probably have a wrong or missing secret, or that do not reach an endpoint."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
+
+from relay.admin.doctor.api import ApiReader, Json
 from relay.admin.doctor.backlog import MAX_LISTED
-from relay.admin.doctor.findings import Finding, Findings, failure, warning
+from relay.admin.doctor.findings import Finding, Findings, failure, skipped, warning
 from relay.app.installation import one_line
 from relay.domain import ids
+from relay.domain.endpoints.flow import Flow, link_warnings
+from relay.domain.vendors.setup import read_subscriber
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
+from relay.store.endpoints.flow import FlowReader
 
 _CHECK = "sources"
+_MAX_TENANTS = 200
 
 
 async def diagnose_sources(database: Database) -> Findings:
@@ -21,6 +28,58 @@ async def diagnose_sources(database: Database) -> Findings:
     if len(findings) > MAX_LISTED:
         findings[MAX_LISTED:] = [warning(_CHECK, "More sources rejected requests. Fix these, then check again.")]
     return tuple(findings)
+
+
+async def diagnose_flows(database: Database) -> Findings:
+    """Check the sources and endpoints of the tenants other than customers."""
+    reader = FlowReader(database)
+    findings: list[Finding] = []
+    try:
+        tenants = await reader.top_level_tenants(_MAX_TENANTS + 1)
+        for tenant, is_organization in tenants[:_MAX_TENANTS]:
+            findings += _flow_findings(tenant, await reader.flow(tenant, is_organization=is_organization))
+    except StoreUnavailable as error:
+        return (failure(_CHECK, one_line(error)),)
+    unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []
+    return (*_shortened(findings), *unchecked)
+
+
+async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) -> Findings:
+    """Report the warnings of the tenants' sources, which cover the endpoints that name them."""
+    findings: list[Finding] = []
+    for tenant in tenants:
+        sources = await api.sources(tenant["id"])
+        findings += (_finding(each["tenant"], text) for each in sources.items for text in each.get("warnings", ()))
+        if not sources.is_complete:
+            findings.append(skipped(_CHECK, f"Only {len(sources.items)} sources of one tenant were checked."))
+    return _shortened(findings)
+
+
+def missing_source_findings(endpoints: Sequence[Json]) -> Findings:
+    """Report the API's endpoints whose source was deleted. No source's warnings cover them."""
+    return _shortened(
+        [
+            _finding(each["tenant"], f"{each['name']}: {text}")
+            for each in endpoints
+            for text in link_warnings(read_subscriber(each), None)
+            if text in each["warnings"]
+        ]
+    )
+
+
+def _flow_findings(tenant: str, flow: Flow) -> Iterator[Finding]:
+    yield from (_finding(tenant, text) for text in flow.warnings())
+    if flow.sources and not flow.is_complete:
+        yield skipped(_CHECK, f"{tenant} has too many sources or endpoints to check that each source is received.")
+
+
+def _finding(tenant: str, text: str) -> Finding:
+    return warning(_CHECK, f"{text} (tenant {tenant})")
+
+
+def _shortened(findings: Sequence[Finding]) -> Findings:
+    more = warning(_CHECK, "More sources or endpoints have warnings. Fix these, then check again.")
+    return (*findings[:MAX_LISTED], more) if len(findings) > MAX_LISTED else tuple(findings)
 
 
 def _describe(source: SuspectSource) -> Finding:

@@ -8,6 +8,7 @@ from fastapi import Path, Query, Request, Response
 
 from relay.api.json_route import LenientJsonRoute
 from relay.api.owners import call_in_owner
+from relay.api.removals import WITH_WARNINGS, removed
 from relay.api.routing import (
     BODY_ERRORS,
     LIST_ERRORS,
@@ -38,6 +39,7 @@ from relay.services.credentials.models import (
 )
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantPage, TenantQuery, TenantShown
 from relay.services.credentials.vendor_models import SourceRotation
+from relay.services.endpoints.flow import source_removal_warnings
 from relay.services.parsing import parse_id
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.public_url import base_url
@@ -134,12 +136,18 @@ async def rotate_source(
 
 
 @router.operation(
-    "remove_source", "DELETE /sources/{id}", sources.remove_source.permission, ErrorCode.NOT_FOUND, status=204
+    "remove_source",
+    "DELETE /sources/{id}",
+    sources.remove_source.permission,
+    ErrorCode.NOT_FOUND,
+    status=204,
+    responses={204: WITH_WARNINGS},
 )
 async def remove_source(client: ApiClient, source_id: SourceId) -> Response:
     """Remove a source and its keys. Its next request is rejected. Events that it already sent are kept."""
+    warnings = await source_removal_warnings(client, source_id)
     await sources.remove_source(client, source_id)
-    return Response(status_code=204)
+    return removed(warnings)
 
 
 @router.operation("create_key", "POST /keys", keys.create_key.permission, *_ERRORS, ErrorCode.FIRST_KEY, status=201)

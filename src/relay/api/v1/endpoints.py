@@ -9,10 +9,12 @@ from fastapi import Depends, Header, Query, Request, Response
 from starlette.background import BackgroundTask
 
 from relay.api.openapi.ingest import ACCEPTED
+from relay.api.removals import WITH_WARNINGS, removed
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
 from relay.services.endpoints import filters, health, secret, service, transformations
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
+from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -139,11 +141,17 @@ async def change_endpoint(
 
 
 @router.operation(
-    "remove_endpoint", "DELETE /endpoints/{id}", service.remove_endpoint.permission, ErrorCode.NOT_FOUND, status=204
+    "remove_endpoint",
+    "DELETE /endpoints/{id}",
+    service.remove_endpoint.permission,
+    ErrorCode.NOT_FOUND,
+    status=204,
+    responses={204: WITH_WARNINGS},
 )
 async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Response:
     """Remove an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
-    return Response(status_code=204, background=BackgroundTask(await service.remove_endpoint(client, endpoint_id)))
+    warnings = await endpoint_removal_warnings(client, endpoint_id)
+    return removed(warnings, BackgroundTask(await service.remove_endpoint(client, endpoint_id)))
 
 
 @router.operation(

@@ -63,7 +63,8 @@ def remove(relay: ApiClient, streams: Streams, path: str, done: str, **identity:
 
     The JSON result has that word and the `identity`, as in `{"id": "key_1", "revoked": true}`.
     """
-    relay.call("DELETE", path)
+    response = relay.send("DELETE", path, content=b"", headers={})
     streams.mark_done(done)
     outcome = done.rpartition(" ")[2]
     streams.result({**identity, outcome: True}, outcome)
+    streams.warn(*response.headers.get_list("relay-warning"))

@@ -60,6 +60,7 @@ def list_all(relay: ApiClient, streams: Streams) -> None:
         streams.document(sources)
     elif sources:
         print_sources(streams, sources, _review(relay, sources))
+        streams.warn(*(text for each in sources for text in each.get("warnings", ())))
     else:
         create_command = suggest("sources", "create", "billing", "--auth", "hmac")
         streams.line(f"No sources yet. Create one with `{create_command}`, or with --provider for a vendor.")
@@ -83,6 +84,7 @@ def _print(streams: Streams, relay: ApiClient, source: Document) -> None:
         streams.document(source)
     else:
         print_source(streams, source, _review(relay, [source]).get(source["id"]))
+    streams.warn(*source.get("warnings", ()))
 
 
 @command.command(

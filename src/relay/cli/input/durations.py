@@ -13,7 +13,7 @@ class AnySeconds(click.types.FloatParamType):
 
     name = "duration"
 
-    def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> float:
         try:
             return parse_seconds(str(value))
         except ValueError as error:
@@ -28,7 +28,7 @@ class Seconds(FiniteFloat):
 
     name = "duration"
 
-    def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> float:
         return super().convert(SECONDS.convert(value, param, ctx), param, ctx)
 
 
@@ -37,7 +37,7 @@ class WholeSeconds(click.IntRange):
 
     name = "duration"
 
-    def convert(self, value: str | int, param: click.Parameter | None, ctx: click.Context | None) -> int:
+    def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> int:
         seconds = SECONDS.convert(value, param, ctx)
         if not seconds.is_integer():
             self.fail(f"{value} is not a whole number of seconds.", param, ctx)

@@ -33,7 +33,7 @@ def print_sources(streams: Streams, sources: Sequence[Document], setups: Mapping
 
 def print_source(streams: Streams, source: Document, setup: Setup | None) -> None:
     """Print the fields that have a value. `setup` is None for a source without a provider."""
-    fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None}
+    fields = {**source, "auth": " and ".join(source["auth"]), "has_secret": None, "warnings": None}
     fields["endpoints"] = ", ".join(each["name"] for each in source.get("endpoints", ()))
     if setup is not None:
         summary = _summary(source, setup)

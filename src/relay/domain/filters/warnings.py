@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache, reduce
+from functools import lru_cache, partial, reduce
 from typing import Any
 
 from relay.domain.events.routing import ALL, MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
@@ -70,15 +70,43 @@ def filter_warnings(pattern: Mapping[str, Any] | None, event_types: Sequence[str
     return [warning] if warning else []
 
 
+def can_match_source(
+    pattern: Mapping[str, Any] | None, event_types: Sequence[str], source: str, type_start: str, solver: Solver | None
+) -> bool:
+    """Return whether a filter might match a subscribed event of a source, whose types start with `type_start`.
+
+    Calls that pass the same `solver` share its work limit.
+    """
+    if not pattern:
+        return True
+    sent = {"metadata": {"source": source}, "type": {"$startsWith": type_start}}
+    subscribed = [] if ALL in event_types else [_subscription(event_types)]
+    return _can_match(solver or Solver(MAX_STEPS), pattern, sent, *subscribed)
+
+
+def named_types(pattern: object, *, in_type: bool = False) -> Iterator[str]:
+    """Yield the types that a filter compares the event's type with. The operand of `$startsWith` gets a wildcard."""
+    if in_type and isinstance(pattern, str):
+        yield pattern
+    for each in pattern if isinstance(pattern, list) else ():
+        yield from named_types(each, in_type=in_type)
+    for name, member in pattern.items() if isinstance(pattern, dict) else ():
+        is_choice = name in ("$in", "$nin") and isinstance(member, list)
+        if is_choice or name in ("type", "topic", "$and", "$or", "$not", "$eq", "$neq"):
+            yield from named_types(member, in_type=in_type or name in ("type", "topic"))
+        elif name == "$startsWith":
+            yield from (each + ALL for each in named_types(member, in_type=in_type))
+
+
+def _can_match(solver: Solver, *patterns: object) -> bool:
+    with suppress(WorkLimitExceeded):
+        return solver.can_match([*map(Condition, patterns), _ANY_TIME], _EVENT)
+    return True
+
+
 @lru_cache(maxsize=1024)
 def _warning(text: str, event_types: tuple[str, ...]) -> str | None:
-    pattern, solver = json.loads(text), Solver(MAX_STEPS)
-
-    def can_match(*patterns: object) -> bool:
-        with suppress(WorkLimitExceeded):
-            return solver.can_match([*map(Condition, patterns), _ANY_TIME], _EVENT)
-        return True
-
+    pattern, can_match = json.loads(text), partial(_can_match, Solver(MAX_STEPS))
     if not can_match(pattern):
         path = _impossible_field(pattern, (), can_match)
         subject = f"value of {'.'.join(path)}" if path else "event"

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
+from relay.domain.endpoints.flow import Producer, Subscriber
 from relay.domain.events.routing import ALL
+from relay.domain.filters.satisfiability import Solver
+from relay.domain.filters.warnings import MAX_STEPS
 from relay.domain.vendors.outcomes import Rejection
 from relay.domain.vendors.providers import PROVIDERS, Provider
 
@@ -42,8 +45,9 @@ class Setup:
 def review_setup(source: Document, endpoints: Document) -> Setup:
     """Review a vendor source, given the first page of its tenant's endpoints."""
     provider = PROVIDERS[source["provider"]]
-    prefix = f"{source['type_prefix'] or provider.name}."
-    subscribers = [each for each in endpoints["data"] if _subscribes(each, prefix) and _admits(each, source["name"])]
+    producer = Producer(source["name"], source["type_prefix"] or provider.name, provider.name)
+    solver = Solver(MAX_STEPS)
+    subscribers = [each for each in endpoints["data"] if read_subscriber(each).receives(producer, solver)]
     is_partial = endpoints["next_cursor"] is not None
     if provider.needs_secret and not source["has_secret"]:
         status = Status.INCOMPLETE
@@ -53,7 +57,7 @@ def review_setup(source: Document, endpoints: Document) -> Setup:
         status = Status.UNSUBSCRIBED
     else:
         status = Status.RECEIVING if source["last_event"] else Status.WAITING
-    return Setup(provider, status, prefix + ALL, subscribers, is_partial)
+    return Setup(provider, status, producer.start + ALL, subscribers, is_partial)
 
 
 def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> bool:
@@ -64,20 +68,6 @@ def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> boo
     return all(rejected_at > datetime.fromisoformat(each["at"]) for each in accepted if each)
 
 
-def _admits(endpoint: Document, source_name: str) -> bool:
-    """Return False if the endpoint's filter names another source."""
-    match endpoint.get("filter"):
-        case {"metadata": {"source": str(name)}}:
-            return name == source_name
-        case _:
-            return True
-
-
-def _subscribes(endpoint: Document, prefix: str) -> bool:
-    """Return whether the endpoint can receive some type that starts with `prefix`."""
-    if endpoint["state"] == "disabled" and endpoint["when_disabled"] == "skip":
-        return False
-    return any(
-        pattern.startswith(prefix) or (ALL in pattern and prefix.startswith(pattern.partition(ALL)[0]))
-        for pattern in endpoint["event_types"]
-    )
+def read_subscriber(endpoint: Document) -> Subscriber:
+    """Read an endpoint from the API, which has fewer fields in earlier releases."""
+    return Subscriber(**{each.name: endpoint[each.name] for each in fields(Subscriber) if each.name in endpoint})

@@ -240,6 +240,10 @@ class SourceShown(ResponseModel):
     created_at: Timestamp
     has_secret: bool = Field(description="False if the source has no secret, or its vendor's cannot be decrypted.")
     endpoints: list[LinkedEndpoint] = Field(description="The endpoints that have this `source`, oldest first.")
+    warnings: list[str] = Field(
+        description="Problems such as no endpoint receiving the source, or one asking for a type that it never sends.",
+        examples=[[]],
+    )
     provider: str | None = Field(description="The vendor. Without one, the following fields are null.")
     ingest_url: str | None = Field(
         description="The URL to give the vendor. For the provider `token`, it is null without the `admin` scope. "
@@ -280,7 +284,7 @@ class SourceShown(ResponseModel):
     ) -> Self:
         """Describe a source to the caller. `secret` is one that Relay has just generated."""
         fields: dict[str, Any] = dict.fromkeys(cls.model_fields) | _source(source)
-        fields["endpoints"] = []
+        fields |= {"endpoints": [], "warnings": []}
         fields["secret_version"] = source.secret_version
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)

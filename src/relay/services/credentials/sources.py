@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from typing import TypeVar
 from uuid import UUID
@@ -26,6 +27,7 @@ from relay.services.credentials.models import (
     SourceShown,
 )
 from relay.services.credentials.vendor_models import SourceEndpoint, SourceRotation, VendorSettings
+from relay.services.endpoints.flow import check_source, load_flow
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.store.auth.credentials import NoSecret, NoSuchSource, SourceHasKeys
@@ -54,7 +56,7 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
             source, secret = await vendors.create(ctx, tenant, new.provider, new), None
     await forwarding.adopt_endpoints(ctx, source)
     return await _with_endpoints(
-        ctx, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret)
+        ctx, source, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret)
     )
 
 
@@ -64,13 +66,19 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     rows = await ctx.credentials.sources(ctx.tenant, before=before, limit=params.limit + 1)
     sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
     links = await ctx.endpoints.links(ctx.tenant, [source.name for source in sources])
-    return SourcePage(data=[_shown(ctx, source, base_url).with_links(links) for source in sources], next_cursor=cursor)
+    shown = [_shown(ctx, source, base_url).with_links(links) for source in sources]
+    if shown:
+        flow = await load_flow(ctx, ctx.tenant)
+        for each in shown:
+            each.warnings = flow.source_warnings(each.name)
+    return SourcePage(data=shown, next_cursor=cursor)
 
 
 @query()
 async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShown:
     with source_errors():
-        return await _with_endpoints(ctx, _shown(ctx, await ctx.credentials.source(ctx.tenant, source_id), base_url))
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+    return await _with_endpoints(ctx, source, _shown(ctx, source, base_url))
 
 
 @command()
@@ -96,7 +104,7 @@ async def change_source(
     )
     if change.forward_to is not None:
         changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
-    return await _with_endpoints(ctx, changed)
+    return await _with_endpoints(ctx, source, changed, replace(source, vendor=vendor))
 
 
 @command()
@@ -160,10 +168,11 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     created = SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True).model_copy(
         update={"endpoint": endpoint}
     )
-    return await _with_endpoints(ctx, created)
+    return await _with_endpoints(ctx, source, created)
 
 
-async def _with_endpoints(ctx: Context, shown: S) -> S:
+async def _with_endpoints(ctx: Context, source: SourceRow, shown: S, before: SourceRow | None = None) -> S:
+    shown.warnings = await check_source(ctx, source, before)
     return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
 
 

@@ -26,7 +26,7 @@ from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import access, handlers, portal, source_rules, transformation_rules, validation
+from relay.services.endpoints import access, flow, handlers, portal, source_rules, transformation_rules, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -115,7 +115,9 @@ class DeliveryQuery(PageQuery):
 @command(portal=True)
 async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0) -> Versioned[EndpointCreated]:
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
-    return Versioned(created_endpoint(endpoint, ctx.deps.limits.retry, secret.expose()), endpoint.revision)
+    created = created_endpoint(endpoint, ctx.deps.limits.retry, secret.expose())
+    created.warnings += await flow.check_endpoint(ctx, endpoint)
+    return Versioned(created, endpoint.revision)
 
 
 async def all_endpoints(ctx: Context, tenant: str, source: str | None = None) -> AsyncIterator[Endpoint]:
@@ -188,18 +190,18 @@ async def list_transports(ctx: Context) -> list[str]:
 @query(portal=True)
 async def list_endpoints(ctx: Context, params: EndpointListQuery, *, failing: bool = False) -> EndpointPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, await ctx.resolve_tenants(params.tenant), failing=failing)
-    return EndpointPage(data=[_shown(ctx, endpoint) for endpoint in endpoints], next_cursor=cursor)
+    return EndpointPage(data=await _checked(ctx, endpoints), next_cursor=cursor)
 
 
 @query(portal=True)
 async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
-    return _versioned(ctx, await load_endpoint(ctx, endpoint_id))
+    return await _versioned(ctx, await load_endpoint(ctx, endpoint_id))
 
 
 @query(portal=True)
 async def get_endpoints(ctx: Context, endpoint_ids: list[UUID]) -> list[EndpointShown]:
     """Return the endpoints that still exist."""
-    return [_shown(ctx, each) for each in await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids)]
+    return await _checked(ctx, await ctx.deps.endpoints.get_many(ctx.tenant, endpoint_ids))
 
 
 @query(portal=True)
@@ -225,6 +227,7 @@ async def change_endpoint(
     secret: Secret | None = None,
 ) -> Versioned[EndpointShown]:
     """Apply a change. If a new `signature` moves between HMAC and Ed25519, rotate to the validated `secret`."""
+    before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
     try:
         changed = await _retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions, secret), revisions)
     except NameTaken:
@@ -236,7 +239,7 @@ async def change_endpoint(
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
     except CredentialsUnreadable as error:
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
-    return _versioned(ctx, changed)
+    return await _versioned(ctx, changed, before)
 
 
 async def _change(
@@ -289,20 +292,21 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
 
 @command(portal=True)
 async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
-    return _versioned(ctx, await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
+    return await _versioned(ctx, await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
 
 
 @command(portal=True)
 async def disable_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    before = await ctx.endpoints.get(ctx.tenant, endpoint_id)
     disabled = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.DISABLED, "a user requested it")
-    return _versioned(ctx, disabled)
+    return await _versioned(ctx, disabled, before)
 
 
 @command(portal=True)
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
-    return _versioned(ctx, resumed)
+    return await _versioned(ctx, resumed)
 
 
 @command(Scope.ADMIN, Scope.SUPPORT)
@@ -441,7 +445,18 @@ def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
     return EndpointShown.of(endpoint, ctx.deps.limits.retry, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 
-def _versioned(ctx: Context, endpoint: Endpoint | None) -> Versioned[EndpointShown]:
+async def _checked(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:
+    shown = [_shown(ctx, each) for each in endpoints]
+    for each, warnings in zip(shown, await flow.check_endpoints(ctx, endpoints), strict=True):
+        each.warnings += warnings
+    return shown
+
+
+async def _versioned(
+    ctx: Context, endpoint: Endpoint | None, before: Endpoint | None = None
+) -> Versioned[EndpointShown]:
     if endpoint is None:
         raise not_found("endpoint")
-    return Versioned(_shown(ctx, endpoint), endpoint.revision)
+    shown = _shown(ctx, endpoint)
+    shown.warnings += await flow.check_endpoint(ctx, endpoint, before)
+    return Versioned(shown, endpoint.revision)

@@ -46,6 +46,7 @@ from relay.store.db.shared_transaction import bump_version, run_after_commit
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints import older_links
+from relay.store.endpoints.flow import FlowReader
 from relay.store.endpoints.handlers import HandlerStore
 from relay.store.endpoints.listing import fetch_failing_page, fetch_page
 from relay.store.endpoints.reading import read_credentials, read_endpoints, restore_config, to_endpoint
@@ -103,6 +104,7 @@ class EndpointStore:
         self._database = database
         self._vault = vault
         self._author = author
+        self.flows = FlowReader(database)
 
     def with_author(self, author: AuditActor) -> EndpointStore:
         """Return a copy that attributes its changes to `author` in the audit log."""

@@ -1,0 +1,24 @@
+"""The response to a removal. It has no body, so its warnings are headers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from fastapi import Response
+from starlette.background import BackgroundTask
+
+_HEADER = "Relay-Warning"
+_HELP = "Names a source or an endpoint that the removal has disconnected. It can appear several times."
+_MAX_WARNINGS = 5
+"""Proxies limit the size of a response's headers."""
+
+WITH_WARNINGS = {"headers": {_HEADER: {"description": _HELP, "schema": {"type": "string"}}}}
+
+
+def removed(warnings: Sequence[str], background: BackgroundTask | None = None) -> Response:
+    response = Response(status_code=204, background=background)
+    for each in warnings[:_MAX_WARNINGS]:
+        response.headers.append(_HEADER, each.encode("ascii", "replace").decode())
+    if len(warnings) > _MAX_WARNINGS:
+        response.headers.append(_HEADER, f"This also applies to {len(warnings) - _MAX_WARNINGS} more.")
+    return response

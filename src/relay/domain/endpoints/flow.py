@@ -1,0 +1,179 @@
+"""Find the sources that nothing receives, and the endpoints that ask for events their source cannot send.
+
+A vendor's types all start with its source's prefix, and its events have no channels. An application can send anything.
+A warning is always right: whatever is too large or intricate to check counts as received.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from relay.domain.endpoints.config import EndpointConfig, EndpointState, WhenDisabled
+from relay.domain.events.routing import ALL
+from relay.domain.filters.satisfiability import Solver
+from relay.domain.filters.warnings import MAX_STEPS, can_match_source, filter_warnings, named_types
+
+MAX_CHECKED = 500
+"""How many of a tenant's sources, and of its endpoints, are checked against each other."""
+
+_MAX_PATTERNS = 5_000
+_MAX_FLOW_STEPS = 10 * MAX_STEPS
+_MAX_NAMED = 5
+
+
+class Producer(NamedTuple):
+    """A source. An application has neither `type_prefix` nor `provider`."""
+
+    name: str
+    type_prefix: str | None = None
+    provider: str | None = None
+
+    @property
+    def start(self) -> str:
+        """The text that all of its types start with."""
+        return "" if self.type_prefix is None else f"{self.type_prefix}."
+
+    def can_send(self, pattern: str) -> bool:
+        return pattern.startswith(self.start) or (ALL in pattern and self.start.startswith(pattern.partition(ALL)[0]))
+
+
+@dataclass(frozen=True, slots=True)
+class Subscriber:
+    """The settings that decide which events an endpoint gets."""
+
+    name: str
+    source: str | None = None
+    event_types: Sequence[str] = (ALL,)
+    filter: Mapping[str, Any] | None = None
+    channels: Sequence[str] = ()
+    state: str = EndpointState.ACTIVE
+    when_disabled: str = WhenDisabled.HOLD
+
+    @classmethod
+    def of(cls, config: EndpointConfig, state: str = EndpointState.ACTIVE) -> Subscriber:
+        return cls(
+            config.name, config.source, config.event_types, config.filter, config.channels, state, config.when_disabled
+        )
+
+    def receives(self, source: Producer, solver: Solver | None = None) -> bool:
+        """Return whether the endpoint can get some of the source's events."""
+        return (
+            self.source in (None, source.name)
+            and (self.state, self.when_disabled) != (EndpointState.DISABLED, WhenDisabled.SKIP)
+            and not (self.channels and source.type_prefix)
+            and any(map(source.can_send, self.event_types))
+            and can_match_source(self.filter, self.event_types, source.name, source.start, solver)
+        )
+
+
+def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver | None = None) -> list[str]:
+    """Check an endpoint against its source, which is None if it does not exist."""
+    if endpoint.source is None:
+        return []
+    if source is None:
+        return [f"No source is named {endpoint.source}, so the endpoint gets no events. Create it, or change `source`."]
+    warnings = [
+        *_wrong_types(source, endpoint.event_types),
+        *_wrong_types(source, [*named_types(endpoint.filter)], in_filter=True),
+    ]
+    if endpoint.channels and source.type_prefix:
+        warnings.append(f"Events from {source.name} have no channels, so none matches. Remove the endpoint's channels.")
+    if (
+        not warnings
+        and not can_match_source(endpoint.filter, endpoint.event_types, source.name, source.start, solver)
+        and not filter_warnings(endpoint.filter, endpoint.event_types)
+    ):
+        warnings.append(f"The filter matches no event from {source.name}. Change its conditions on the type or source.")
+    return warnings
+
+
+def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
+    if wrong := [each for each in dict.fromkeys(patterns) if not source.can_send(each)]:
+        suggested = [_with_start(source, each) for each in wrong]
+        if in_filter:  # A filter has $startsWith instead of a wildcard.
+            suggested = [each.removesuffix(ALL) for each in suggested]
+        remedy = "In the filter, use" if in_filter else "Subscribe to"
+        yield (
+            f'The source {source.name} never sends {_listed(wrong)}, because its types start with "{source.start}". '
+            f"{remedy} {_listed(suggested)}."
+        )
+
+
+def _with_start(source: Producer, pattern: str) -> str:
+    """Return the pattern that the user probably meant. It may have a former prefix, or be only a prefix."""
+    for prefix in filter(None, (source.type_prefix, source.provider)):
+        if f"{pattern}.".lower().startswith(f"{prefix}.".lower()):
+            return source.start + (pattern[len(prefix) + 1 :] or ALL)
+    return source.start + pattern
+
+
+def _listed(names: Sequence[str]) -> str:
+    more = f" and {len(names) - _MAX_NAMED} more" if len(names) > _MAX_NAMED else ""
+    return ", ".join(names[:_MAX_NAMED]) + more
+
+
+@dataclass(frozen=True)
+class Flow:
+    """A tenant's sources and endpoints, by name. If either has more than `MAX_CHECKED`, some may be missing."""
+
+    sources: Mapping[str, Producer]
+    endpoints: Mapping[str, Subscriber]
+    is_organization: bool = False
+    _solver: Solver = field(default_factory=lambda: Solver(_MAX_FLOW_STEPS), init=False, compare=False)
+
+    @cached_property
+    def is_complete(self) -> bool:
+        patterns = sum(len(each.event_types) for each in self.endpoints.values())
+        return max(len(self.sources), len(self.endpoints)) <= MAX_CHECKED and patterns <= _MAX_PATTERNS
+
+    def with_endpoint(self, name: str, endpoint: Subscriber | None) -> Flow:
+        """Return the flow after an endpoint is replaced or removed. An incomplete flow stays as it is."""
+        others = {key: each for key, each in self.endpoints.items() if key != name}
+        return replace(self, endpoints=others | ({name: endpoint} if endpoint else {})) if self.is_complete else self
+
+    def with_source(self, name: str, source: Producer | None) -> Flow:
+        """Return the flow after a source is replaced or removed. An incomplete flow stays as it is."""
+        others = {key: each for key, each in self.sources.items() if key != name}
+        return replace(self, sources=others | ({name: source} if source else {})) if self.is_complete else self
+
+    def source_warnings(self, name: str) -> list[str]:
+        """Return the warnings about a source and the endpoints that name it."""
+        source = self.sources.get(name)
+        if source is None and len(self.sources) > MAX_CHECKED:
+            return []
+        linked = (each for each in self.endpoints.values() if each.source == name)
+        warnings = [f"{each.name}: {text}" for each in linked for text in link_warnings(each, source, self._solver)]
+        return [*warnings, *self._unreceived(source)] if source else warnings
+
+    def warnings(self) -> list[str]:
+        names = {*self.sources, *(each.source for each in self.endpoints.values() if each.source)}
+        return [text for name in sorted(names)[: 2 * MAX_CHECKED] for text in self.source_warnings(name)]
+
+    def unreceived_since(self, before: Flow) -> list[str]:
+        """Warn about the sources that a change has left without an endpoint."""
+        return [text for each in self.sources.values() for text in self._unreceived(each) if before._is_received(each)]
+
+    def disconnected_since(self, before: Flow) -> list[str]:
+        """Warn about the endpoints without a `source` whose types no longer match, because a prefix has changed."""
+        changed = [(old, new) for name, new in self.sources.items() if (old := before.sources.get(name, new)) != new]
+        return [
+            f'{each.name}: It no longer gets the events of {new.name}, whose types now start with "{new.start}". '
+            "Change its event types or filter."
+            for old, new in (changed if self.is_complete else ())
+            for each in self.endpoints.values()
+            if each.source is None and not each.receives(new, self._solver) and each.receives(old, self._solver)
+        ]
+
+    def _is_received(self, source: Producer) -> bool:
+        may_send_to_customers = self.is_organization and source.type_prefix is None
+        if may_send_to_customers or not self.is_complete:
+            return True
+        return any(each.receives(source, self._solver) for each in self.endpoints.values())
+
+    def _unreceived(self, source: Producer) -> Iterator[str]:
+        if not self._is_received(source):
+            types = f", or subscribe one to {source.start}{ALL}" if source.start else ""
+            yield f"No endpoint receives the events of {source.name}. Add an endpoint with that source{types}."

@@ -1,0 +1,105 @@
+"""Warn about sources and endpoints that do not reach each other. `relay.domain.endpoints.flow` has the rules.
+
+An apply checks its whole plan at once, so its single steps are not checked.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from uuid import UUID
+
+from relay.domain.auth.tenants import TenantKind
+from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.flow import Flow, Producer, Subscriber, link_warnings
+from relay.services.context import Context, query
+from relay.services.parsing import not_found
+from relay.store.auth.credentials import NoSuchSource
+from relay.store.auth.source_rows import SourceRow
+from relay.store.db.errors import StoreUnavailable
+
+
+@query(portal=True)
+async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str]:
+    """Warn about the sources that only this endpoint receives."""
+    endpoint = await ctx.endpoints.get(ctx.tenant, endpoint_id)
+    if endpoint is None:
+        raise not_found("endpoint")
+    flow = await _load_if_sources(ctx)
+    return flow.with_endpoint(endpoint.config.name, None).unreceived_since(flow)
+
+
+@query()
+async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
+    """Warn about the endpoints that receive only this source."""
+    try:
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+    except NoSuchSource:
+        raise not_found("source") from None
+    return [
+        f"{each.name}: It gets no events without the source {source.name}. Change its source, or remove it too."
+        for each in (await ctx.deps.endpoints.flows.endpoints(ctx.tenant)).values()
+        if each.source == source.name
+    ]
+
+
+async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
+    """Check each endpoint against its source."""
+    links = [(each.tenant, each.config.source or "") for each in endpoints]
+    sources = await ctx.deps.endpoints.flows.find_sources({each for each in links if each[1]})
+    return [link_warnings(subscriber(each), sources.get(link)) for each, link in zip(endpoints, links, strict=True)]
+
+
+async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | None = None) -> list[str]:
+    """Check an endpoint against its source. After a change, also name the sources that nothing receives any more."""
+    if ctx.client.is_planned:
+        return []
+    with _collecting() as warnings:
+        warnings.extend((await check_endpoints(ctx, [endpoint]))[0])
+        if before is not None and subscriber(before) != subscriber(endpoint):
+            flow = await _load_if_sources(ctx)
+            warnings.extend(flow.unreceived_since(flow.with_endpoint(endpoint.config.name, subscriber(before))))
+    return warnings
+
+
+async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None = None) -> list[str]:
+    """Check a source and its endpoints. After a change, also name the other endpoints that it has lost."""
+    if ctx.client.is_planned:
+        return []
+    with _collecting() as warnings:
+        flow = await load_flow(ctx, source.tenant)
+        warnings.extend(flow.source_warnings(source.name))
+        warnings.extend(flow.disconnected_since(flow.with_source(source.name, producer(before or source))))
+    return warnings
+
+
+async def load_flow(ctx: Context, tenant: str) -> Flow:
+    row = await ctx.deps.tenants.get(tenant)
+    is_organization = row is not None and row.config.kind is TenantKind.ORGANIZATION
+    return await ctx.deps.endpoints.flows.flow(tenant, is_organization=is_organization)
+
+
+def subscriber(endpoint: Endpoint) -> Subscriber:
+    return Subscriber.of(endpoint.config, endpoint.state)
+
+
+def producer(source: SourceRow) -> Producer:
+    if (vendor := source.vendor) is None:
+        return Producer(source.name)
+    return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider)
+
+
+async def _load_if_sources(ctx: Context) -> Flow:
+    """Skip the endpoints of a tenant without sources, such as nearly every customer. A portal session sees none."""
+    has_sources = not ctx.is_portal and await ctx.deps.endpoints.flows.sources(ctx.tenant)
+    return await load_flow(ctx, ctx.tenant) if has_sources else Flow({}, {})
+
+
+@contextmanager
+def _collecting() -> Iterator[list[str]]:
+    """Turn an outage into a warning. A change may have been made, and its secret is shown only once."""
+    warnings: list[str] = []
+    try:
+        yield warnings
+    except StoreUnavailable:
+        warnings.append("The database is unavailable, so Relay could not check that each source reaches an endpoint.")

@@ -1,0 +1,36 @@
+-- The sources and subscriptions that the warnings about disconnected sources and endpoints compare.
+
+-- name: list_producers
+-- parameters: tenant, limit
+-- index: sources_page
+select source_name(s.name) as name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider
+from sources s
+where s.tenant = $1 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
+order by s.id desc limit $2;
+
+-- name: find_producers
+-- parameters: tenants, names
+-- index: sources_name or sources_page
+select w.tenant, w.name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider
+from unnest($1::text[], $2::text[]) as w (tenant, name)
+cross join lateral (
+    select s.options, s.provider from sources s
+    where s.tenant = w.tenant and s.name in (w.name, w.name || ':' || w.tenant) and s.removed_at is null
+      and (s.auth <> '{}' or s.provider is not null)
+    offset 0
+) s;
+
+-- name: list_subscribers
+-- parameters: tenant, limit
+-- index: endpoints_page
+-- The bound on the ID excludes nothing. It makes the planner prefer this index.
+select e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
+from endpoints e
+where e.tenant = $1 and e.id < 'ffffffff-ffff-ffff-ffff-ffffffffffff' and e.removed_at is null
+order by e.id desc limit $2;
+
+-- name: list_top_level_tenants
+-- parameters: limit
+-- index: tenants_top_level
+select t.id, t.kind = 'organization' as is_organization
+from tenants t where t.parent is null and t.removed_at is null order by t.id limit $1;
