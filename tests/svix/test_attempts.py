@@ -51,6 +51,19 @@ def test_sdk_reads_expunges_and_resends(sdk, svix, api, app, receiver):
     assert (missing.value.status_code, missing.value.code) == (400, "missing_payload")
 
 
+def test_source_survives_a_put_and_limits_resends(organization, api, app, receiver):
+    endpoint = {"url": receiver.url(), "uid": "hook"}
+    for path, body in (
+        ("/sources", {"name": "live", "provider": "token"}),
+        ("/endpoints", endpoint | {"source": "live"}),
+    ):
+        organization.native.post(path, json=body, headers={"Relay-Tenant": "ada"}).raise_for_status()
+    api.put("/app/ada/endpoint/hook", json=endpoint).raise_for_status()
+    post(api, "one")
+    assert api.post("/app/ada/msg/one/endpoint/hook/resend").status_code == 422
+    assert listed(api, "msg/one/endpoint") == []
+
+
 def test_filters_and_statuses_between_retries(api, app, receiver):
     good, bad = add_endpoint(api, receiver.url(), "good"), add_endpoint(api, receiver.url("/always500"), "bad")
     message = post(api, "one", channels=["eu"])

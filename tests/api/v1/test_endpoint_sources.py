@@ -193,6 +193,7 @@ async def test_customer_cannot_direct_the_vendors_signature(harness, organizatio
         ("PATCH", f"{ENDPOINTS}/{plain['id']}", {"sign_as_vendor": True}),
         ("PATCH", path, {"url": OTHER_URL}),
         ("PATCH", path, {"source": "open"}),
+        ("PATCH", path, {"transformation": {"code": "function handler(webhook) { return webhook }"}}),
         ("POST", f"{path}/test", {"type": "invoice.paid"}),
         ("POST", f"{path}/rotate-secret", {}),
         ("GET", f"{path}/secret", None),

@@ -91,6 +91,8 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "oauth2": None,
         "aws": None,
         "login": None,
+        "source": None,
+        "sign_as_vendor": False,
         "filter": None,
         "transformation": None,
         "warnings": [],

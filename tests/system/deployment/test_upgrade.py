@@ -20,9 +20,11 @@ from relay.domain.auth.sso import UserSession, parse_role
 from relay.store.auth.sessions import Sessions
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
+from tests.released.database.vendors import ingest_path, sign
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
 from tests.support.pgbouncer import PgBouncer
 from tests.support.releases import RELEASES, ROOT, ReleasedCode
+from tests.support.scripted_server import OK, ScriptedServer, responding
 from tests.svix.harness import Server
 from tests.system.conftest import LONG_TIMEOUTS, fresh_database, managed
 
@@ -482,3 +484,43 @@ async def test_old_gateway_rejects_a_single_sign_on_session(installation):
                 assert client.get("/console/events", headers={"Cookie": f"relay_console={token}"}).status_code == status
     finally:
         await database.close()
+
+
+@pytest.mark.slow
+@from_release("0.4.0")
+async def test_old_release_routes_and_signs_for_linked_handlers(installation):
+    with ScriptedServer(responding(OK)) as server, api(installation.services[0]) as older:
+        key = older.post("/v1/keys", json={"name": "admin", "scopes": ["operator"]}).json()["secret"]
+        older.headers["Authorization"] = f"Bearer {key}"
+
+        def send(method, path, client=older, **body):
+            return retry_503(lambda: client.request(method, path, json=body)).json()
+
+        def forward(name, client=older, provider="github"):
+            fields = {"name": name, "provider": provider, "secret": name, "forward_to": server.url(f"/{name}")}
+            return send("POST", "/v1/sources", client, **fields)
+
+        def widen(source, client=older):
+            send("PATCH", f"/v1/endpoints/{source['endpoint']['id']}", client, filter={"type": "github.push"})
+
+        widened, kept = forward("widened"), forward("kept")
+        widen(widened)
+        printed = installation.run("migrate").stderr
+        assert [each["endpoint"]["id"] in printed for each in (widened, kept)] == [True, False]
+        late = forward("late")
+        with api(installation.gateway()) as newer:
+            newer.headers.update(older.headers)
+            widen(late, newer)
+            created = forward("created", newer)
+            assert forward("shop", newer, "shopify")["endpoint"]["sign_as_vendor"] is False
+        expected = []
+        for source in (widened, kept, late, created):
+            widen(source)
+            secret = f"next-{source['name']}"
+            send("PATCH", f"/v1/sources/{source['id']}", secret=secret)
+            headers = {"X-GitHub-Event": "push", "X-Hub-Signature-256": f"sha256={sign(secret, b'{}')}"}
+            older.post(ingest_path(source), content=b"{}", headers=headers).raise_for_status()
+            expected.append((f"/{source['name']}", [headers["X-Hub-Signature-256"]]))
+        await wait_for_open_receipts(installation)
+    found = [(each.line.split()[1], each.values("X-Hub-Signature-256")) for each in server.requests]
+    assert sorted(found) == sorted(expected)

@@ -22,12 +22,12 @@ from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWa
 from relay.services.dead_letters.service import listing_of, store_filter
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import Idempotent
-from relay.services.parsing import not_found
+from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryListed, ReceiptRedriven, ReceiptToRedrive, RedrivenShown
 from relay.services.receipts.views import list_delivery
 from relay.store.db.errors import StoreBusy
 from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, RequestKeyReused, StoredResponse
-from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult, RedriveTransaction
+from relay.store.dead_letters.redrive import NotRedrivable, OtherSource, RedriveResult, RedriveTransaction
 from relay.web import timestamps
 from relay.web.problems import ErrorCode, reject
 
@@ -104,7 +104,11 @@ async def resend_event(ctx: Context, receipt_id: UUID, endpoint_id: UUID) -> Non
             raise not_found("receipt")
         return RootModel[None](None)
 
-    await _run_once(ctx, None, RootModel[None], work)
+    try:
+        await _run_once(ctx, None, RootModel[None], work)
+    except OtherSource:
+        detail = f"The endpoint gets only the events of the source {endpoint.config.source}. Choose another endpoint."
+        raise invalid_field(None, detail) from None
 
 
 @command(Scope.ADMIN, Scope.SUPPORT, portal=True)

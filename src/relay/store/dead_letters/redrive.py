@@ -40,6 +40,10 @@ class NotRedrivable(Exception):
     """The delivery cannot be re-driven in its current state. The message gives the reason."""
 
 
+class OtherSource(Exception):
+    """The event is not from the source of the endpoint that the caller chose."""
+
+
 @dataclass(frozen=True, slots=True)
 class RedrivenDelivery:
     """A delivery that was queued again."""
@@ -143,8 +147,8 @@ class RedriveTransaction:
     async def send_to(self, receipt: UUID, endpoint: UUID, source: str | None = None) -> bool:
         """Send an event to one of the tenant's endpoints, ignoring its subscription. Return whether the event exists.
 
-        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased, or if the event
-        is not from the endpoint's `source`.
+        A delivery that is being sent is left alone. Raise `NotRedrivable` if the payload was erased, or `OtherSource`
+        if the event is not from the endpoint's `source`.
         """
         connection, tenant = self._connection, self._tenant
         await on(connection).execute("lock_replayed_deliveries", tenant, endpoint, [receipt])
@@ -156,7 +160,7 @@ class RedriveTransaction:
         )
         # Another endpoint's test is no event of this source.
         if not (may_receive(source, event["source"]) if delivery else source in (None, event["source"])):
-            raise NotRedrivable(OTHER_SOURCE)
+            raise OtherSource
         if delivery is not None:
             await self._redrive([delivery], "any")
         elif event["is_source_test"]:
