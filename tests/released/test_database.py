@@ -391,3 +391,11 @@ def test_an_organization_erases_an_old_subject_of_its_customer(recording, databa
                     for query in ("", "?tenant=*")
                 ]
     assert [(each["status"], each["count"]) for each in erasures] == [("done", 0), ("done", 1)]
+
+
+@since("0.4.0")
+def test_forwarding_endpoints_have_their_sources(relay):
+    query = "select substr(name, 9), sign_as_vendor from endpoints where name like 'forward-%' and source = name"
+    linked = dict(map(tuple, asyncio.run(relay.fetch(query))))
+    assert {name for name, signs in linked.items() if signs} == {"github", "stripe", "rotated"}
+    assert {name for name, signs in linked.items() if not signs} == {"unlinked", "plain", "narrowed", "retyped"}

@@ -9,7 +9,7 @@ from relay.domain import ids
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.store.endpoints.older_links import check_endpoints
 from tests.api.harness import ENDPOINTS, JSON, URL
-from tests.api.v1.test_customer_keys import restrict, use_own_key
+from tests.api.v1.test_customer_keys import use_own_key
 from tests.api.v1.test_portal_endpoints import change, destination, sign_in
 from tests.api.v1.test_replays import pending, replay
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
@@ -181,7 +181,8 @@ async def test_handler_built_by_hand_follows_the_secret_but_metadata_alone_does_
 @pytest.mark.parametrize("become", [sign_in, use_own_key])
 @pytest.mark.parametrize("power", [{"source": "code", "sign_as_vendor": True}, {"source": None, "secret": SECRET}])
 async def test_customer_cannot_direct_the_vendors_signature(harness, organization, become, power):
-    await restrict(harness, organization.id)
+    settings = {"restrict_customer_keys": True, "portal": {"transformations": True}}
+    assert (await harness.send("PATCH", f"/v1/tenants/{organization.id}", settings)).status == 200
     organization.act_in("ada")
     await create_source(harness, "code", provider="github", secret=SECRET)
     await create_source(harness, "open", provider="token")

@@ -1,6 +1,7 @@
 """Test `relay sources` with providers against a running Relay."""
 
 import hmac
+import json
 from contextlib import closing
 
 import httpx
@@ -175,3 +176,13 @@ def test_exported_source_takes_its_secret_from_a_variable(shell):
     source = sources(shell, "show exported")
     assert source["ingest_url"] in done.stdout.decode()
     assert post(source, b"two") == 200
+
+
+def test_update_adds_a_handler_that_the_list_finds_by_source(shell):
+    shell.run("sources", "create", "later", "--provider", "github")
+    for _ in range(2):
+        shell.run("sources", "update", "later", "--forward-to", URL)
+    listing = ("endpoints", "list", "--source", "later")
+    assert [each["sign_as_vendor"] for each in json.loads(shell.run(*listing, "--json").stdout)] == [True]
+    shell.run("endpoints", "update", "later", "--reset", "source")
+    assert json.loads(shell.run(*listing, "--json").stdout) == []

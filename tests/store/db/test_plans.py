@@ -541,6 +541,7 @@ async def test_bulk_selection_without_type_filter_skips_receipts(profiled: tuple
             True,
             [],
             [],
+            None,
         )
         for type_filter in (None, "no.such")
     ]
