@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection
+from uuid import UUID
 
 from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
+
+_NEWEST = UUID(int=2**128 - 1)
 
 
 class FlowReader:
@@ -29,7 +32,7 @@ class FlowReader:
         return {(row["tenant"], row["name"]): read_row(row, Producer) for row in rows}
 
     async def endpoints(self, tenant: str) -> dict[str, Subscriber]:
-        rows = await self._database.fetch("list_subscribers", tenant, MAX_CHECKED + 1)
+        rows = await self._database.fetch("list_subscribers", tenant, _NEWEST, MAX_CHECKED + 1)
         return {row["name"]: Subscriber(**{**row, "filter": json.loads(row["filter"] or "null")}) for row in rows}
 
     async def flow(self, tenant: str, *, is_organization: bool) -> Flow:

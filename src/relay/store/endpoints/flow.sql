@@ -21,13 +21,12 @@ cross join lateral (
 ) s;
 
 -- name: list_subscribers
--- parameters: tenant, limit
+-- parameters: tenant, before id, limit
 -- index: endpoints_page
--- The bound on the ID excludes nothing. It makes the planner prefer this index.
 select e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
 from endpoints e
-where e.tenant = $1 and e.id < 'ffffffff-ffff-ffff-ffff-ffffffffffff' and e.removed_at is null
-order by e.id desc limit $2;
+where e.tenant = $1 and e.id < $2 and e.removed_at is null
+order by e.id desc limit $3;
 
 -- name: list_top_level_tenants
 -- parameters: limit
