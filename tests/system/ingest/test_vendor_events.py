@@ -123,9 +123,10 @@ async def test_unwanted_event_is_replayed_shown_and_erased(client, send, receive
     assert client.get(f"/v1/receipts/{receipt}").json()["query"] is None
 
 
-async def test_every_event_survives_a_deploy(client, send):
+@pytest.mark.parametrize("retry", [None, {"max_attempts": 200}])
+async def test_every_event_survives_a_deploy(client, send, retry):
     async with ManualReceiver() as application:
-        add_endpoint(client, application.url)
+        add_endpoint(client, application.url, retry=retry)
         client.post("/v1/events", json={"type": "own"}).raise_for_status()
         own = await application.next_request(DEADLINE)
         own.respond(404)
@@ -146,7 +147,7 @@ async def test_every_event_survives_a_deploy(client, send):
     assert (dead["receipt_id"], dead["reason"]) == (own.headers["relay-receipt-id"], "permanent_failure")
 
 
-async def test_endpoint_with_its_own_retry_keeps_its_rules(client, send):
+async def test_endpoint_with_a_short_retry_keeps_its_rules(client, send):
     async with ManualReceiver() as application:
         add_endpoint(client, application.url, retry={"max_attempts": 2})
         send(1)

@@ -79,7 +79,7 @@ async def test_the_request_names_the_subject_and_the_ordering_key(client, receiv
 async def test_an_event_above_the_installations_limit_reaches_every_consumer(running, client, receiver, size):
     source, body = create(client), b'{"text":"%b"}' % (b"x" * size)
     assert source["size_limit_bytes"] == 25 * MIB
-    assert create(client, provider="token", secret=None)["size_limit_bytes"] == MIB
+    assert client.post("/v1/sources", json={"name": uuid4().hex, "provider": "token"}).json()["size_limit_bytes"] == MIB
     pulled = client.post("/v1/endpoints", json={"transport": "pull"}).raise_for_status().json()
     add_endpoint(client, receiver.url())
     assert send(client, source, body) == 200

@@ -145,7 +145,7 @@ select e.* from (
     ) own
     order by own.id desc limit $3
 ) page
-cross join lateral (select e1.*, e1.block_reason, e1.block_ends_at, e1.health from endpoints e1 where e1.id = page.id offset 0) e
+cross join lateral (select e1.*, e1.block_reason, e1.block_ends_at, e1.health, e1.has_vendor_source from endpoints e1 where e1.id = page.id offset 0) e
 order by e.id desc;
 
 -- name: list_stopped_endpoints_of_all
