@@ -83,6 +83,7 @@ nav:
       - reference/logs.md
       - reference/errors.md
       - reference/providers.md
+      - reference/handlers.md
       - reference/ingest.md
       - reference/clients.md
       - reference/forwarders.md

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.domain.vendors.schemes import ED25519, Ecdsa, Hmac
 
 
 def reference() -> str:
-    """Return each provider's secret, type, ID, retries and source of facts as a Markdown table."""
-    header = ["| Provider | Secret | Type from | ID from | Retries | Checked against |", "|---|---|---|---|---|---|"]
+    """Return each provider's secret, type, ID, retries, source of facts and handler as a Markdown table."""
+    header = [
+        "| Provider | Secret | Type from | ID from | Retries | Checked against | Handler |",
+        "|---|---|---|---|---|---|---|",
+    ]
     return "\n".join([*header, *map(_row, PROVIDERS.values())]) + "\n"
 
 
@@ -16,4 +20,15 @@ def _row(provider: Provider) -> str:
     fallback = "the body's hash" if provider.has_unique_bodies else "none"
     event_id = f"`{provider.ids[0]}`" if provider.ids else fallback
     facts = f"{provider.retries} | {provider.checked}" if provider.checked else "Depends on the vendor | Not a vendor"
-    return f"| `{provider.name}` | {provider.secret_name or 'the URL'} | {event_type} | {event_id} | {facts} |"
+    secret = provider.secret_name or "the URL"
+    return f"| `{provider.name}` | {secret} | {event_type} | {event_id} | {facts} | {_handler(provider)} |"
+
+
+def _handler(provider: Provider) -> str:
+    if any(
+        isinstance(each, Ecdsa) or (isinstance(each, Hmac) and each.algorithm == ED25519) for each in provider.schemes
+    ):
+        return "Unchanged, but a retry has the [original timestamp](handlers.md#public-keys)"
+    if any(each.signs_url for each in provider.schemes):
+        return "Unchanged, at the endpoint's URL"
+    return "Unchanged"

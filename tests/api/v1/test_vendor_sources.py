@@ -205,3 +205,10 @@ async def test_tenant_has_a_limit_of_vendor_sources(harness):
     assert (await harness.send("POST", SOURCES, {"name": "more", **STRIPE})).code == "limit_reached"
     await harness.send("DELETE", f"{SOURCES}/{last['id']}")
     await create_source(harness, **STRIPE)
+
+
+@pytest.mark.parametrize(("name", "is_gated"), [("X-Shop", False), ("X-Proof", True), ("X-Hub-Signature", True)])
+async def test_a_forwarded_signature_is_gated(harness, name, is_gated):
+    await create_source(harness, provider="hmac", hmac={"header": "x-proof"}, forward_headers=[name])
+    used = "select from sources s, gated_features('sources', to_jsonb(s)) where is_used and feature ~ 'forward_headers'"
+    assert bool(await harness.sql(used)) == is_gated
