@@ -169,6 +169,7 @@ def test_gitlab_gets_the_scheme_that_fits_its_secret():
         ("s={hex}; t={time}", "", {"prefix": "s=", "timestamp_prefix": "t="}),
         ("t={time},s={hex}", ",v0=" + "0" * 64, {"prefix": "s=", "timestamp_prefix": "t="}),
         ("t={time}|alg=x|s={HEX}", "|s=" + "0" * 64, {"prefix": "s=", "timestamp_prefix": "t=", "separator": "|"}),
+        ("{hex}", " {signature}", {"timestamp_header": "time"}),
         ("HMAC {hex}", "", {"timestamp_header": "time"}),
         ("{hex}", " a" * 200, {"timestamp_header": "time"}),
     ],
@@ -242,6 +243,14 @@ def test_kept_headers_are_bounded(size):
     stored = Stored("github", with_headers(sign("github"), {f"x-{n}": "a" * size for n in range(100)}))
     assert len(json.dumps(stored.forwarded)) < MAX_BYTES + 1_000
     assert {"relay-headers-omitted", "x-github-delivery"} <= stored.sign().headers.keys()
+
+
+def test_signed_tokens_are_as_private_as_signatures():
+    private = {"x-token": "nonce", "plaid-verification": "eyJhbGc.e30.abc"}
+    request = SignedRequest(INGEST, private | {"x-proof": mac("key", b"nonce{}").hex()}, b"{}")
+    stored = Stored("hmac", request, "key", hmac={"header": "x-proof", "signed_text": "{header:x-token}{body}"})
+    assert stored.sign().headers.items() >= request.headers.items()
+    assert not [each for each in private.values() if each in str(without_signatures(stored.forwarded))]
 
 
 def test_a_forwarded_signature_is_only_for_handlers():

@@ -16,6 +16,7 @@ from tests.support.every_vendor import PUBLIC_KEYS, secret_of, vendor_request
 from tests.support.installation import UNLIMITED, api, eventually, free_port
 from tests.support.tools import downloaded, node
 from tests.support.vendor_requests import SignedRequest, signed_request, source_fields
+from tests.system.conftest import LONG_TIMEOUTS
 
 DEADLINE = 120.0
 
@@ -59,7 +60,9 @@ def echo():
 
 @pytest.fixture
 def call(installation):
-    """Call the API of a running installation with an admin key."""
+    """Call the API of a running installation, which has the default timeouts, with an admin key."""
+    for name in LONG_TIMEOUTS:
+        del installation.environment[name]
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     assert dispatcher.started
     with api(gateway) as client:
@@ -93,8 +96,8 @@ def is_as_from(provider, received, since, seed):
     return any(each.headers.items() <= received.headers.items() for each in sent)
 
 
-async def test_every_provider_before_and_after_a_new_secret(installation, long_timeouts, call, echo, receiver):
-    call("POST", "endpoints", url=receiver.url(), **UNLIMITED)
+async def test_every_provider_before_and_after_a_new_secret(installation, call, echo, receiver):
+    call("POST", "endpoints", url=receiver.url(), timeout_seconds=30, **UNLIMITED)
     sources = {name: connect(call, name, f"{echo.url}/{name}") for name in PROVIDERS}
     start, sent = int(time.time()), {}
     for name, source in sources.items():

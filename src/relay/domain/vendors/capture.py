@@ -29,6 +29,7 @@ MAX_BYTES = 6_144
 _MIN_SEARCHED_LENGTH = 8
 """A shorter secret would occur in other text by accident, so only a whole value is compared with it."""
 
+_JWT = re.compile(r"eyJ[\w-]+\.")
 _BODY_SIGNATURE = re.compile(r"([\w-]{1,20}=)?([A-Za-z0-9+/]{27,128}={0,2})")
 _FORMAT_BY_LENGTH = {
     40: ("sha1", "hex"),
@@ -97,7 +98,9 @@ def _capture_headers(
     for _, size, name, value, kind in sorted(found)[:MAX_HEADERS]:
         if size <= room:
             room -= size
-            (proofs if kind is HeaderKind.PROOF else headers).append((name, value))
+            (proofs if kind is HeaderKind.PROOF or (name not in declared and _JWT.match(value)) else headers).append(
+                (name, value)
+            )
     return Original(
         options.provider.name,
         tuple(headers),

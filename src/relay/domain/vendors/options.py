@@ -244,10 +244,13 @@ def _declare_headers(
     schemes: Sequence[Scheme], places: Sequence[TypeFrom | str], forwarded: Sequence[str]
 ) -> dict[str, HeaderKind]:
     read = [each.name for each in places if isinstance(each, TypeHeader)]
-    read += [name for scheme in schemes for name in scheme.signed_headers]
+    signed = [name for scheme in schemes for name in scheme.signed_headers]
     kinds = {
-        name: HeaderKind.ORDINARY for name in (*read, *forwarded) if header_kind(name) is not HeaderKind.CONNECTION
+        name: HeaderKind.ORDINARY
+        for name in (*read, *signed, *forwarded)
+        if header_kind(name) is not HeaderKind.CONNECTION
     }
+    kinds |= {name: HeaderKind.PROOF for name in signed if header_kind(name) is HeaderKind.SECRET}
     kinds |= {name: HeaderKind.PROOF for name in forwarded if _is_signature(name)}
     return kinds | {
         each.header: HeaderKind.SECRET if isinstance(each, Password) else HeaderKind.PROOF for each in schemes

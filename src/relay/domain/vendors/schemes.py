@@ -175,7 +175,7 @@ class Hmac(Scheme):
         example = timestamp if len(timestamp) <= _MAX_TEMPLATE_LENGTH else ""
         candidates = (each.decode("latin-1") for each in self._items(request, self.prefix))
         signature = next(filter(self._encoded_signature.fullmatch, candidates), None)
-        if signature is None:
+        if signature is None or b"{" in request.header(self.header):  # A brace could pass for a placeholder.
             return Layout(timestamp=example)
         template = request.header(self.header).decode("latin-1").replace(self.prefix + signature, "{signature}", 1)
         if self.timestamp_prefix:

@@ -97,10 +97,9 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
         passed.update([HEADERS_OMITTED])
     sent = {"host": urlsplit(url).netloc, "content-length": str(len(body))}
     sent |= {name.lower(): value for name, value in headers} | passed
-    pairs = [(name.encode(), value.encode()) for name, value in sent.items()]
     is_same_body = original.proofs and (body_sha256 or hashlib.sha256(body).digest()) == original.body_sha256
     proofs = dict(original.proofs) if is_same_body else {}
-    pairs += [(name.encode(), value.encode()) for name, value in proofs.items() if name not in sent]
+    pairs = [(name.encode(), value.encode()) for name, value in (sent | proofs).items()]
     for scheme in schemes:
         url, body = scheme.refresh(VendorRequest("POST", url, pairs, body), now)
     request = VendorRequest("POST", url, pairs, body)
@@ -111,9 +110,10 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
         schemes = _passed_on(options, original, proofs)
         authentication = {each.header: proofs[each.header] for each in schemes}
     covered = [name for each in schemes for name in each.signed_headers]
-    private = frozenset(authentication | proofs).difference(covered)
+    private = frozenset(authentication).difference(covered).union(proofs)
+    passed |= proofs
     authentication = {name: passed[name] for name in covered if name in passed} | authentication
-    others = tuple(each for each in (passed | proofs).items() if each[0] not in authentication)
+    others = tuple(each for each in passed.items() if each[0] not in authentication)
     return SignedRequest(url, body, tuple(authentication.items()), others, private)
 
 
