@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 import msgspec
-from fastapi import Request, Response
+from fastapi import Query, Request, Response
 
 from relay.api.json_route import ConfigRoute
 from relay.api.routing import BODY_ERRORS, ApiClient, Router
 from relay.services.config import service
-from relay.services.config.models import Config, ConfigApplied, ConfigToApply
+from relay.services.config.models import Config, ConfigApplied, ConfigQuery, ConfigToApply
 from relay.web.problems import ErrorCode
 from relay.web.public_url import base_url
 
@@ -18,9 +20,10 @@ router = Router("config")
 @router.operation(
     "export_config", "GET /config", service.export_config.permission, ErrorCode.LIMIT_REACHED, model=Config
 )
-async def export_config(client: ApiClient) -> Response:
+async def export_config(client: ApiClient, params: Annotated[ConfigQuery, Query()]) -> Response:
     """Export the tenant's settings, catalog, schemas, own endpoints and sources. Credentials appear as `***`."""
-    return Response(msgspec.json.encode(await service.export_config(client)), media_type="application/json")
+    config = await service.export_config(client, brief=params.brief)
+    return Response(msgspec.json.encode(config), media_type="application/json")
 
 
 @router.operation(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import click
 import msgspec
 
 from relay.api_client import ApiClient
@@ -12,14 +13,17 @@ from relay.cli.output.streams import Streams
 from relay.domain.events.exact_json import decode_exact
 
 
-@api_command(None, "export", "relay export > relay.yaml", decode=decode_exact)
-def command(relay: ApiClient, streams: Streams) -> None:
+@api_command(None, "export", "relay export --brief > relay.yaml", decode=decode_exact)
+@click.option("--brief", is_flag=True, help="Omit default values, and write a source's plain handler as forward_to.")
+def command(relay: ApiClient, streams: Streams, brief: bool) -> None:
     """Print a tenant's configuration as YAML, even when piped.
 
     It has the settings, catalog, schemas, own endpoints and sources, without secrets. `relay apply` reads it, also as
     JSON.
     """
-    config = variables.name_credentials(variables.escape(relay.call("GET", "/v1/config")))
+    config = variables.name_credentials(
+        variables.escape(relay.call("GET", "/v1/config?brief=true" if brief else "/v1/config"))
+    )
     if streams.json_requested:
         streams.line(exact_json.dumps(exact_json.loads(msgspec.json.encode(config)), indent=2))
         return

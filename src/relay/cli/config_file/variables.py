@@ -20,8 +20,8 @@ from relay.transports.registry import CREDENTIALS
 _REFERENCE = re.compile(r"\$\$\{|\$\{(?:(?P<name>[A-Za-z_][A-Za-z0-9_]*)(?P<optional>:-\*\*\*)?\})?")
 _WITHOUT_BRACES = re.compile(r"(?<![\w$])\$([A-Za-z_][A-Za-z0-9_]*)")
 _MASK = re.compile(r"(?<!\$)\*\*\*")  # After a `$`, a reference would read as an escape.
-_URL_FIELDS = (("url",), ("oauth2", "token_url"))
-_CREDENTIAL_FIELDS = ("url", "secret", "headers", "oauth2", "tls", *CREDENTIALS)
+_URL_FIELDS = (("url",), ("forward_to",), ("oauth2", "token_url"))
+_CREDENTIAL_FIELDS = ("url", "forward_to", "secret", "headers", "oauth2", "tls", *CREDENTIALS)
 
 
 def escape(value: object) -> object:
@@ -96,6 +96,8 @@ class Variables:
         return Document(expanded, document.lines)
 
     def are_used_in(self, path: Path) -> bool:
+        if path[::2] == ("endpoints", "url") and self.are_used_in(("sources", path[1], "forward_to")):
+            return True
         return path in self._paths or any(path[:end] in self._parsed for end in range(len(path)))
 
     def unset_in(self, entry: Path) -> list[str]:

@@ -11,18 +11,32 @@ from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
 from relay.domain.egress.export_masking import mask_for_export
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.config import OPTIONS, Destination, Endpoint, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.config import (
+    DEFAULT_TRANSPORT,
+    OPTIONS,
+    Destination,
+    Endpoint,
+    EndpointConfig,
+    EndpointState,
+    SignatureProfile,
+)
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
-from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
+from relay.domain.endpoints.handlers import HandlerDefaults
+from relay.domain.endpoints.implied_links import named_sources
+from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
+from relay.services.config import handlers, links
 from relay.services.config.models import MAX_ENTRIES, FieldDiff, Fields
-from relay.services.config.plan import Plan, diff, differing, with_floats
+from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.config.removals import plan_removals
 from relay.services.context import Context
 from relay.services.endpoints import access, portal, service, transformation_rules, validation
 from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
+from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
 from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
 from relay.services.endpoints.verification import verify_credentials
@@ -47,10 +61,16 @@ async def load_endpoints(ctx: Context) -> dict[str, Endpoint]:
     return {each.config.name: each for each in sorted(found, key=lambda each: each.config.name)}
 
 
-async def export_endpoints(ctx: Context) -> Fields:
+async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -> Fields:
     exported = {}
     for name, endpoint in (await load_endpoints(ctx)).items():
         exported[name] = export_endpoint(endpoint.config)
+        if brief:
+            defaults = _default_fields(ctx, tenant, endpoint.config, exported[name], endpoint.has_vendor_source)
+            inferred = {"transport": DEFAULT_TRANSPORT}
+            if endpoint.config.source is None and named_sources(endpoint.config):
+                del defaults["source"]  # Without it, the entry would imply a link.
+            exported[name] = without_defaults(exported[name], defaults | inferred)
         if endpoint.public_key and endpoint.config.signature is SignatureProfile.SVIX:
             exported[name]["key_type"] = _ED25519
         await ctx.deps.runtime.sleep(0)  # A large export must not stall other requests.
@@ -79,10 +99,16 @@ def export_endpoint(config: EndpointConfig) -> Fields:
 
 
 async def plan_endpoints(
-    ctx: Context, plan: Plan, tenant: TenantConfig, given: dict[str, Fields], types: set[str], *, prune: bool
+    ctx: Context,
+    plan: Plan,
+    tenant: TenantConfig,
+    existing: dict[str, Endpoint],
+    given: dict[str, Fields],
+    types: set[str],
+    *,
+    prune: bool,
 ) -> None:
     """Plan removals last, so that no event is unrouted while one endpoint replaces another."""
-    existing = await load_endpoints(ctx)
     plan.endpoint_ids = {name: each.id for name, each in existing.items()}
     pruned = sorted(existing.keys() - given.keys()) if prune else []
     # A very large plan can fail between transactions. A tenant over its limit must not keep growing that way.
@@ -101,16 +127,37 @@ async def plan_endpoints(
             await verify_credentials(ctx, existing[name].config if name in existing else None, config)
             if config.uid is not None and uids.setdefault(config.uid, name) != name:
                 raise service.UidTaken
+            plan.subscribers[name] = Subscriber.of(
+                config, existing[name].state if name in existing else EndpointState.ACTIVE
+            )
             plan.warnings += (f"{name}: {each}" for each in endpoint_warnings(config))
             plan.warnings += (
                 f"{name}: {each} matches no event type in the catalog. Check its spelling."
                 for each in config.event_types
-                if patterns and each not in patterns and not each.startswith((RESERVED_PREFIX, SVIX_PREFIX))
+                if patterns
+                and config.source not in plan.vendors
+                and each not in patterns
+                and not each.startswith((RESERVED_PREFIX, SVIX_PREFIX))
             )
+    for name in () if prune else sorted(existing.keys() - given.keys()):
+        async with plan.checking("endpoints", name):
+            _plan_unlisted(plan, existing[name])
     total = len(existing.keys() | given.keys())
     if tenant.max_endpoints is not None and total > max(tenant.max_endpoints + replacing, len(existing)):
         plan.reject(("endpoints",), f"The tenant's max_endpoints is {tenant.max_endpoints}. Remove an endpoint first.")
     await plan_removals(ctx.client, plan, [existing[name] for name in pruned])
+
+
+def _plan_unlisted(plan: Plan, endpoint: Endpoint) -> None:
+    """Keep an endpoint that the file does not list. Its types follow its source's prefix."""
+    config = endpoint.config
+    fields = links.following_fields(plan, config, config.source)
+    if fields and (names := differing(old := export_endpoint(config), fields)):
+        change = parse_body(EndpointChange, fields)
+        write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change)
+        plan.add("change", ("endpoints", config.name), write, diff(old, fields, names))
+        config = replace(config, **validation.given_fields(change))
+    plan.subscribers[config.name] = Subscriber.of(config, endpoint.state)
 
 
 def _resolve_key_type(ctx: Context, entry: Fields, current: Endpoint | None) -> Fields:
@@ -133,15 +180,24 @@ async def _plan_creation(
 ) -> EndpointConfig:
     if fields.get("secret") == MASK:
         raise invalid_field("secret", f"A new endpoint has no stored value for {MASK}. Set the real secret.")
-    new = with_defaults(defaults_of(ctx.deps, tenant), parse_body(EndpointNew, fields))
+    new, config = _read_new(ctx, tenant, fields)
     await transformation_rules.check_given(ctx, None, new.transformation)
-    config = validation.read_new(ctx.deps, new)
     access.check_operator_fields(ctx, config)
+    secret = validation.read_secret(new)
+    implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
+    if config.transport == DEFAULT_TRANSPORT and implied.get("source", config.source) in plan.vendors:
+        implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
+    if implied:
+        fields = fields | implied
+        new, config = _read_new(ctx, tenant, fields)
+    links.check_link(plan, fields, None, config)
+    links.check_secret(plan, fields, config, secret)
     shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
-    lacks_secret = validation.read_secret(new) is None and shares_secret
-    if lacks_secret and (source := config.metadata.get(SECRET_SOURCE)):
-        plan.awaited_secrets.setdefault(source, []).append(config.name)
-    elif lacks_secret:
+    if config.source and config.sign_as_vendor:
+        vendor = plan.vendors.get(config.source)
+        if vendor and vendor.secret is None and follows_secret(config, vendor):
+            plan.warnings.append(f"{config.name} gets the secret of the source {vendor.name} once that secret is set.")
+    elif secret is None and shares_secret:
         command = "secret" if ctx.is_organization else "rotate-secret"
         plan.warnings.append(f"{config.name} has no `secret`, so Relay generates one. Use `relay endpoints {command}`.")
     shown = export_endpoint(config) | _MASKED_SECRET
@@ -149,6 +205,15 @@ async def _plan_creation(
     create = partial(service.create_endpoint, new=new, replacing=replacing)
     plan.add("create", ("endpoints", config.name), create, diff(None, shown, names))
     return config
+
+
+def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[EndpointNew, EndpointConfig]:
+    new = with_defaults(defaults_of(ctx.deps, tenant), parse_body(EndpointNew, fields))
+    return new, validation.read_new(ctx.deps, new)
+
+
+def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
+    return handler_defaults(ctx, defaults_of(ctx.deps, tenant))
 
 
 async def _plan_change(
@@ -159,7 +224,7 @@ async def _plan_change(
         raise invalid_field("transport", "An endpoint's transport cannot change. Add an endpoint with another name.")
     # Where only a new endpoint accepts null, it means the same as omitting the field.
     fields = {name: value for name, value in fields.items() if value is not None or name not in _NULL_IF_OMITTED}
-    fields = _resolve_omitted(ctx, plan, tenant, old, fields)
+    fields = _resolve_omitted(ctx, plan, tenant, endpoint, fields)
     requested = parse_body(EndpointChange, fields)
     if requested.headers:
         fields["headers"] = _with_plain_values(requested.headers, old)
@@ -169,18 +234,21 @@ async def _plan_change(
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret})
     supplied = None if given is None else validation.read_rotation(new, given)
+    links.check_link(plan, fields, old, new)
+    links.check_secret(plan, fields, new, supplied)
     rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
         if "signature" in names and DRIVERS[old.transport].signs:
             rotation = rotation_for_profile(ctx, await _read_destination(ctx, endpoint), new.signature, supplied)
         # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
         sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
-        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & sent})
+        if "source" in names:  # Becoming a handler would replace the rules that are not sent.
+            sent |= set(RULE_FIELDS)
+        change = parse_body(EndpointChange, {name: fields[name] for name in fields.keys() & (sent | links.LINK_FIELDS)})
         becomes_adaptive = new.adaptive_concurrency and not old.adaptive_concurrency
         if becomes_adaptive and new.max_in_flight == old.max_in_flight < ctx.deps.limits.max_in_flight:
             plan.warnings.append(f"{old.name} keeps `max_in_flight: {old.max_in_flight}`. Raise it to allow growth.")
-        if "max_in_flight" in visible and "max_in_flight" not in names:
-            names.append("max_in_flight")
+        names += (name for name in ("max_in_flight", "sign_as_vendor") if name in visible and name not in names)
         write = partial(service.change_endpoint, endpoint_id=endpoint.id, change=change, secret=supplied)
         plan.add(
             "change", ("endpoints", old.name), write, _diff_endpoint(old, new, names) + (rotated if rotation else [])
@@ -191,21 +259,42 @@ async def _plan_change(
     return new
 
 
-def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, old: EndpointConfig, fields: Fields) -> Fields:
-    """Report or reset the omitted fields in which the endpoint differs from a new one."""
-    driver, current = DRIVERS[old.transport], export_endpoint(old)
+def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, entry: Fields) -> Fields:
+    """Report or reset the omitted fields in which the endpoint differs from a new one, and add those that follow."""
+    old, source = endpoint.config, entry.get("source", endpoint.config.source)
+    is_vendors = isinstance(source, str) and source in plan.vendors
+    following = links.following_fields(plan, old, source)
+    current, parts, rules = export_endpoint(old) | following, dict(_SCRIPT_DEFAULTS), {}
+    defaults = _default_fields(ctx, tenant, old, entry, is_vendors)
+    if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
+        current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
+    if entry.get("source") is None:
+        defaults = {name: each for name, each in defaults.items() if name not in links.LINK_FIELDS}
+    if is_vendors and old.transport == DEFAULT_TRANSPORT:
+        was_handler = endpoint.has_vendor_source or source == old.source
+        starting = _handler_defaults(ctx, tenant)
+        rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
+        if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:
+            parts["retry"] = handlers.new_rules(starting, entry)["retry"]
+    return following | plan.resolve_omitted(("endpoints", old.name), rules | entry, current, defaults, parts) | rules
+
+
+def _default_fields(
+    ctx: Context, tenant: TenantConfig, old: EndpointConfig, fields: Fields, has_vendor: bool
+) -> Fields:
+    """Return the optional fields of a new endpoint of the same kind."""
+    driver = DRIVERS[old.transport]
     given: Fields = {"transport": Transport(old.transport)}
     blank = with_defaults(defaults_of(ctx.deps, tenant), EndpointNew.model_construct(**given))
     url = fields.get("url")
     values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
     adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
     in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
-    if "adaptive_concurrency" in fields and validation.has_default_in_flight(ctx.deps, old):
-        current["max_in_flight"] = in_flight  # The change itself moves the limit.
+    if has_vendor and old.transport == DEFAULT_TRANSPORT:
+        values |= _handler_defaults(ctx, tenant).rules
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
     required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
-    defaults = {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
-    return plan.resolve_omitted(("endpoints", old.name), fields, current, defaults, _SCRIPT_DEFAULTS)
+    return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}
 
 
 def _value(config: EndpointConfig, field: str) -> object:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-from pydantic import Field
+from pydantic import BaseModel, Field
 
 from relay.services.fields import request_config
 from relay.services.request_model import RequestModel
@@ -27,6 +27,12 @@ class Config(RequestModel):
     schemas: Fields = Field({}, max_length=MAX_ENTRIES, description="JSON Schemas by name, such as `invoice.paid/v1`.")
     endpoints: dict[str, Fields] = Field({}, max_length=MAX_ENTRIES, description="Endpoints by name.")
     sources: dict[str, Fields] = Field({}, max_length=MAX_ENTRIES, description="Sources by name.")
+
+
+class ConfigQuery(BaseModel):
+    """How to export a configuration."""
+
+    brief: bool = Field(False, description="Omit default values, and write a source's plain handler as `forward_to`.")
 
 
 class ConfigToApply(RequestModel):

@@ -12,6 +12,8 @@ from uuid import UUID
 
 import msgspec
 
+from relay.domain.endpoints.flow import Producer, Subscriber
+from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.runtime import Runtime
 from relay.services.config.models import Action, ConfigDiff, ConfigOmission, FieldDiff, Fields
 from relay.services.context import Client
@@ -37,8 +39,15 @@ class Plan:
     steps: list[tuple[ConfigDiff, Write]] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     errors: list[FieldError] = field(default_factory=list)
-    # The new endpoints that wait for a source's secret, by source. A step that sets the secret removes its entry.
-    awaited_secrets: dict[str, list[str]] = field(default_factory=dict)
+    # The tenant's sources and endpoints after the apply.
+    sources: dict[str, Producer] = field(default_factory=dict)
+    vendors: dict[str, VendorSecret] = field(default_factory=dict)
+    subscribers: dict[str, Subscriber] = field(default_factory=dict)
+    changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
+    supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.
+    invalid_sources: set[str] = field(default_factory=set)
+    # Where the file has the shorthand that an entry or a field comes from. Errors point there.
+    origins: dict[Path, Path] = field(default_factory=dict)
 
     def add(self, action: Action, path: Path, write: Write, fields: Iterable[FieldDiff] = ()) -> None:
         self.steps.append((ConfigDiff(action=action, path=list(path), fields=list(fields)), write))
@@ -78,7 +87,15 @@ class Plan:
             if error.problem.kind.status >= 500:
                 raise
             listed: Any = error.problem.extra.get("errors") or [{"pointer": "", "detail": error.problem.detail}]
-            self.errors += (FieldError(pointer("config", *path) + each["pointer"], each["detail"]) for each in listed)
+            self.errors += (FieldError(self._locate(path, each["pointer"]), each["detail"]) for each in listed)
+
+    def _locate(self, path: Path, inner: str) -> str:
+        origin = self.origins.get(path) or self.origins.get((*path, inner.removeprefix("/")))
+        return pointer("config", *origin) if origin else pointer("config", *path) + inner
+
+
+def without_defaults(fields: Fields, defaults: Fields) -> Fields:
+    return {name: each for name, each in fields.items() if name not in defaults or each != defaults[name]}
 
 
 def _resets(given: Fields, current: Fields, defaults: Fields) -> Fields:

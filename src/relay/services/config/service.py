@@ -2,30 +2,39 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import msgspec
 
+from relay.domain.auth.tenants import TenantConfig
 from relay.services.config.catalog import check_examples, load_catalog, load_type_names, plan_event_types, plan_schemas
-from relay.services.config.endpoints import export_endpoints, plan_endpoints
+from relay.services.config.endpoints import export_endpoints, load_endpoints, plan_endpoints
+from relay.services.config.links import expand_forwarding, fold_forwarding
 from relay.services.config.models import ConfigApplied, ConfigToApply, Fields
 from relay.services.config.plan import Plan
-from relay.services.config.settings import export_settings, plan_settings
+from relay.services.config.settings import brief_settings, export_settings, plan_settings
 from relay.services.config.sources import export_sources, plan_sources
 from relay.services.config.writing import write_plan
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import find_tenant
+from relay.services.endpoints.flow import load_flow
 from relay.store.auth.tenants import TenantRow
 from relay.web.problems import ErrorCode, invalid, reject
 
 
 @query()
-async def export_config(ctx: Context) -> Fields:
+async def export_config(ctx: Context, *, brief: bool = False) -> Fields:
     tenant, catalog = await _load_tenant(ctx), await load_catalog(ctx)
+    endpoints = await export_endpoints(ctx, tenant.config, brief=brief)
+    sources = await export_sources(ctx, brief=brief)
+    if brief:
+        fold_forwarding(sources, endpoints)
     return {
-        "settings": export_settings(tenant),
+        "settings": brief_settings(ctx, tenant) if brief else export_settings(tenant),
         "event_types": catalog.entries,
         "schemas": {str(name): msgspec.Raw(text) for name, text in catalog.schemas.items()},
-        "endpoints": await export_endpoints(ctx),
-        "sources": await export_sources(ctx),
+        "endpoints": endpoints,
+        "sources": sources,
     }
 
 
@@ -60,16 +69,24 @@ async def _plan(ctx: Context, request: ConfigToApply, base_url: str) -> Plan:
     if "settings" in sections:
         async with plan.checking("settings"):
             settings = plan_settings(ctx, plan, tenant, config.settings)
-    if "endpoints" in sections:
-        await plan_endpoints(ctx, plan, settings, config.endpoints, types, prune=request.prune)
-    if "sources" in sections:
-        # Endpoints come first, so that a new source's secret reaches the endpoint that signs with it.
-        await plan_sources(ctx, plan, config.sources, base_url, prune=request.prune)
-    for source, endpoints in plan.awaited_secrets.items():
-        plan.warnings += (
-            f"{name} gets the secret of the source {source} once that secret is set." for name in endpoints
-        )
+    if sections & {"endpoints", "sources"}:
+        await _plan_flow(ctx, plan, request, settings, types, base_url)
     return plan
+
+
+async def _plan_flow(
+    ctx: Context, plan: Plan, request: ConfigToApply, tenant: TenantConfig, types: set[str], base_url: str
+) -> None:
+    """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
+    config, before = request.config, await load_flow(ctx, ctx.tenant)
+    pruned = config.model_fields_set if request.prune else set()
+    await plan_sources(ctx, plan, config.sources, base_url, prune="sources" in pruned)
+    existing = await load_endpoints(ctx)
+    entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
+    await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
+    plan.steps.sort(key=lambda step: step[0].path[0] == "sources")  # The response lists sections in a file's order.
+    after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
+    plan.warnings += (*after.warnings(), *after.disconnected_since(before))
 
 
 async def _load_tenant(ctx: Context) -> TenantRow:

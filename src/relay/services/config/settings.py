@@ -7,7 +7,7 @@ from dataclasses import replace
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import TenantConfig
 from relay.services.config.models import Fields
-from relay.services.config.plan import Plan, diff, differing, with_floats
+from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.context import Context
 from relay.services.credentials.tenant_models import TenantChange, TenantShown
 from relay.services.credentials.tenants import change_tenant, require_manager, with_fields
@@ -25,6 +25,15 @@ def export_settings(tenant: TenantRow) -> Fields:
     return {name: value for name, value in _settings(tenant).items() if name != "limits"}
 
 
+def brief_settings(ctx: Context, tenant: TenantRow) -> Fields:
+    return without_defaults(export_settings(tenant), _starting_settings(ctx, tenant))
+
+
+def _starting_settings(ctx: Context, tenant: TenantRow) -> Fields:
+    config = with_fields(ctx, TenantConfig(tenant.config.name, tenant.config.kind), TenantChange())
+    return export_settings(replace(tenant, config=config))
+
+
 def _settings(tenant: TenantRow) -> Fields:
     fields = TenantShown.of(tenant).model_dump(mode="json", include=TenantChange.model_fields.keys() - _IDENTITY)
     if fields["endpoint_defaults"] is not None:
@@ -38,8 +47,7 @@ def plan_settings(ctx: Context, plan: Plan, tenant: TenantRow, given: Fields) ->
     for name in _IDENTITY:
         if name in given:
             raise invalid_field(name, "This field identifies the tenant. Set it with `relay admin tenants update`.")
-    initial = with_fields(ctx, TenantConfig(tenant.config.name, tenant.config.kind), TenantChange())
-    starting = export_settings(replace(tenant, config=initial))
+    starting = _starting_settings(ctx, tenant)
     parts = {name: starting[name] or {} for name in _MERGED}
     given = plan.resolve_omitted(("settings",), with_floats(given), export_settings(tenant), starting, parts)
     config = with_fields(ctx, tenant.config, parse_body(TenantChange, given))

@@ -8,6 +8,8 @@ from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.flow import Producer
+from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.options import (
     OPTION_NAMES,
     InvalidOption,
@@ -17,14 +19,15 @@ from relay.domain.vendors.options import (
     parse_options,
 )
 from relay.services.config.models import MAX_ENTRIES, ConfigDiff, Fields
-from relay.services.config.plan import Plan, diff, differing, with_floats
+from relay.services.config.plan import Plan, diff, differing, with_floats, without_defaults
 from relay.services.context import Client, Context
 from relay.services.credentials import sources, vendors
 from relay.services.credentials.changes import FIRST_KEY
 from relay.services.credentials.models import SourceChange, SourceNew
 from relay.services.credentials.vendor_models import SourceRotation
+from relay.services.endpoints.flow import producer
 from relay.services.parsing import invalid_field, parse_body
-from relay.store.auth.source_rows import SourceRow
+from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import NEWEST
 from relay.web.problems import ErrorCode, ProblemError, reject
 
@@ -44,8 +47,9 @@ async def load_sources(ctx: Context) -> dict[str, SourceRow]:
     return {each.name: each for each in sorted(found, key=lambda each: each.name)}
 
 
-async def export_sources(ctx: Context) -> Fields:
-    return {name: _export_source(source) for name, source in (await load_sources(ctx)).items()}
+async def export_sources(ctx: Context, *, brief: bool) -> Fields:
+    omitted = {**_VENDOR_DEFAULTS, "hmac": None} if brief else {}
+    return {name: without_defaults(_export_source(each), omitted) for name, each in (await load_sources(ctx)).items()}
 
 
 def _export_source(source: SourceRow) -> Fields:
@@ -60,12 +64,16 @@ def _export_source(source: SourceRow) -> Fields:
 
 
 async def plan_sources(ctx: Context, plan: Plan, given: dict[str, Fields], base_url: str, *, prune: bool) -> None:
-    """Plan removals last, because nothing can bring back an ingest URL."""
+    """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
     existing = await load_sources(ctx)
+    plan.sources = {name: producer(each) for name, each in existing.items()}
+    plan.vendors = dict(await ctx.credentials.vendor_secrets(ctx.tenant))
+    plan.invalid_sources = set(given)
     for name, entry in given.items():
         async with plan.checking("sources", name):
             fields = with_floats(entry)
-            for field in ("name", "tenant", "forward_to"):
+            fields.pop("forward_to", None)
+            for field in ("name", "tenant"):
                 if field in fields:
                     raise invalid_field(field, "A file does not accept this field. Remove it.")
             if fields.get("secret") in (None, MASK):
@@ -75,17 +83,21 @@ async def plan_sources(ctx: Context, plan: Plan, given: dict[str, Fields], base_
                     await _plan_change(ctx, plan, existing[name], fields, base_url)
                 else:
                     await _plan_creation(ctx, plan, name, fields, base_url)
+            plan.invalid_sources.remove(name)
     added = sum("provider" in entry for name, entry in given.items() if name not in existing)
     if added and added + sum(each.vendor is not None for each in existing.values()) > MAX_VENDOR_SOURCES:
         plan.reject(("sources",), f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first.")
     for name in sorted(existing.keys() - given.keys()) if prune else ():
         plan.add("remove", ("sources", name), partial(sources.remove_source, source_id=existing[name].id))
+        del plan.sources[name]
+        plan.vendors.pop(name, None)
 
 
 async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, base_url: str) -> None:
     new = parse_body(SourceNew, {**fields, "name": name})
     if new.provider is None:
         config = sources.read_new(new)
+        plan.sources[name] = Producer(name)
         await _check_subject(ctx, config.certificate_subject)
         if set(config.auth) != {Proof.MTLS}:
             plan.warnings.append(f"Relay generates the secret of {name}. Get one with `relay sources rotate-secret`.")
@@ -94,8 +106,9 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         check_key(options, secret)
         if options.provider.needs_secret and secret is None:
             plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
-        elif secret is not None:
-            plan.awaited_secrets.pop(name, None)
+        plan.sources[name] = Producer(name, options.type_prefix, options.provider.name)
+        plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
+        plan.supplied_secrets.add(name)
     if await ctx.credentials.is_open():
         raise ProblemError(FIRST_KEY)
     names = [field for field, value in fields.items() if value is not None]
@@ -134,16 +147,26 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
             check_key(options, secret or vendor.secret)
             if not _fits(options, vendor.secret):
                 new["secret"] = MASK  # The old secret cannot overlap, so the change itself replaces it.
+        _record_vendor(plan, source.name, vendor, overrides, secret)
     names = differing(old | {"secret": None}, new)
     if names:
         change = parse_body(SourceChange, {name: fields[name] for name in names if name in fields})
         write = partial(sources.change_source, source_id=source.id, change=change, base_url=base_url)
         plan.add("change", path, write, diff(old, new, names))
     if vendor is not None and secret not in (None, vendor.secret) and "secret" not in names:
-        plan.awaited_secrets.pop(source.name, None)
         rotation = SourceRotation(secret=requested.secret)
         rotate = partial(sources.rotate_source, source_id=source.id, rotation=rotation, base_url=base_url)
         plan.add("change", path, rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+
+
+def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
+    old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
+    plan.sources[name] = Producer(name, new, vendor.provider)
+    plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
+    if new != old:
+        plan.changed_prefixes[name] = (old, new)
+    if secret is not None or vendor.secret is None:
+        plan.supplied_secrets.add(name)
 
 
 def _fits(options: VendorOptions, secret: Secret | None) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from enum import IntEnum, auto
 from uuid import UUID
 
 from relay.domain.endpoints.implied_links import named_sources
@@ -19,15 +20,25 @@ MAX_ATOMIC_CHANGES = 250
 """The most changes in one transaction. The tenant's other changes wait for its locks."""
 
 
+class _Phase(IntEnum):
+    """The order of writes. An endpoint needs its source, and nothing can bring back a removed source's ingest URL."""
+
+    UNLOCKED = auto()
+    SOURCES = auto()
+    ENDPOINTS = auto()
+    SOURCE_REMOVALS = auto()
+
+
 async def write_plan(client: Client, plan: Plan) -> None:
-    for done in range(0, len(plan.steps), MAX_ATOMIC_CHANGES):
+    steps = sorted(plan.steps, key=lambda step: _phase(plan, step[0]))
+    for done in range(0, len(steps), MAX_ATOMIC_CHANGES):
         try:
-            await _write_together(client, plan, plan.steps[done : done + MAX_ATOMIC_CHANGES])
+            await _write_together(client, plan, steps[done : done + MAX_ATOMIC_CHANGES])
         except ProblemError as error:
             if not done:
                 raise
-            progress = f"The first {done:,} of {len(plan.steps):,} changes were made."
-            if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in plan.steps[:done]):
+            progress = f"The first {done:,} of {len(steps):,} changes were made."
+            if any((change.action, change.path[0]) == ("remove", "endpoints") for change, _ in steps[:done]):
                 progress += (
                     " Check the dead-letter queue for the last events of the removed endpoints. "
                     "`relay events resend --status missing` sends them to another endpoint."
@@ -48,9 +59,9 @@ async def _write_together(ctx: Context, plan: Plan, steps: Sequence[tuple[Config
             if credentials_version is not None:
                 await ctx.credentials.require_unchanged(credentials_version, _watched_tenants(ctx))
             # Endpoints are locked late, because the events that wait for a removed one become dead letters.
-            await _write_each(client, [step for step in steps if not _needs_endpoint_locks(step[0])])
+            await _write_each(client, [step for step in steps if _phase(plan, step[0]) is _Phase.UNLOCKED])
             await ctx.endpoints.lock_for_changes(ctx.tenant, endpoint_ids)
-            await _write_each(client, [step for step in steps if _needs_endpoint_locks(step[0])])
+            await _write_each(client, [step for step in steps if _phase(plan, step[0]) is not _Phase.UNLOCKED])
 
     if any(path[0] in ("settings", "sources") for path in paths):
         await apply_change(ctx, write_all, takes_turn=False)
@@ -67,8 +78,16 @@ async def _write_each(client: Client, steps: Sequence[tuple[ConfigDiff, Write]])
             raise _prefixed(error, f"Rolled back at {' '.join(change.path)}.") from None
 
 
-def _needs_endpoint_locks(change: ConfigDiff) -> bool:
-    return change.path[0] == "sources" or (change.path[0] == "endpoints" and change.action != "create")
+def _phase(plan: Plan, change: ConfigDiff) -> _Phase:
+    match change.path, change.action:
+        case ["sources", _], "remove":
+            return _Phase.SOURCE_REMOVALS
+        case ["sources", _], _:
+            return _Phase.SOURCES
+        case ["endpoints", name], action if action != "create" or plan.subscribers[name].source is not None:
+            return _Phase.ENDPOINTS
+        case _:
+            return _Phase.UNLOCKED
 
 
 def _watched_tenants(ctx: Context) -> list[str] | None:

@@ -130,7 +130,7 @@ async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> N
     def rename(config: EndpointConfig) -> EndpointConfig:
         return replace(config, event_types=with_prefix(config.event_types, old, new))
 
-    if new != old:
+    if new != old and not ctx.client.is_planned:  # An apply plans these changes itself.
         async for endpoint in _related(ctx, source):
             if endpoint.config.source == source.name and rename(endpoint.config) != endpoint.config:
                 await _store(ctx).update(source.tenant, endpoint.id, rename)

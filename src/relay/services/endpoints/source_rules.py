@@ -87,7 +87,7 @@ async def read_new(
     vendor = vendors.get(config.source or "")
     if vendor is None or vendor.secret is None or not follows_secret(config, vendor):
         return config, None
-    if supplied not in (None, vendor.secret) and not ctx.client.is_planned:  # An apply may be about to rotate it.
+    if supplied not in (None, vendor.secret):
         detail = f"The profile {config.signature} signs with the source's secret. Omit `secret`, or change `signature`."
         raise invalid_field("secret", detail)
     return config, vendor.secret
@@ -114,11 +114,9 @@ async def read_change(
         for name in _PROTECTED:
             if getattr(changed, name) != getattr(latest, name):
                 _require(ctx, secrets.forged(latest), f"change its {name}")
-        return (
-            without_implied_link(changed, old.source)
-            if old.source and new.source not in (None, old.source)
-            else changed
-        )
+        if old.source and new.source not in (None, old.source) and not ctx.client.is_planned:  # An apply plans this.
+            return without_implied_link(changed, old.source)
+        return changed
 
     secret = _secret_after(ctx, old, new, secrets)
     return apply, None if secret is None else Rotation(ctx.new_id(), secret, 0.0)
@@ -133,7 +131,7 @@ async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> End
     if not config.sign_as_vendor:
         is_handler = may_set_secret(ctx, None) and held_sources(config, secret, secrets.vendors)
         return with_requested_link(config, secret, secrets.vendors) if is_handler else config
-    is_own = vendor is not None and vendor.secret not in (None, secret) and not ctx.client.is_planned
+    is_own = vendor is not None and vendor.secret not in (None, secret)
     return replace(config, sign_as_vendor=False) if is_own and follows_secret(config, vendor) else config
 
 
@@ -156,8 +154,7 @@ async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) ->
         return
     if config.sign_as_vendor:
         _require(ctx, [vendors.get(config.source)], "set it up")
-    # An apply creates sources after endpoints.
-    if config.source in vendors or ctx.client.is_planned:
+    if config.source in vendors:
         return
     if not await ctx.credentials.has_source(ctx.tenant, config.source):
         raise invalid_field("source", f"No source is named {config.source}. Create it first.")
