@@ -104,7 +104,9 @@ async def test_omitted_rules_are_a_handlers_defaults(harness):
 async def test_only_null_ends_a_link(harness):
     await create_all(harness, FORWARDING)
     assert await apply(harness, {"endpoints": {"pay": {"signature": "stripe"}}}, reset_omitted=True) == []
-    await create_all(harness, {"endpoints": {"pay": {"source": None}}})
+    unlinked = {"endpoints": {"pay": {"source": None}}}
+    assert len((await preview(harness, unlinked))["warnings"]) == 1
+    await create_all(harness, unlinked)
     assert await fields(harness, "pay", "source", "sign_as_vendor") == [None, False]
     assert await signing_secret(harness, "pay") != STRIPE["secret"]
 

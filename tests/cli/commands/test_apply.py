@@ -68,7 +68,7 @@ def test_configuration_moves_to_another_installation(relay, production, tmp_path
         assert staging.run_json("apply", "-", stdin=text)["changes"]
         assert staging.run_json("apply", "-", stdin=text)["changes"] == []
     export, preview, apply = (line.split()[1:] for line in block(GUIDE, "relay export").text.strip().splitlines())
-    exported = staging.run(export[0]).stdout.decode()
+    exported = staging.run(*export[:2]).stdout.decode()
     assert all(each in exported for each in ("total: 1.10", "total: 2.50", "country: 'no'", "$${price}"))
     monkeypatch.chdir(tmp_path)
     (tmp_path / export[-1]).write_text(exported)
@@ -76,7 +76,7 @@ def test_configuration_moves_to_another_installation(relay, production, tmp_path
     predicted = json.loads(production.run(*preview, environment=EXPORTED_SECRETS).stdout)
     assert json.loads(production.run(*apply, environment=EXPORTED_SECRETS).stdout) == {**predicted, "dry_run": False}
     assert production.run_json("apply", "-", stdin=CREDENTIALS)["changes"] == []
-    assert production.run("export").stdout.decode() == exported
+    assert production.run("export").stdout == staging.run("export").stdout
     assert production.run_json(*apply, "--prune")["changes"] == []
     assert not any(secret in exported + json.dumps(predicted) for secret in SECRETS.values())
 

@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from relay.domain.vendors.providers import PROVIDERS
 from relay.domain.vendors.setup import Status
 from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
+from tests.support.doc_blocks import block
 from tests.support.installation import Installation, eventually
 
 URL = "http://127.0.0.1:9/hook"
@@ -41,6 +42,20 @@ def test_rotate_keeps_the_old_secret_and_change_revokes_it(shell):
     assert [post(source, each) for each in (b"one", b"two")] == [200, 200]
     sources(shell, "change code --secret-file -", b"three")
     assert [post(source, each) for each in (b"one", b"two", b"three")] == [401, 401, 200]
+
+
+def test_a_file_has_a_source_and_its_handlers(shell):
+    text = block("docs/guides/config-in-git.md", "sources:").text.replace("payments", "filed")
+    text = text.replace("https://app.example.com/stripe", "${HOOK}").replace("https://invoices.example.com/stripe", URL)
+    variables = {"STRIPE_SECRET": "whsec_hunter", "HOOK": f"{URL}/hunter?key=hunter"}
+
+    applied = shell.run("apply", "-", stdin=text.encode(), environment=variables)
+    exported = shell.run("export", "--brief").stdout
+
+    assert (len(json.loads(applied.stdout)["changes"]), b"hunter" in applied.stdout) == (3, False)
+    assert b"key=${SOURCE_FILED_FORWARD_TO:-***}" in exported
+    assert shell.run("apply", "-", "--dry-run", "--prune", "--exit-code", stdin=exported).returncode == 0
+    assert b"invoices" in shell.run("sources", "delete", "filed", "--yes").stderr
 
 
 def test_a_public_key_can_be_a_pem_file(shell):

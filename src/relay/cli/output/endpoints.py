@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from rich.text import Text
@@ -59,17 +59,23 @@ def show_created(endpoint: Endpoint, streams: Streams) -> None:
 
 def show_changes(before: Endpoint, after: Endpoint, sent: Endpoint, streams: Streams) -> None:
     """Print the old and new value of each setting that an update changed. `sent` is the request's body."""
-    lines = []
-    for name in after.keys() - _NOT_SETTINGS:
-        old, new = (json.dumps(each.get(name), ensure_ascii=False, sort_keys=True) for each in (before, after))
-        if old != new:
-            lines.append(f"{name}: changed" if name in _LONG_FIELDS else f"{name}: {old} -> {new}")
-        elif name in sent and MASK in new:
-            lines.append(f"{name}: saved (hidden values cannot be compared)")
+    names = after.keys() - _NOT_SETTINGS
+    lines = [line for name in names for line in _changes(name, before.get(name), after[name], was_sent=name in sent)]
     streams.line(printable(f"Updated {after['name']}." if lines else f"No changes to {after['name']}."))
     for line in sorted(lines):
         streams.line(f"  {printable(line)}")
     streams.warn(*after.get("warnings", ()))
+
+
+def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Iterator[str]:
+    old, new = (json.dumps(each, ensure_ascii=False, sort_keys=True) for each in (before, after))
+    if name == "retry" and isinstance(before, dict) and isinstance(after, dict):
+        for key in before | after:
+            yield from _changes(f"{name}.{key}", before.get(key), after.get(key), was_sent=was_sent)
+    elif old != new:
+        yield f"{name}: changed" if name in _LONG_FIELDS else f"{name}: {old} -> {new}"
+    elif was_sent and MASK in new:
+        yield f"{name}: saved (hidden values cannot be compared)"
 
 
 def _show_fields(endpoint: Endpoint, streams: Streams) -> None:

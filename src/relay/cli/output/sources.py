@@ -117,7 +117,7 @@ def _next_steps(source: Document, setup: Setup) -> Iterator[str]:
     elif source["last_rejection"]:
         yield "This source does not keep rejected requests. Resend them from the vendor if it does not retry."
     if not setup.subscribers and not setup.is_partial:
-        yield f"To deliver its events, run `{suggest('endpoints', 'create', 'URL', '--type', setup.pattern)}`."
+        yield f"To deliver its events, run `{suggest('sources', 'update', source['name'], '--forward-to', 'URL')}`."
         if source["last_event"]:
             command = suggest(
                 "events", "resend", "--status", "missing", "--endpoint", "NAME", "--since", source["created_at"]

@@ -175,5 +175,6 @@ class Flow:
 
     def _unreceived(self, source: Producer) -> Iterator[str]:
         if not self._is_received(source):
-            types = f", or subscribe one to {source.start}{ALL}" if source.start else ""
-            yield f"No endpoint receives the events of {source.name}. Add an endpoint with that source{types}."
+            has_own = any(each.source == source.name for each in self.endpoints.values())
+            remedy = "Check its endpoints' types, filters and states." if has_own else "Give an endpoint this source."
+            yield f"No endpoint receives the events of {source.name}. {remedy}"

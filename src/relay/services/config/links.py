@@ -91,6 +91,8 @@ def following_fields(plan: Plan, old: EndpointConfig, source: object) -> Fields:
 
 def check_link(plan: Plan, fields: Fields, old: EndpointConfig | None, new: EndpointConfig) -> None:
     """Reject a link to a source that will not exist, or that has no vendor to sign as."""
+    if old is not None and old.source is not None and new.source is None:
+        plan.warnings.append(f"{new.name} loses `source: {old.source}`, so it can get the events of every source.")
     if new.source is None or new.source in plan.invalid_sources:
         return
     if old is not None and new.source == old.source and new.sign_as_vendor <= old.sign_as_vendor:
