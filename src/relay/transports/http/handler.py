@@ -141,7 +141,7 @@ def _with_own_signatures(
     for name in vendors.keys() & SIGNATURE_HEADERS[signer.profile]:
         brand = name.removesuffix("signature")
         if signer.profile is SignatureProfile.STRIPE:
-            merged[name] = ",".join(dict.fromkeys(f"{vendors[name]},{own[name][1]}".split(",")))
+            merged[name] = ",".join(dict.fromkeys(f"{own[name][1]},{vendors[name]}".split(",")))
         elif signer.profile in STANDARD_PROFILES and {f"{brand}id", f"{brand}timestamp"} <= vendors.keys():
             added = signer.standard_signatures(
                 f"{vendors[f'{brand}id']}.{vendors[f'{brand}timestamp']}.".encode(), body
