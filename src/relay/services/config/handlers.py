@@ -26,6 +26,8 @@ def changed_rules(
     given, current = _given(entry), rules_of(old)
     if not was_handler:
         current = defaults.adopted(current)
+    elif given == current:
+        return _as_json(given)  # An unchanged export is no change, even before a dispatcher has stored the rules.
     elif lacks_rules(current):
         current = defaults.upgraded(current)
     if _is_ordinary_export(entry):
