@@ -301,7 +301,13 @@ class ExampleResources:
         self._environment.aliases[r"(?<=/in/)TOKEN"] = url.rpartition("/")[2]
 
     def create_vendor_source(self) -> None:
-        self._ensure("sources", {"name": "code", "provider": "github"})
+        self._environment.ids["src"] = self._ensure("sources", {"name": "code", "provider": "github"})
+
+    def create_vendor_event(self) -> None:
+        source = self._ensure("sources", {"name": "signups", "provider": "token"})
+        receipt = self._call("POST", f"/sources/{source}/test")["receipt_id"]
+        # The shell's empty quotes keep the ID from being replaced again, with the other examples' receipt.
+        self._environment.aliases[r'rcp_\w+(?=", "url")'] = receipt.replace("_", "_''")
 
     def create_event_type(self) -> None:
         self._call("PUT", "/event-types/invoice.paid", {"description": "An invoice was paid."})

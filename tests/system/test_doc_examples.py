@@ -119,7 +119,10 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         resources.customer(exists="tenants" not in created_kinds)
     if re.search(r"/(?:receive|ack|nack|extend|release) ", example):
         resources.create_pull_endpoint()
+    if re.search(r"sources(?: |/\w+/)test", example):
+        resources.create_vendor_source()
     for text, create in {
+        "/listen/sign": resources.create_vendor_event,
         "rpl_": resources.create_replay,
         "rcv_": resources.create_recovery,
         "era_": resources.create_erasure,

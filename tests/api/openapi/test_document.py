@@ -105,6 +105,8 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
         "sources": (await harness.send("POST", "/v1/sources", {"name": "older", "auth": ["hmac"]})).json()["id"],
         "tenants": bodies["create_tenant"]["id"],
     }
+    vendor = (await harness.send("POST", "/v1/sources", {"name": "vendor", "provider": "token"})).json()
+    test_path = f"/v1/sources/{vendor['id']}/test"
     for name, body in bodies.items():
         operation = operations()[name]
         path = operation["path"].replace("{id}", ids.get(operation["path"].split("/")[2], ""))
@@ -112,8 +114,11 @@ async def test_request_examples_are_accepted(harness: Harness) -> None:
         if operation["tags"] == ["pull"]:
             path = operation["path"].format(id=(await harness.create(transport="pull", url=None))["id"])
         if name == "receive_webhook":
-            source = (await harness.send("POST", "/v1/sources", {"name": "vendor", "provider": "token"})).json()
-            path = path.format(token=source["ingest_url"].rpartition("/")[2])
+            path = path.format(token=vendor["ingest_url"].rpartition("/")[2])
+        if name == "send_source_test":
+            path = test_path
+        if name == "sign_listened_event":
+            value = body | {"receipt_id": (await harness.send("POST", test_path)).json()["receipt_id"]}
         if name == "acknowledge":
             value = {"delivery_id": accepted["deliveries"][0]["id"]}
         if name in ("create_portal_session", "put_customer"):

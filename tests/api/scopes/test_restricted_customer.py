@@ -20,6 +20,7 @@ NEVER_SERVED = {
     r"GET .*/\{rest\}": 404,
     r"POST /v1/endpoints/\{id\}/(receive|ack|nack|extend|release)": 422,  # It is not a pull endpoint.
     r"POST /console/settings/sources/\{id\}/change": 422,  # This form is not for a vendor source.
+    r"POST /v1/listen/sign": 422,  # The event is not a vendor's. test_listen.py tries one with a restricted key.
     # The sweep has already deleted the resource through another route.
     r"DELETE /v1/(keys|endpoints)/\{id\}|POST .*/(endpoints|sources)/\{id\}/(remove|delete)": 404,
 }
@@ -51,6 +52,7 @@ async def sweep_fields(site, who, route):
         return form_fields(Page(await site.send(who, "GET /console/endpoints/{id}/edit")))
     name = re.sub(r"\W+", "-", route).strip("-").lower()
     needed = {
+        r"POST /v1/listen/sign": {"receipt_id": site.ids["receipts"], "url": URL},
         r".*/filter/test": {"filter": {}},
         r"POST /v1/(listen|.*/transformation/test)": {"receipt_id": site.ids["receipts"]},
         r"POST .*/receipts/.*/acks?": {"delivery_id": str(site.ids["deliveries"])},

@@ -25,6 +25,7 @@ def test_admin_gets_the_sources_signature_and_a_read_key_only_its_own(shell, han
     receipt = sources(shell, "test pay --type invoice.paid")["receipt_id"]
     assert shell.run("listen", str(handler.port), "pay", "--receipt", receipt).returncode == 0
     assert stripe_event(handler.requests[0], SECRET).type == "invoice.paid"
+    assert handler.requests[0].values("relay-test") == ["true"]
 
     key = shell.run_json("keys", "create", "reader", "--scope", "read")["secret"]
     reader = Shell(RELAY_URL=shell.environment["RELAY_URL"], RELAY_API_KEY=key)

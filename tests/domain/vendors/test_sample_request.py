@@ -80,6 +80,12 @@ def test_sources_own_places_are_filled_beside_the_vendors():
     assert (request.header("x-github-event"), request.header("x-github-delivery")) == (b"ping", event.id.encode())
 
 
+def test_shopify_gets_only_the_signature_that_matches_its_other_headers():
+    options, _, event = build("shopify")
+    signed = sign_as_vendor(options, [Secret("a")], event.forwarded, event_id="e", url=URL, body=b"{}", now=NOW)
+    assert list(dict(signed.authentication)) == ["x-shopify-hmac-sha256"]
+
+
 def test_other_formats_need_a_content_type():
     assert build("token", None, b"<a/>\n", {"content-type": "text/xml"})[2].payload == b"<a/>\n"
 

@@ -28,6 +28,7 @@ from relay.domain.endpoints.config import DEFAULT_TRANSPORT, AckMode, Destinatio
 from relay.domain.endpoints.signing import create_signer, signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
+from relay.domain.vendors.header_names import usual_spelling
 from relay.transports.http.request import HttpDestination, prepare
 
 PATH = "/v1/listen"
@@ -154,7 +155,8 @@ class Forwarder:
         if self._relay_signer and profile is not SignatureProfile.RELAY:
             headers += self._relay_signer.headers(now, delivery.id, delivery.type, request.body)
         merged = httpx.Headers(headers, encoding="utf-8")
-        for overrides in (vendor.headers if vendor else {}, self._headers):
+        vendors = {usual_spelling(name): value for name, value in vendor.headers.items()} if vendor else {}
+        for overrides in (vendors, self._headers):
             merged.update(httpx.Headers(overrides, encoding="utf-8"))
         with self._http.stream(
             "POST", (vendor or request).url, headers=merged, content=request.body, timeout=request.timeout_seconds

@@ -60,6 +60,12 @@ class _Selection(NamedTuple):
     follows_handlers: bool
 
 
+def _use_as_forward_to(context: click.Context, _: click.Parameter, address: str | None) -> str | None:
+    if address is not None:
+        context.default_map = {"url": address}
+    return address
+
+
 @click.command(
     "listen",
     epilog=example(
@@ -67,9 +73,9 @@ class _Selection(NamedTuple):
         "relay listen --forward-to http://localhost:3000/hooks --type 'invoice.*' --since 2h",
     ),
 )
-@click.argument("address", required=False)
+@click.argument("address", required=False, is_eager=True, callback=_use_as_forward_to)
 @click.argument("source", required=False)
-@click.option("-f", "--forward-to", "url", metavar="ADDRESS", help="Your receiver's URL or port.")
+@click.option("-f", "--forward-to", "url", required=True, metavar="ADDRESS", help="Your receiver's URL or port.")
 @click.option("--path", metavar="PATH", help="A path to append to the address.")
 @click.option("--source", "sources", multiple=True, metavar="NAME", help="Only this source's events. Repeatable.")
 @click.option(
@@ -150,10 +156,9 @@ def command(
 
 
 def _read_url(given: Mapping[str, Any]) -> str:
-    addresses = [given[name] for name in ("address", "url") if given[name] is not None]
-    if len(addresses) != 1:
-        raise click.UsageError("Give your receiver's address once, as in --forward-to localhost:3000/hooks.")
-    return parse_address(addresses[0], given["path"])
+    if given["address"] not in (None, given["url"]):
+        raise click.UsageError("Give the address only once. With --forward-to, name a source with --source.")
+    return parse_address(given["url"], given["path"])
 
 
 def _read_secret(given: Mapping[str, Any], streams: Streams) -> str | None:

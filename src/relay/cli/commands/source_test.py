@@ -9,6 +9,7 @@ from relay.cli.api.command import api_command
 from relay.cli.api.lookup import find_id
 from relay.cli.input.files import read_file
 from relay.cli.input.options import parse_pairs
+from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.domain.files.text import decode_text
@@ -17,8 +18,8 @@ from relay.domain.files.text import decode_text
 @api_command(
     None,
     "test",
-    "relay sources test payments --type invoice.paid",
-    "relay sources test code push.json --type push",
+    "relay sources test code",
+    "relay sources test code --type issues.opened",
     fields={"type": "--type", "payload": "FILE", "headers": "--header", "query": "--query"},
 )
 @click.argument("source", metavar="ID|NAME")
@@ -52,7 +53,7 @@ def command(
     if names := ", ".join(each["consumer"] for each in tested["deliveries"]):
         watch = suggest("events", "show", tested["receipt_id"], "--watch")
         first = f"Sending a test {tested['type']} to {names}, which will handle it as a real event."
-        lines = [first, *tested["notes"], "", f"To follow its delivery, run:\n{watch}"]
+        lines = [first, *tested["notes"], "", "To follow its delivery, run:", watch]
     else:
         lines = [f"Stored a test {tested['type']} as {tested['receipt_id']}. No endpoint gets it.", *tested["notes"]]
-    streams.result(tested, "\n".join(lines))
+    streams.result(tested, "\n".join(map(printable, lines)))

@@ -95,7 +95,10 @@ _DECLARATIONS = (
         url_help="In Shopify, paste the URL under Settings > Notifications > Webhooks, or in your app's subscription.",
         secret_name="signing secret",
         secret_help="A store shows the secret below its list of webhooks. An app uses its client secret.",
-        schemes=(Hmac("x-shopify-hmac-sha256", encoding="base64"), Hmac("shopify-hmac-sha256", encoding="base64")),
+        schemes=(
+            Hmac("x-shopify-hmac-sha256", encoding="base64", comes_with="x-shopify-topic"),
+            Hmac("shopify-hmac-sha256", encoding="base64", comes_with="shopify-topic"),
+        ),
         types=("header:x-shopify-topic", "header:shopify-topic header:shopify-action", "header:shopify-topic"),
         ids=("header:x-shopify-webhook-id", "header:shopify-webhook-id"),
         forward_headers=(

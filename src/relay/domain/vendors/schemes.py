@@ -136,6 +136,8 @@ class Hmac(Scheme):
     lists_signatures: bool = False
     joiner: str = ","
     timestamp_example: str = SECONDS
+    # A header that shows which scheme an event needs, if the vendor's libraries reject a request that mixes them.
+    comes_with: str | None = None
 
     @property
     def signs_url(self) -> bool:

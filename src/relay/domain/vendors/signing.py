@@ -89,7 +89,7 @@ def sign_as_vendor(  # noqa: PLR0913 - the parts of a request, by keyword
     if original.provider != options.provider.name:
         raise CannotSign("the event came from an earlier source with the same name, but another provider")
     keys = _select_secrets(options, original, secrets)
-    schemes = _select_schemes(options, original, keys[0]) if keys else []
+    schemes = _select_schemes(options, original, keys[0], [*dict(forwarded), *dict(original.headers)]) if keys else []
     url = _with_query(url, dict(forwarded).get(QUERY_HEADER, ""))
     passed = dict.fromkeys(_id_headers(options, original, schemes), encode_header_id(event_id))
     passed |= vendor_headers(forwarded) | dict(original.headers)
@@ -141,13 +141,14 @@ def _of_same_account(secrets: list[str], original: Original) -> list[str]:
     return [each for each in in_same_place if each in new] or new
 
 
-def _select_schemes(options: VendorOptions, original: Original, secret: str) -> list[Scheme]:
+def _select_schemes(options: VendorOptions, original: Original, secret: str, sent: Sequence[str]) -> list[Scheme]:
     """Return the schemes that the vendor used. If they are unknown or outdated, return all that fit the secret."""
     usable = [each for each in options.schemes if each.can_sign(secret)]
     used = [each for each in usable if each.header in original.layouts]
     is_standard = secret.startswith(STANDARD_PREFIX)
     if used and is_standard == original.has_standard_secret:
         return used
+    usable = [each for each in usable if isinstance(each, Hmac) and each.comes_with in sent] or usable
     # GitLab sends a secret token in plain text, but never a signing token.
     return [each for each in usable if not (is_standard and isinstance(each, PlainSecret))] or usable
 

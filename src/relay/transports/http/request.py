@@ -31,6 +31,7 @@ from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer, signed_endpoint_id
 from relay.domain.events import ordering_key
+from relay.domain.events.source_test import TEST_MARK
 from relay.transports.http.handler import Handler
 from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
@@ -189,6 +190,8 @@ def _forwarded_headers(forwarded: Headers, entropy: bytes, prepared: HttpDestina
                 headers.append((name, encode_header_value(value)))
         elif name == ordering_key.HEADER:
             headers.append(("Relay-Ordering-Key", value))
+        elif (name, value) == TEST_MARK:
+            headers.append(("Relay-Test", value))
         elif name == QUERY_HEADER:
             headers.append(("Relay-Query", value) if len(value) <= MAX_QUERY_HEADER_BYTES else QUERY_OMITTED)
         elif name == ENCODING_HEADER:
