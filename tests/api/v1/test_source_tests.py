@@ -3,6 +3,8 @@
 import json
 from urllib.parse import urlsplit
 
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.v1.test_customer_keys import restrict, use_own_key
 from tests.support.asgi import call
 from tests.support.vendor_requests import signed_request, source_fields
@@ -58,6 +60,15 @@ async def test_mark_survives_erasure_and_the_id_stays_free(harness, organization
     listed = (await harness.get("/v1/receipts?source=shop")).json()["data"]
     assert [each["test"] for each in listed] == [True, False, True]
     assert (await harness.get(f"/v1/receipts/{first['receipt_id']}")).json()["test"] is True
+
+
+async def test_only_a_real_events_failure_affects_the_handlers_health(harness, organization):
+    source, health = await create(harness, forward_to=HANDLER), []
+    for send in (send_test, send_real):
+        await send(harness, source)
+        await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=3_600)
+        health.append(len(await harness.sql("select from endpoint_state where failing_since is not null")))
+    assert health == [0, 1]
 
 
 async def test_redrive_adds_no_delivery(harness, organization):

@@ -2,6 +2,7 @@
 
 import hmac
 import signal
+from base64 import b64encode
 
 import pytest
 import stripe
@@ -42,6 +43,16 @@ def test_plain_listener_signs_as_the_vendor_with_a_short_secret(shell, handler):
     (request,) = handler.requests
     assert request.values("x-hub-signature") == ["sha1=" + hmac.digest(b"abc", b'{"ref": "main"}', "sha1").hex()]
     assert (request.values("x-github-event"), request.values("host")) == (["push"], ["app.test"])
+
+
+def test_signed_url_is_the_one_that_the_handler_sees(shell, handler):
+    sources(shell, "create till --provider square --secret-file -", b"live")
+    receipt = sources(shell, "test till --query a=b")["receipt_id"]
+    assert shell.run("listen", f"a:b@127.0.0.1:{handler.port}", "till", "--receipt", receipt).returncode == 0
+    (request,) = handler.requests
+    digest = hmac.digest(b"live", handler.url("/?a=b").encode() + request.body, "sha256")
+    assert request.values("x-square-hmacsha256-signature") == [b64encode(digest).decode()]
+    assert (request.line.split()[1], request.values("authorization")) == ("/?a=b", ["Basic YTpi"])
 
 
 @pytest.mark.slow

@@ -158,8 +158,9 @@ class Forwarder:
         vendors = {usual_spelling(name): value for name, value in vendor.headers.items()} if vendor else {}
         for overrides in (vendors, self._headers):
             merged.update(httpx.Headers(overrides, encoding="utf-8"))
+        url = httpx.URL((vendor or request).url, userinfo=httpx.URL(request.url).userinfo)
         with self._http.stream(
-            "POST", (vendor or request).url, headers=merged, content=request.body, timeout=request.timeout_seconds
+            "POST", url, headers=merged, content=request.body, timeout=request.timeout_seconds
         ) as response:
             return Response(response.status_code) if response.is_success else _read_failure(response)
 

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+import httpx
+
 from relay.api_client import ApiClient, ApiError
 from relay.cli.api.forwarding import PATH, VendorParts, despite_outages
 from relay.domain.auth.secret import Secret
@@ -29,6 +31,12 @@ class VendorSigner:
     prefers_source: bool
     note: Callable[[str], None]
 
+    @property
+    def _signed_url(self) -> str:
+        """The URL as the receiver sees it, which has a path and no password."""
+        url = httpx.URL(self.url)
+        return str(url.copy_with(raw_path=url.raw_path, userinfo=b""))
+
     def sign(self, event: Mapping[str, Any]) -> VendorParts | None:
         """Return None if the event's handler gets no vendor's request, or if this run cannot sign one."""
         vendor = event.get("vendor")
@@ -43,7 +51,9 @@ class VendorSigner:
             return None
 
     def _by_relay(self, receipt_id: str) -> VendorParts:
-        call = partial(self.relay.call, "POST", f"{PATH}/sign", body={"receipt_id": receipt_id, "url": self.url})
+        call = partial(
+            self.relay.call, "POST", f"{PATH}/sign", body={"receipt_id": receipt_id, "url": self._signed_url}
+        )
         try:
             signed = despite_outages(call, self.note)
         except ApiError as error:
@@ -63,7 +73,7 @@ class VendorSigner:
             [self.secret],
             tuple((name, value) for name, value in (*event["headers"], *vendor["stored_headers"])),
             event_id=event["event_id"],
-            url=self.url,
+            url=self._signed_url,
             body=b64decode(event["payload_base64"]),
             now=time.time(),
             headers=[("content-type", event["content_type"])],

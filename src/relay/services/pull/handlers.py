@@ -50,6 +50,13 @@ class Handlers:
     def can_sign(self) -> bool:
         return self.vendor is not None and self.vendor.is_controlled and not self.vendor.lacks_secret
 
+    @property
+    def signs_with_secret(self) -> bool:
+        vendor = self.vendor
+        return (
+            vendor is not None and self.can_sign and vendor.options.provider.needs_secret and not vendor.has_public_key
+        )
+
     def profile(self, event: FeedEvent) -> SignatureProfile | None:
         return next((each.config.signature for each in self._subscribed(event) or self.endpoints), None)
 

@@ -100,7 +100,7 @@ class ListenedEvents(ResponseModel):
     data: list[ListenedEvent]
     next_after: int = Field(examples=[18442913])
     signatures: list[SignatureProfile] = Field(description="The profiles that the tenant's events can have now.")
-    signed_sources: list[str] = Field(description="The `sources` whose events Relay can sign for you as the vendor.")
+    signed_sources: list[str] = Field(description="The `sources` whose secret Relay can sign with for you.")
     scripted_endpoints: list[str] = Field(description="The handlers of `sources` that have a script. Copies skip it.")
 
 
@@ -162,7 +162,7 @@ async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent
     selected = [each.config for name in sources for each in handlers[name].endpoints]
     return ListenedEvents(
         data=data,
-        signed_sources=[name for name in sources if handlers[name].can_sign],
+        signed_sources=[name for name in sources if handlers[name].signs_with_secret],
         scripted_endpoints=[each.name for each in selected if each.transformation and each.transformation.enabled],
         next_after=after,
         signatures=sorted({default, *(each.signature for each in webhooks)}),

@@ -37,6 +37,8 @@ from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
 
+_SENT_AS_STORED = {ordering_key.HEADER: "Relay-Ordering-Key", TEST_MARK[0]: "Relay-Test"}
+
 
 @dataclass(frozen=True, slots=True)
 class HttpDestination:
@@ -188,10 +190,8 @@ def _forwarded_headers(forwarded: Headers, entropy: bytes, prepared: HttpDestina
         if name.startswith("ce-") or (name == "tracestate" and parent is not None):
             if not any(name == custom.lower() for custom, _ in prepared.static_headers):
                 headers.append((name, encode_header_value(value)))
-        elif name == ordering_key.HEADER:
-            headers.append(("Relay-Ordering-Key", value))
-        elif (name, value) == TEST_MARK:
-            headers.append(("Relay-Test", value))
+        elif name in _SENT_AS_STORED:
+            headers.append((_SENT_AS_STORED[name], value))
         elif name == QUERY_HEADER:
             headers.append(("Relay-Query", value) if len(value) <= MAX_QUERY_HEADER_BYTES else QUERY_OMITTED)
         elif name == ENCODING_HEADER:
