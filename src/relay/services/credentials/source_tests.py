@@ -12,7 +12,7 @@ from relay.domain.auth.audit import AuditAction
 from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
 from relay.domain.vendors.receive import read_event
 from relay.domain.vendors.sample_request import SampleParts, guesses_type, sample_request
-from relay.services.context import Context, command, query
+from relay.services.context import Context, command
 from relay.services.credentials.sources import source_errors
 from relay.services.credentials.vendor_signing import Vendor, find_vendor, linked_endpoints
 from relay.services.fields import Text, request_config
@@ -45,13 +45,6 @@ class SourceTested(EventAccepted):
     type: str = Field(examples=["stripe.invoice.paid"])
     is_signed: bool = Field(description="Whether any of the deliveries has the vendor's authentication.")
     notes: list[str] = Field(description="How the test differs from a real event, and which endpoints skip it.")
-
-
-@query()
-async def list_test_receivers(ctx: Context, source_id: UUID) -> list[str]:
-    """Name the endpoints that get a test, unless their types or filters reject it."""
-    vendor = await _load(ctx, source_id)
-    return [each.config.name for each in await linked_endpoints(ctx, vendor.name)]
 
 
 @command()
