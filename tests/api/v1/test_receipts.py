@@ -83,6 +83,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
         "erased_at": None,
         "tenant": "acct_default",
         "source": "anonymous",
+        "test": False,
         "received_at": accepted["received_at"],
         "journal_pos": accepted["journal_pos"],
         "content_type": "application/json",
