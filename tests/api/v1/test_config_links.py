@@ -82,7 +82,9 @@ async def test_a_wrong_link_is_rejected_where_the_file_has_it(harness, sources, 
     assert await apply(harness, {"sources": sources, "endpoints": endpoints}) == [f"/config/{pointer}"]
 
 
-async def test_omitted_rules_are_a_handlers_defaults(harness):
+@pytest.mark.parametrize("existing", [{}, FORWARDING])
+async def test_omitted_rules_are_a_handlers_defaults(harness, existing):
+    await create_all(harness, existing)
     await harness.create(name="brief", url=URL)
     await harness.create(name="full")
     full = (await export(harness))["endpoints"]["full"] | HANDLER
@@ -109,6 +111,7 @@ async def test_only_null_ends_a_link(harness):
     await create_all(harness, unlinked)
     assert await fields(harness, "pay", "source", "sign_as_vendor") == [None, False]
     assert await signing_secret(harness, "pay") != STRIPE["secret"]
+    await assert_no_drift(harness, (await harness.get("/v1/config?brief=true")).json())
 
 
 async def test_types_follow_a_new_prefix_unless_the_file_sets_them(harness):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Set as AbstractSet
 from dataclasses import replace
 from functools import partial
 
@@ -21,7 +22,7 @@ from relay.domain.endpoints.config import (
     SignatureProfile,
 )
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
-from relay.domain.endpoints.flow import Subscriber
+from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.endpoints.implied_links import named_sources
@@ -51,10 +52,12 @@ _SCRIPT_DEFAULTS: dict[str, Fields] = {"transformation": {"variables": {}, "enab
 _NULL_IF_OMITTED = ("url", *(option.name for option in OPTIONS if option.default_setting and not option.nullable))
 
 
-async def load_endpoints(ctx: Context) -> dict[str, Endpoint]:
+async def load_endpoints(ctx: Context, sources: AbstractSet[str] | None = None) -> dict[str, Endpoint]:
+    """Return the endpoints by name. With `sources`, skip the unrelated ones that the warnings would not check."""
     found: list[Endpoint] = []
     async for endpoint in service.all_endpoints(ctx, ctx.tenant):
-        found.append(endpoint)
+        if sources is None or len(found) <= MAX_CHECKED or {endpoint.config.name, endpoint.config.source} & sources:
+            found.append(endpoint)
         if len(found) > MAX_ENTRIES:
             detail = "The tenant has too many endpoints for a configuration file. Manage them individually."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
@@ -66,7 +69,7 @@ async def export_endpoints(ctx: Context, tenant: TenantConfig, *, brief: bool) -
     for name, endpoint in (await load_endpoints(ctx)).items():
         exported[name] = export_endpoint(endpoint.config)
         if brief:
-            defaults = _default_fields(ctx, tenant, endpoint.config, exported[name], endpoint.has_vendor_source)
+            defaults = _default_fields(ctx, tenant, endpoint.config, exported[name], _is_linked_to_vendor(endpoint))
             inferred = {"transport": DEFAULT_TRANSPORT}
             if endpoint.config.source is None and named_sources(endpoint.config):
                 del defaults["source"]  # Without it, the entry would imply a link.
@@ -212,6 +215,10 @@ def _read_new(ctx: Context, tenant: TenantConfig, fields: Fields) -> tuple[Endpo
     return new, validation.read_new(ctx.deps, new)
 
 
+def _is_linked_to_vendor(endpoint: Endpoint) -> bool:
+    return endpoint.config.source is not None and endpoint.has_vendor_source
+
+
 def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
     return handler_defaults(ctx, defaults_of(ctx.deps, tenant))
 
@@ -271,7 +278,7 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     if entry.get("source") is None:
         defaults = {name: each for name, each in defaults.items() if name not in links.LINK_FIELDS}
     if is_vendors and old.transport == DEFAULT_TRANSPORT:
-        was_handler = endpoint.has_vendor_source or source == old.source
+        was_handler = _is_linked_to_vendor(endpoint) or source == old.source
         starting = _handler_defaults(ctx, tenant)
         rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
         if "source" in entry and entry.get("retry") and "preset" not in entry["retry"]:

@@ -13,7 +13,7 @@ from relay.services.config.links import expand_forwarding, fold_forwarding
 from relay.services.config.models import ConfigApplied, ConfigToApply, Fields
 from relay.services.config.plan import Plan
 from relay.services.config.settings import brief_settings, export_settings, plan_settings
-from relay.services.config.sources import export_sources, plan_sources
+from relay.services.config.sources import export_sources, load_sources, plan_sources
 from relay.services.config.writing import write_plan
 from relay.services.context import Context, command, query
 from relay.services.credentials.tenants import find_tenant
@@ -79,9 +79,13 @@ async def _plan_flow(
 ) -> None:
     """Plan the sources and then the endpoints, and warn about those that will not reach each other."""
     config, before = request.config, await load_flow(ctx, ctx.tenant)
-    pruned = config.model_fields_set if request.prune else set()
-    await plan_sources(ctx, plan, config.sources, base_url, prune="sources" in pruned)
-    existing = await load_endpoints(ctx)
+    sections = config.model_fields_set
+    pruned = sections if request.prune else set()
+    # A section that the file omits may have more entries than a file can.
+    named = {str(each["source"]) for each in config.endpoints.values() if "source" in each}
+    sources = await load_sources(ctx, None if "sources" in sections else named)
+    existing = await load_endpoints(ctx, None if "endpoints" in sections else config.sources.keys())
+    await plan_sources(ctx, plan, sources, config.sources, base_url, prune="sources" in pruned)
     entries = await expand_forwarding(plan, config.sources, config.endpoints, existing)
     await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
     plan.steps.sort(key=lambda step: step[0].path[0] == "sources")  # The response lists sections in a file's order.

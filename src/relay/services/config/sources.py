@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Set as AbstractSet
 from functools import partial
 
 from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.egress.masking import MASK
-from relay.domain.endpoints.flow import Producer
+from relay.domain.endpoints.flow import MAX_CHECKED, Producer
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.options import (
     OPTION_NAMES,
@@ -37,10 +38,13 @@ _MASKED_SECRET = {"secret": MASK}
 _VENDOR_DEFAULTS: Fields = {name: None for name in OPTION_NAMES if name != "hmac"} | {"keep_rejected": True}
 
 
-async def load_sources(ctx: Context) -> dict[str, SourceRow]:
+async def load_sources(ctx: Context, needed: AbstractSet[str] | None = None) -> dict[str, SourceRow]:
+    """Return the sources by name. With `needed`, skip the others that the warnings would not check."""
     found: list[SourceRow] = []
-    while page := await ctx.credentials.sources(ctx.tenant, before=found[-1].id if found else NEWEST, limit=_PAGE_SIZE):
-        found += page
+    before = NEWEST
+    while page := await ctx.credentials.sources(ctx.tenant, before=before, limit=_PAGE_SIZE):
+        found += [each for each in page if needed is None or len(found) <= MAX_CHECKED or each.name in needed]
+        before = page[-1].id
         if len(found) > MAX_ENTRIES:
             detail = "The tenant has too many sources for a configuration file. Manage them individually."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_ENTRIES)
@@ -63,9 +67,10 @@ def _export_source(source: SourceRow) -> Fields:
     return {"provider": vendor.provider, **secret, **{name: vendor.overrides.get(name) for name in OPTION_NAMES}}
 
 
-async def plan_sources(ctx: Context, plan: Plan, given: dict[str, Fields], base_url: str, *, prune: bool) -> None:
+async def plan_sources(
+    ctx: Context, plan: Plan, existing: dict[str, SourceRow], given: dict[str, Fields], base_url: str, *, prune: bool
+) -> None:
     """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
-    existing = await load_sources(ctx)
     plan.sources = {name: producer(each) for name, each in existing.items()}
     plan.vendors = dict(await ctx.credentials.vendor_secrets(ctx.tenant))
     plan.invalid_sources = set(given)
