@@ -99,6 +99,9 @@ OPTIONAL_FIELDS: Mapping[str, object] = {
     "tls": None,
     "oauth2": None,
     "sign_as_vendor": None,
+    "hmac": None,
+    "event_id_header": None,
+    "event_type_header": None,
 }
 """The endpoint fields that a transport may lack. It then accepts only an empty value or the one given here."""
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 
-from relay.domain.delivery.headers import ENCODING_HEADER, SIGNATURE_HEADERS
+from relay.domain.delivery.headers import ENCODING_HEADER
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import RequestOptions, SendResult
 from relay.domain.endpoints.config import Destination, EndpointConfig, HttpMethod
+from relay.domain.endpoints.own_format import headers_from_script, signature_headers
 from relay.domain.files.json_text import is_encoded_twice
 from relay.domain.transformations.body import find_content_type
 from relay.domain.transformations.mistakes import ENCODED_TWICE
@@ -52,7 +53,8 @@ def script_input(
         content_type=content_type,
         endpoint_content_type=find_content_type(dict(destination.headers)),
         method=destination.method,
-        signature_headers=SIGNATURE_HEADERS[destination.signature],
+        signature_headers=signature_headers(destination),
+        required_headers=headers_from_script(destination),
         is_http=DRIVERS[destination.transport].is_webhook,
     )
 

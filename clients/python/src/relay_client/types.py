@@ -139,6 +139,22 @@ class OAuth2Given(TypedDict):
     params: NotRequired[dict[str, Any]]
 
 
+class EndpointHmac(TypedDict):
+    header: str
+    algorithm: NotRequired[Literal["sha256", "sha1", "sha512", "ed25519"]]
+    encoding: NotRequired[Literal["hex", "base64"]]
+    prefix: NotRequired[str]
+    signed_text: NotRequired[str]
+    timestamp_header: NotRequired[str]
+    timestamp_prefix: NotRequired[str]
+    tolerance: NotRequired[Literal["5m", "1h", "1d", "7d"]]
+    separator: NotRequired[str]
+    key_encoding: NotRequired[Literal["text", "hex", "base64"]]
+    timestamp_format: NotRequired[Literal["seconds", "milliseconds", "iso8601"]]
+    timestamp_header_format: NotRequired[Literal["seconds", "milliseconds", "iso8601"]]
+    rotation: NotRequired[Literal["single", "list", "shared_prefix"]]
+
+
 RetryOn: TypeAlias = Literal["transient", "any", "all"]
 
 WhenDisabled: TypeAlias = Literal["hold", "skip"]
@@ -176,6 +192,7 @@ class EndpointNew(TypedDict):
     login: NotRequired[LoginGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
+    hmac: NotRequired[EndpointHmac | None]
     secret: NotRequired[str | None]
     adaptive_concurrency: NotRequired[bool]
     timeout_seconds: NotRequired[float | None]
@@ -187,6 +204,8 @@ class EndpointNew(TypedDict):
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]
+    event_id_header: NotRequired[str | None]
+    event_type_header: NotRequired[str | None]
     description: NotRequired[str | None]
 
 
@@ -263,6 +282,8 @@ class EndpointCreated(TypedDict):
     login: LoginShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
+    hmac: dict[str, str] | None
+    rotation_warning: str | None
     public_only: bool
     adaptive_concurrency: bool
     timeout_seconds: float | None
@@ -274,6 +295,8 @@ class EndpointCreated(TypedDict):
     ordering: Ordering
     on_dead_letter: OnDeadLetter
     method: HttpMethod
+    event_id_header: str | None
+    event_type_header: str | None
     description: str | None
     state: EndpointState
     state_reason: str | None
@@ -318,6 +341,8 @@ class EndpointShown(TypedDict):
     login: LoginShown | None
     tls: TlsShown | None
     oauth2: OAuth2Shown | None
+    hmac: dict[str, str] | None
+    rotation_warning: str | None
     public_only: bool
     adaptive_concurrency: bool
     timeout_seconds: float | None
@@ -329,6 +354,8 @@ class EndpointShown(TypedDict):
     ordering: Ordering
     on_dead_letter: OnDeadLetter
     method: HttpMethod
+    event_id_header: str | None
+    event_type_header: str | None
     description: str | None
     state: EndpointState
     state_reason: str | None
@@ -376,6 +403,7 @@ class EndpointChange(TypedDict):
     login: NotRequired[LoginGiven | None]
     tls: NotRequired[TlsGiven | None]
     oauth2: NotRequired[OAuth2Given | None]
+    hmac: NotRequired[EndpointHmac | None]
     adaptive_concurrency: NotRequired[bool]
     timeout_seconds: NotRequired[float | None]
     retry_on: NotRequired[RetryOn]
@@ -386,6 +414,8 @@ class EndpointChange(TypedDict):
     ordering: NotRequired[Ordering]
     on_dead_letter: NotRequired[OnDeadLetter]
     method: NotRequired[HttpMethod]
+    event_id_header: NotRequired[str | None]
+    event_type_header: NotRequired[str | None]
     description: NotRequired[str | None]
 
 
@@ -459,6 +489,7 @@ class SecretShown(TypedDict):
 
 class SecretGiven(TypedDict):
     secret: NotRequired[str]
+    overlap_seconds: NotRequired[float]
 
 
 class SecretRotated(TypedDict):
@@ -466,6 +497,7 @@ class SecretRotated(TypedDict):
     secret: str
     public_key: str | None
     previous_secret_expires_at: str | None
+    warnings: list[str]
 
 
 class EventTypeGiven(TypedDict):

@@ -274,6 +274,10 @@ async def rotate_secret(
     """Rotate an endpoint's secret. Requests are signed with both secrets until the old one expires.
 
     Send `secret` to use your own. Sending the current secret changes nothing, so you can safely repeat the request.
+    With `overlap_seconds: 0`, it ends the overlap instead.
+
+    If the endpoint's `hmac` has only one signature, the old secret signs it until the overlap ends. The endpoint's
+    `rotation_warning` says so beforehand.
 
     For a chat endpoint, send the new token. It replaces the old token immediately.
     """

@@ -1,4 +1,4 @@
-"""Ask for confirmation before a secret rotation that would expire the previous secret early."""
+"""Ask for confirmation before a secret rotation that could make a receiver reject requests."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ from datetime import UTC, datetime
 from typing import Any
 
 from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.output.streams import Streams
 from relay.command_errors import CommandFailed
+from relay.domain.endpoints.own_format import rotation_warning
 
 
 def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
@@ -16,11 +18,33 @@ def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
     Raise `CommandFailed` unless the user confirms. `verb` completes the prompt "the previous secret ... until TIME",
     for example with "is valid".
     """
-    until = resource["previous_secret_expires_at"]
-    if until is None or datetime.fromisoformat(until) <= datetime.now(UTC):
+    if not _is_overlapping(resource):
         return
+    until = resource["previous_secret_expires_at"]
     warning = f"the previous secret {verb} until {until}, and rotating again would expire it now"
     if not is_interactive():
         raise CommandFailed(f"Cannot rotate: {warning}. Wait until then, or add --force.")
     if not confirm(f"{warning[0].upper()}{warning[1:]}. Rotate again?"):
         raise CommandFailed("Canceled. The secret was not rotated.")
+
+
+def check_single_signature(
+    endpoint: Mapping[str, Any], overlap: float | None, streams: Streams, *, force: bool
+) -> None:
+    """Say what a rotation does to a format with one signature. Raise `CommandFailed` unless the user accepts that."""
+    warning = endpoint.get("rotation_warning")
+    if warning and overlap is not None:
+        warning = rotation_warning(endpoint["hmac"], overlap, is_overlapping=_is_overlapping(endpoint))
+    if not warning:
+        return
+    if force:
+        streams.warn(warning)
+    elif not is_interactive():
+        raise CommandFailed(f"The secret was not rotated. {warning} To rotate, add --force.")
+    elif not confirm(f"{warning} Rotate?"):
+        raise CommandFailed("Canceled. The secret was not rotated.")
+
+
+def _is_overlapping(resource: Mapping[str, Any]) -> bool:
+    until = resource["previous_secret_expires_at"]
+    return until is not None and datetime.fromisoformat(until) > datetime.now(UTC)

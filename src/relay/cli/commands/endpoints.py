@@ -16,8 +16,9 @@ from relay.api_client import ApiClient
 from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
-from relay.cli.api.rotation import check_overlap
+from relay.cli.api.rotation import check_overlap, check_single_signature
 from relay.cli.groups import Group
+from relay.cli.input.durations import SECONDS
 from relay.cli.input.endpoint_options import (
     FIELD_FLAGS,
     RESETTABLE,
@@ -163,7 +164,7 @@ def update(
     body = read_body(given, streams)
     for choice, (field, default) in RESETTABLE.items():
         if choice in reset:
-            if field in body and field not in CREDENTIALS:
+            if field in body and field not in ("hmac", *CREDENTIALS):
                 raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
             body.setdefault(field, default)
     if not body and not removed:
@@ -172,7 +173,7 @@ def update(
     current = cache(partial(relay.call, "GET", path))
     if removed or "headers" in body:
         body["headers"] = _merge_headers(current(), body.get("headers", {}), removed)
-    for group in ("tls", "oauth2", *CREDENTIALS):
+    for group in ("hmac", "tls", "oauth2", *CREDENTIALS):
         if body.get(group) and group not in reset:
             body[group] = _merge_group(current().get(group) or {}, body[group])
     before = None if streams.json else current()
@@ -346,27 +347,37 @@ def show_secret(relay: ApiClient, streams: Streams, endpoint: str) -> None:
     "rotate-secret",
     "relay endpoints rotate-secret ledger",
     "relay endpoints rotate-secret ops-chat --secret-file bot-token.txt",
-    fields=FIELD_FLAGS,
+    fields={**FIELD_FLAGS, "overlap_seconds": "--overlap"},
 )
 @endpoint_argument
-@click.option("--force", is_flag=True, help="Rotate even if this expires an older secret early.")
+@click.option("--force", is_flag=True, help="Rotate without asking, even if this expires an older secret early.")
+@click.option(
+    "--overlap",
+    type=SECONDS,
+    help="How long the old secret stays in use. Default: RELAY_SECRET_OVERLAP_SECS (one day).",
+)
 @secret_option("File with your own new secret. For a chat endpoint, the new bot or webhook token.")
-def rotate_secret(relay: ApiClient, streams: Streams, endpoint: str, force: bool, secret_file: str | None) -> None:
+def rotate_secret(
+    relay: ApiClient, streams: Streams, endpoint: str, force: bool, overlap: float | None, secret_file: str | None
+) -> None:
     """Generate a new signing secret and show it once, or set your own with --secret-file.
 
     During an overlap period, requests are signed with both the old and the new secret. Rotating again during that
     period expires the oldest secret immediately, which breaks receivers that still use it. The command then asks for
     confirmation, or requires --force if there is no terminal.
 
+    It also asks if the endpoint's `hmac` has only one signature. The old secret signs that until the overlap ends.
+
     For a chat endpoint, pass the new token with --secret-file. It takes effect immediately.
     """
     token = read_secret(secret_file, streams) if secret_file else None
-    body = None if token is None else {"secret": token}
+    body = {name: value for name, value in (("secret", token), ("overlap_seconds", overlap)) if value is not None}
     path = endpoint_path(relay, endpoint)
     current = relay.call("GET", path)
     if not force:
         check_overlap(current, "signs")
-    rotated = relay.call("POST", f"{path}/rotate-secret", body=body)
+    check_single_signature(current, overlap, streams, force=force)
+    rotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)
     streams.mark_done(
         "the secret was replaced"
         if rotated["previous_secret_expires_at"] is None
@@ -377,7 +388,7 @@ def rotate_secret(relay: ApiClient, streams: Streams, endpoint: str, force: bool
         )
     )
     rotated = _mask_given_secret(rotated, token, streams)
-    show_fields(streams, rotated, rotated)
+    show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
 
 
 @api_command(command, "delete", "relay endpoints delete ledger --yes")

@@ -17,6 +17,7 @@ from relay.cli.input.files import read_pem, read_secret
 from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import options, parse_pairs
 from relay.cli.input.transformations import read_transformation, transformation_options
+from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, hmac_flags, read_hmac
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
@@ -55,6 +56,8 @@ FIELD_FLAGS = {
     "secret": "--secret-file",
     "success_statuses": "--success-status",
     "metadata": "--metadata",
+    **HMAC_FIELD_OPTIONS,
+    "hmac": "--hmac-*",
     "tls/ca": "--tls-ca",
     "tls/client_certificate": "--tls-client-certificate",
     "tls/client_key": "--tls-client-key",
@@ -79,6 +82,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     "filter": ("filter", None),
     "transformation": ("transformation", None),
     "channels": ("channels", []),
+    "hmac": ("hmac", None),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
     **{name: (name, None) for name in CREDENTIALS},
@@ -134,6 +138,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             for option in OPTIONS
         ),
         *_request_flags(),
+        *hmac_flags(),
         *_credential_flags(),
     ]
 
@@ -238,6 +243,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "channels": list(given["channels"]) or None,
         **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,
+        "hmac": read_hmac(given) or None,
         "retry": _retry(given["preset"], given["retry"]) or None,
         "success_statuses": list(given["success_statuses"]) or None,
         "metadata": parse_pairs(given["metadata"], "=", "NAME=VALUE") or None,

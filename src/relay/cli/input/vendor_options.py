@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, TypeVar
 
 import click
@@ -11,7 +11,7 @@ from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS
 from relay.cli.input.files import read_file
 from relay.cli.output.streams import Streams
 from relay.domain.files.text import InvalidFile, decode_lossy, decode_pem, decode_secret
-from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS, OptionField
+from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS, FIELDS, HMAC_FIELDS, OptionField
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -32,13 +32,27 @@ def _option(field: OptionField, parent: str = "") -> Callable[[F], F]:
     return click.option(flag, metavar=field.metavar, help=field.help)
 
 
+def hmac_flags(fields: Iterable[OptionField] = ENDPOINT_HMAC_FIELDS) -> list[Callable[[Any], Any]]:
+    return [_option(each, "hmac_") for each in fields]
+
+
+def read_hmac(given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the fields that the `--hmac-*` flags set. An empty value becomes None, which selects the default."""
+    values = {each.name: given.get(f"hmac_{each.name}") for each in ENDPOINT_HMAC_FIELDS}
+    return {name: value or None for name, value in values.items() if value is not None}
+
+
+HMAC_FIELD_OPTIONS = {
+    **{f"hmac/{each.name}": _flag(f"hmac_{each.name}") for each in ENDPOINT_HMAC_FIELDS},
+    "hmac": "--hmac-header",
+}
+
 SOURCE_FIELD_OPTIONS = {
     **CREDENTIAL_FIELD_OPTIONS,
     "secret": "--secret-file",
     "forward_headers": "--forward-header",
     **{each.name: _flag(each.name) for each in _FIELDS},
-    **{f"hmac/{each.name}": _flag(f"hmac_{each.name}") for each in HMAC_FIELDS},
-    "hmac": "--hmac-header",
+    **HMAC_FIELD_OPTIONS,
 }
 
 secret_file_option = click.option(
@@ -55,7 +69,7 @@ _FLAGS = (
         help="A vendor's header to pass on to endpoints, instead of the provider's defaults. Can be repeated.",
     ),
     click.option("--no-forward-headers", is_flag=True, help="Pass on none of the vendor's headers."),
-    *(_option(each, "hmac_") for each in HMAC_FIELDS),
+    *hmac_flags(HMAC_FIELDS),
 )
 
 
@@ -78,7 +92,7 @@ def vendor_fields(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         fields["forward_headers"] = [name for name in given["forward_header"] if name] or None
     elif given["no_forward_headers"]:
         fields["forward_headers"] = []
-    if hmac := {each.name: value or None for each in HMAC_FIELDS if (value := given[f"hmac_{each.name}"]) is not None}:
+    if hmac := read_hmac(given):
         fields["hmac"] = hmac
     return fields | secret_field(given["secret_file"], streams)
 

@@ -17,7 +17,16 @@ from relay.domain.egress.masking import MASK
 Endpoint = Mapping[str, Any]
 
 _STATES = {"active": "green", "paused": "yellow", "disabled": "red"}
-_NOT_SETTINGS = {"updated_at", "warnings", "health", "failing_since", "last_error", "closed_by", "opens_at"}
+_NOT_SETTINGS = {
+    "updated_at",
+    "warnings",
+    "health",
+    "failing_since",
+    "last_error",
+    "closed_by",
+    "opens_at",
+    "rotation_warning",
+}
 _LONG_FIELDS = {"tls", "transformation"}
 
 
@@ -69,7 +78,7 @@ def show_changes(before: Endpoint, after: Endpoint, sent: Endpoint, streams: Str
 
 def _changes(name: str, before: object, after: object, *, was_sent: bool) -> Iterator[str]:
     old, new = (json.dumps(each, ensure_ascii=False, sort_keys=True) for each in (before, after))
-    if name == "retry" and isinstance(before, dict) and isinstance(after, dict):
+    if name in ("retry", "hmac") and isinstance(before, dict) and isinstance(after, dict):
         for key in before | after:
             yield from _changes(f"{name}.{key}", before.get(key), after.get(key), was_sent=was_sent)
     elif old != new:

@@ -203,6 +203,9 @@ class Destination:
     transformation_revision: int | None = None
     # Whether the endpoint has ever had a script.
     had_script: bool = False
+    hmac: dict[str, str] | None = None
+    event_id_header: str | None = None
+    event_type_header: str | None = None
     source: str | None = None
 
 
@@ -394,6 +397,26 @@ class EndpointConfig:
     method: Annotated[
         HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")
     ] = HttpMethod.POST
+    # See `relay.domain.endpoints.own_format` for these three.
+    hmac: dict[str, str] | None = None
+    event_id_header: Annotated[
+        str | None,
+        Option(
+            flag="--event-id-header",
+            label="Event ID header",
+            description="A header of your own for the event's ID, which is the same in every attempt.",
+            maximum=64,
+        ),
+    ] = None
+    event_type_header: Annotated[
+        str | None,
+        Option(
+            flag="--event-type-header",
+            label="Event type header",
+            description="A header of your own for the event's type.",
+            maximum=64,
+        ),
+    ] = None
     description: Annotated[
         str | None,
         Option(

@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig
+from relay.domain.endpoints.own_format import has_format
 from relay.domain.endpoints.source_link import VendorSecret, has_vendor_profile
 
 SECRET_SOURCE = "relay.secret_from"  # noqa: S105 - a name, not a secret
@@ -78,7 +79,8 @@ def _linked(
     source = config.source or implied
     vendor = vendors.get(source or "")
     has_own_secret = vendor is not None and vendor.secret is not None and secret not in (None, vendor.secret)
-    return replace(config, source=source, sign_as_vendor=asked is not None and asked == source and not has_own_secret)
+    signs = asked is not None and asked == source and not has_own_secret and not has_format(config)
+    return replace(config, source=source, sign_as_vendor=signs)
 
 
 def _asked_source(config: EndpointConfig, vendors: Vendors) -> str | None:

@@ -25,6 +25,7 @@ Secrets are validated when they are saved, so signing cannot fail:
   `svix` allows up to 75 bytes, as Svix does.
 - A custom secret for any other profile is 16 to 256 printable ASCII characters without leading or trailing spaces. The
   whole string is the key, including any `whsec_` prefix.
+- An endpoint with `hmac` can import any secret. If it is not base64, `standard` and `svix` use its UTF-8 bytes.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX, PrivateKey
 from relay.domain.ids import ENDPOINT, write
 from relay.domain.svix import ids
-from relay.domain.vendors.keys import stripe_secrets
+from relay.domain.vendors.keys import standard_key, stripe_secrets
 
 SECRET_PREFIX = "whsec_"  # noqa: S105 - a prefix, not a secret
 SECRET_ENTROPY_BYTES = 32
@@ -161,7 +162,9 @@ class _Ed25519Signer(Signer):
         return "v1," + b64encode(key.mac(b"", content)).decode()
 
 
-def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...], endpoint_id: str = "") -> Signer:
+def create_signer(
+    profile: SignatureProfile, secrets: tuple[Secret, ...], endpoint_id: str = "", *, is_imported: bool = False
+) -> Signer:
     """Build a signer from one secret, or from two (newest first) while a replaced secret is still valid.
 
     An Ed25519 key needs the `endpoint_id` from `signed_endpoint_id`.
@@ -172,6 +175,8 @@ def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...], endpoi
     if not secrets:
         raise ValueError(f"the signature profile {profile} needs a secret")
     texts = [secret.expose() for secret in secrets]
+    if is_imported and profile in STANDARD_PROFILES:
+        return Signer(profile, tuple(_HmacKey(standard_key(text) or text.encode()) for text in texts))
     if profile is SignatureProfile.STRIPE:
         # A Stripe source can share a list of secrets with its endpoint, whose handler verifies with just one of them.
         texts += [each for text in texts for each in stripe_secrets(text) if each != text]

@@ -57,7 +57,7 @@ def check_output(given: ScriptInput, properties: bytes, body: bytes | None, *, m
         if not given.is_http and (method != given.method or url != given.url or returned.headers):
             raise _InvalidOutput("`method`, `url` and `headers` can change only for an HTTP endpoint")  # noqa: TRY301 - like the checks below
         method, url = _check_method(method), _check_url(url, given.url)
-        headers = _check_headers(returned.headers, given.signature_headers) if returned.headers else {}
+        headers = _check_headers(returned.headers or {}, given) if returned.headers or given.required_headers else {}
         encoded, charset = _encode(given, body, find_content_type(headers), max_body_bytes)
         return Transformed(method, url, headers, encoded, charset=charset)
     except (_InvalidOutput, ValueError, msgspec.DecodeError, RecursionError) as error:
@@ -118,9 +118,11 @@ def _check_url(url: str, endpoint_url: str) -> str:
     return new.url
 
 
-def _check_headers(headers: dict[str, str | int | float | bool], signature_headers: frozenset[str]) -> dict[str, str]:
-    if names := [name for name in headers if name.lower() in signature_headers]:
-        raise _InvalidOutput(f"the endpoint's signature profile sets {', '.join(names)}")
+def _check_headers(headers: dict[str, str | int | float | bool], given: ScriptInput) -> dict[str, str]:
+    if names := [name for name in headers if name.lower() in given.signature_headers]:
+        raise _InvalidOutput(f"the endpoint's signature sets {', '.join(names)}")
+    if missing := given.required_headers.difference(map(str.lower, headers)):
+        raise _InvalidOutput(f"it must set {', '.join(sorted(missing))}, which the endpoint's hmac signs")
     texts = {name: value if isinstance(value, str) else str(value).lower() for name, value in headers.items()}
     return dict(check_custom_headers(texts))
 

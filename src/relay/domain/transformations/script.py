@@ -50,7 +50,9 @@ class ScriptInput:
     """The endpoint's custom `Content-Type` header, if it has one."""
     method: str = "POST"
     signature_headers: frozenset[str] = frozenset()
-    """The endpoint's entry in `SIGNATURE_HEADERS`. A script cannot set these headers."""
+    """The headers of the endpoint's signatures. A script cannot set them."""
+    required_headers: frozenset[str] = frozenset()
+    """The headers that the script must set, because the endpoint's `hmac` signs them."""
     is_http: bool = True
     """False for a chat or a queue, where a script cannot change the method, URL or headers."""
 

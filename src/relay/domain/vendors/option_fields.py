@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from relay.domain.vendors.keys import KEY_ENCODINGS
 from relay.domain.vendors.schemes import ALGORITHMS, ENCODINGS, TOLERANCES
+from relay.domain.vendors.timestamps import FORMATS
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,3 +92,27 @@ HMAC_FIELDS = (
     ),
     OptionField("tolerance", "Tolerance", "The greatest age of {timestamp}. Default: 5m.", choices=tuple(TOLERANCES)),
 )
+
+ROTATIONS = ("single", "list", "shared_prefix")
+
+SENDING_FIELDS = (
+    OptionField(
+        "timestamp_format", "Timestamp format", "How to write the time. Default: seconds.", choices=tuple(FORMATS)
+    ),
+    OptionField(
+        "timestamp_header_format",
+        "Timestamp header format",
+        "The timestamp header's format, if it differs from the time in the signature's header.",
+        choices=tuple(FORMATS),
+    ),
+    OptionField(
+        "rotation",
+        "During a rotation",
+        "Send one signature (single), v1=NEW,v1=OLD (list) or v1=NEW,OLD (shared_prefix) during a rotation. "
+        "Default: list if you set a separator, and otherwise single.",
+        choices=ROTATIONS,
+    ),
+)
+"""The parts of a format that only its sender must know."""
+
+ENDPOINT_HMAC_FIELDS = (*HMAC_FIELDS, *SENDING_FIELDS)

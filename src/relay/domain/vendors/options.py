@@ -99,7 +99,7 @@ class VendorOptions:
 
 def find_provider(name: str) -> Provider:
     """Return the provider with this name, or raise `InvalidOption`."""
-    return PROVIDERS[_choice("provider", name, tuple(PROVIDERS))]
+    return PROVIDERS[check_choice("provider", name, tuple(PROVIDERS))]
 
 
 def parse_options(provider_name: str, options: Mapping[str, Any]) -> VendorOptions:
@@ -171,8 +171,8 @@ def _parse_schemes(provider: Provider, given: Mapping[str, Any]) -> tuple[Scheme
         if option in given and provider.name != owner:
             raise InvalidOption(option, f"omit {option}, or use the provider {owner}")
     if "secret_header" in given:
-        return (ApiKey(_header_name("secret_header", given["secret_header"])),)
-    return (_parse_hmac(given.get("hmac")),) if provider.name == "hmac" else provider.schemes
+        return (ApiKey(check_header_name("secret_header", given["secret_header"])),)
+    return (parse_hmac(given.get("hmac")),) if provider.name == "hmac" else provider.schemes
 
 
 def _parse_challenge(
@@ -266,7 +266,7 @@ def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...
     option = "forward_headers"
     if not isinstance(value, list | tuple) or len(value) > MAX_FORWARD_HEADERS:
         raise InvalidOption(option, f"use a list of at most {MAX_FORWARD_HEADERS} header names")
-    names = tuple(dict.fromkeys(_header_name(option, each) for each in value))
+    names = tuple(dict.fromkeys(check_header_name(option, each) for each in value))
     passwords = [each.header for each in schemes if isinstance(each, Password)]
     for name in names:
         if name not in passwords and (_is_signature(name) or any(name == each.header for each in schemes)):
@@ -280,22 +280,22 @@ def _parse_forwarded(value: object, schemes: Sequence[Scheme]) -> tuple[str, ...
     return names
 
 
-def _parse_hmac(value: object) -> Hmac:
+def parse_hmac(value: object) -> Hmac:
     if not isinstance(value, Mapping):
         raise InvalidOption("hmac", 'describe the signature in hmac, such as {"header": "X-Signature"}')
     given = _given(value, HMAC_NAMES, "hmac.")
     timestamp = given.get("timestamp_header")
     scheme = Hmac(
-        header=_header_name("hmac.header", given.get("header")),
+        header=check_header_name("hmac.header", given.get("header")),
         signed_text=_text("hmac.signed_text", given.get("signed_text", Hmac.signed_text)),
-        algorithm=_choice("hmac.algorithm", given.get("algorithm", Hmac.algorithm), ALGORITHMS),
-        encoding=_choice("hmac.encoding", given.get("encoding", Hmac.encoding), ENCODINGS),
+        algorithm=check_choice("hmac.algorithm", given.get("algorithm", Hmac.algorithm), ALGORITHMS),
+        encoding=check_choice("hmac.encoding", given.get("encoding", Hmac.encoding), ENCODINGS),
         prefix=_text("hmac.prefix", given.get("prefix", Hmac.prefix)),
         separator=_text("hmac.separator", given.get("separator", Hmac.separator)),
-        timestamp_header=None if timestamp is None else _header_name("hmac.timestamp_header", timestamp),
+        timestamp_header=None if timestamp is None else check_header_name("hmac.timestamp_header", timestamp),
         timestamp_prefix=_text("hmac.timestamp_prefix", given.get("timestamp_prefix", "")) or None,
-        tolerance_seconds=TOLERANCES[_choice("hmac.tolerance", given.get("tolerance", "5m"), tuple(TOLERANCES))],
-        key=KEY_ENCODINGS[_choice("hmac.key_encoding", given.get("key_encoding", "text"), tuple(KEY_ENCODINGS))],
+        tolerance_seconds=TOLERANCES[check_choice("hmac.tolerance", given.get("tolerance", "5m"), tuple(TOLERANCES))],
+        key=KEY_ENCODINGS[check_choice("hmac.key_encoding", given.get("key_encoding", "text"), tuple(KEY_ENCODINGS))],
     )
     if scheme.algorithm == ED25519 and given.get("key_encoding", "text") == "text":
         raise InvalidOption("hmac.key_encoding", "use hex or base64 for an Ed25519 public key")
@@ -312,7 +312,7 @@ def _check_signed_text(scheme: Hmac) -> None:
     for each in PLACEHOLDER.findall(scheme.signed_text):
         if not each.startswith(HEADER_PLACEHOLDER):
             others.append(each)
-        elif _header_name(option, each[len(HEADER_PLACEHOLDER) : -1]) == scheme.header:
+        elif check_header_name(option, each[len(HEADER_PLACEHOLDER) : -1]) == scheme.header:
             raise InvalidOption(option, f"remove {each}: a signature cannot sign its own header")
     if sorted(others) != ["{body}", *(each for each in ("{timestamp}", "{url}") if each in others)]:
         raise InvalidOption(
@@ -334,7 +334,7 @@ def _check_timestamp(scheme: Hmac) -> None:
         raise InvalidOption(f"hmac.{option}", "use the text before the timestamp, which must differ from prefix")
 
 
-def _header_name(option: str, value: object) -> str:
+def check_header_name(option: str, value: object) -> str:
     if not isinstance(value, str) or not _HEADER_NAME.fullmatch(value):
         raise InvalidOption(option, "use a header name of 1 to 64 characters from A-Z a-z 0-9 _ -")
     return value.lower()
@@ -346,7 +346,7 @@ def _text(option: str, value: object) -> str:
     return value
 
 
-def _choice(option: str, value: object, choices: Sequence[str]) -> str:
+def check_choice(option: str, value: object, choices: Sequence[str]) -> str:
     if value not in choices:
         raise InvalidOption(option, f"use one of {', '.join(choices)}")
     return str(value)

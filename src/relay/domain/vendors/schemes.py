@@ -134,6 +134,7 @@ class Hmac(Scheme):
     key: Callable[[str], bytes | None] = str.encode
     # These affect only signing. Several secrets sign if receivers expect a list, as any `separator` implies.
     lists_signatures: bool = False
+    shares_prefix: bool = False
     joiner: str = ","
     timestamp_example: str = SECONDS
     # A header that shows which scheme an event needs, if the vendor's libraries reject a request that mixes them.
@@ -201,9 +202,10 @@ class Hmac(Scheme):
         for key in filter(None, map(self.key, secrets if self.lists_signatures or self.separator else secrets[:1])):
             digest = hmac.digest(key, message, self.algorithm)
             in_hex = digest.hex().upper() if layout.is_uppercase else digest.hex()
-            signatures.append(self.prefix + (in_hex if self.encoding == "hex" else b64encode(digest).decode()))
+            signatures.append(in_hex if self.encoding == "hex" else b64encode(digest).decode())
         template = layout.template if layout.syntax == self._syntax else self._usual_template
-        listed = (self.separator or self.joiner).join(signatures)
+        between = (self.separator or self.joiner) + ("" if self.shares_prefix else self.prefix)
+        listed = self.prefix + between.join(signatures)
         signed = (self.header, template.replace("{timestamp}", timestamp).replace("{signature}", listed, 1))
         return (signed, (self.timestamp_header, timestamp)) if self.timestamp_header else (signed,)
 

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 SECONDS = "1700000000"
 MILLISECONDS = "1700000000000"
 RFC_3339 = "2023-11-14T22:13:20.000000000Z"
+FORMATS = {"seconds": SECONDS, "milliseconds": MILLISECONDS, "iso8601": "2023-11-14T22:13:20Z"}
 
 _ISO_8601 = re.compile(r"\d{4}(-?)\d\d-?\d\d([Tt ])\d\d(:?)\d\d:?\d\d([.,]\d+)?(.+)")
 

@@ -26,6 +26,7 @@ from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults
 from relay.domain.endpoints.implied_links import named_sources
+from relay.domain.endpoints.own_format import FORMAT_FIELDS
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -39,9 +40,9 @@ from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
-from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
+from relay.services.endpoints.rotation import generate_secret, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import endpoint_warnings
+from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
@@ -245,8 +246,8 @@ async def _plan_change(
     links.check_secret(plan, fields, new, supplied)
     rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
-        if "signature" in names and DRIVERS[old.transport].signs:
-            rotation = rotation_for_profile(ctx, await _read_destination(ctx, endpoint), new.signature, supplied)
+        if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
+            rotation = rotation_for_change(ctx, await _read_destination(ctx, endpoint), new, supplied)
         # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
         sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
         if "source" in names:  # Becoming a handler would replace the rules that are not sent.
@@ -263,6 +264,10 @@ async def _plan_change(
     if given is not None and rotation is None and supplied != (await _read_destination(ctx, endpoint)).secret:
         rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given)
         plan.add("change", ("endpoints", old.name), rotate, rotated)
+        if warning := describe_rotation(ctx.deps, replace(endpoint, config=new)):
+            plan.warnings.append(f"{old.name}: {warning}")
+    elif rotation and (old.hmac or new.hmac) and not rotation.overlap_seconds:
+        plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
     return new
 
 
@@ -299,6 +304,8 @@ def _default_fields(
     in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
     if has_vendor and old.transport == DEFAULT_TRANSPORT:
         values |= _handler_defaults(ctx, tenant).rules
+    if fields.get("sign_as_vendor", old.sign_as_vendor):
+        values |= dict.fromkeys(FORMAT_FIELDS)
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
     required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
     return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}

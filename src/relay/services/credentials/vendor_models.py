@@ -9,48 +9,16 @@ from pydantic import Field, SecretStr, field_validator
 from relay.domain import ids
 from relay.domain.auth.vendor_sources import INGEST_PATH, LastDuplicate, stored_options
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.vendors.keys import KEY_ENCODINGS
 from relay.domain.vendors.options import MAX_FORWARD_HEADERS, MAX_SOURCE_PAYLOAD_BYTES, OPTION_NAMES
 from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.schemes import ALGORITHMS, ENCODINGS, TOLERANCES
 from relay.services.fields import EndpointText, ReceiptText, Text, Timestamp, reject_null, request_config
+from relay.services.hmac_models import SourceHmac
 from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 from relay.store.auth.source_rows import VendorRow
 from relay.web import timestamps
 
 ProviderName = Annotated[Text, Field(json_schema_extra={"enum": [*PROVIDERS]})]
-
-
-class SourceHmac(RequestModel):
-    """How a source with the provider `hmac` signs its requests."""
-
-    model_config = request_config({"header": "X-Signature", "prefix": "sha256="})
-
-    header: Text = Field(description="The header that holds the signature.")
-    algorithm: Text | None = Field(None, description="Defaults to `sha256`.", json_schema_extra={"enum": [*ALGORITHMS]})
-    encoding: Text | None = Field(None, description="Defaults to `hex`.", json_schema_extra={"enum": [*ENCODINGS]})
-    prefix: Text | None = Field(None, description="The text before the signature, such as `sha256=`.")
-    signed_text: Text | None = Field(
-        None, description="A template of `{body}`, `{timestamp}`, `{url}` and `{header:NAME}`. Defaults to `{body}`."
-    )
-    timestamp_header: Text | None = Field(None, description="The header that holds `{timestamp}`.")
-    timestamp_prefix: Text | None = Field(
-        None, description="The text before `{timestamp}` if it is in the signature's header, such as `t=`."
-    )
-    tolerance: Text | None = Field(
-        None,
-        description="The greatest age of `{timestamp}`. Defaults to `5m`.",
-        json_schema_extra={"enum": [*TOLERANCES]},
-    )
-    separator: Text | None = Field(
-        None, description="The text between the header's items. Defaults to any comma, semicolon or space."
-    )
-    key_encoding: Text | None = Field(
-        None,
-        description="How the secret encodes the key. Defaults to `text`.",
-        json_schema_extra={"enum": [*KEY_ENCODINGS]},
-    )
 
 
 class SourceRotation(RequestModel):

@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
-from relay.domain.endpoints.config import OPTIONS, BreakerHolds, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.endpoints.config import OPTIONS, BreakerHolds, EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
@@ -15,7 +16,7 @@ from relay.services.parsing import parse_body
 from relay.transports.registry import DRIVERS, option_errors
 from relay.web.problems import FieldError, ProblemError, invalid, pointer
 
-FIELDS = ("retry", "success_statuses", *(option.name for option in OPTIONS))
+FIELDS = ("retry", "success_statuses", "hmac", *(option.name for option in OPTIONS))
 """The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
 
 _STARTING = {
@@ -45,11 +46,14 @@ def changed_defaults(
     try:
         given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})
         validation.check_change(deps, given)
+        kept = {name: value for name, value in current.items() if name not in change}
+        changed = kept | given.model_dump(mode="json", exclude_unset=True, exclude_none=True)
+        with validation.format_errors():
+            check_format(EndpointConfig("", "", **validation.given_fields(parse_body(EndpointChange, changed))))
     except ProblemError as error:
         errors: Any = error.problem.extra["errors"]
         raise invalid(FieldError(f"/endpoint_defaults{each['pointer']}", each["detail"]) for each in errors) from None
-    kept = {name: value for name, value in current.items() if name not in change}
-    return kept | given.model_dump(mode="json", exclude_unset=True)
+    return changed
 
 
 async def inherited_defaults(ctx: Context) -> dict[str, Any]:
@@ -72,6 +76,8 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
     defaults = parse_body(EndpointChange, inherited)
     driver = DRIVERS[validation.requested_transport(new)]
     unsupported = {name for name, _ in option_errors(driver, validation.given_fields(defaults))}
+    if new.sign_as_vendor:
+        unsupported.update(FORMAT_FIELDS)
     missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys()
     return new.model_copy(update={name: getattr(defaults, name) for name in missing})
 

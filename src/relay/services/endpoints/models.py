@@ -53,7 +53,7 @@ from relay.services.endpoints.auth_models import (
 )
 from relay.services.endpoints.filter_models import FILTER_HELP, WARNINGS_HELP, FilterPattern
 from relay.services.endpoints.transformation_models import TransformationGiven, TransformationShown
-from relay.services.endpoints.warnings import endpoint_warnings
+from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
 from relay.services.fields import (
     EndpointText,
     M,
@@ -65,6 +65,7 @@ from relay.services.fields import (
     without_duplicates,
     without_nul,
 )
+from relay.services.hmac_models import EndpointHmac
 from relay.services.request_model import RequestModel, could_fit_in
 from relay.services.response_model import ResponseModel
 from relay.transports.registry import CREDENTIALS, DRIVERS, URL_FORMATS, unsupported_fields
@@ -80,6 +81,7 @@ _NULLABLE = (
     "uid",
     "source",
     "retry",
+    "hmac",
     "tls",
     "oauth2",
     "filter",
@@ -102,6 +104,8 @@ PUBLIC_KEY_HELP = "The `whpk_` key that verifies Ed25519 signatures. Null if the
 SECRET_HELP = "The signing secret. For Ed25519, this repeats `public_key`: the private key is never returned."  # noqa: S105 - help text
 
 if TYPE_CHECKING:
+    from relay.services.deps import ServiceDeps
+
     # A type checker cannot see the fields that `_with_options` adds, so it takes their types from the declarations.
     _OptionTypes = EndpointConfig
     Transport = str
@@ -272,6 +276,9 @@ class EndpointNew(RequestModel):
     metadata: Metadata = Field({}, description="Your own names and values. Relay does not send or encrypt them.")
     tls: TlsGiven | None = Field(None, description=f"A private CA or mutual TLS. {_only_for('tls')}")
     oauth2: OAuth2Given | None = Field(None, description=f"OAuth2 client credentials. {_only_for('oauth2')}")
+    hmac: EndpointHmac | None = Field(
+        None, description=f"Your own signature format, sent beside the profile's. {_only_for('hmac')}"
+    )
     secret: SecretStr | None = Field(
         None,
         description=(
@@ -302,7 +309,7 @@ class EndpointNew(RequestModel):
 class EndpointChange(RequestModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
     `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls`,
-    `source`, `transformation` or a credential object such as `oauth2`.
+    `source`, `transformation`, `hmac`, an event header or a credential object such as `oauth2`.
 
     For a vendor source's handler, `retry` changes only the numbers that it names, and null selects a handler's default.
     """
@@ -329,6 +336,7 @@ class EndpointChange(RequestModel):
     metadata: Metadata | None = None
     tls: TlsGiven | None = None
     oauth2: OAuth2Given | None = None
+    hmac: EndpointHmac | None = None
 
     @field_validator("*", mode="before")
     @classmethod
@@ -374,6 +382,11 @@ class EndpointShown(ResponseModel, _OptionTypes):
     metadata: dict[str, str]
     tls: TlsShown | None  # type: ignore[assignment]  # the key is masked
     oauth2: OAuth2Shown | None  # type: ignore[assignment]  # the secret is masked
+    hmac: dict[str, str] | None
+    rotation_warning: str | None = Field(
+        description="What a rotation would do, if `hmac` has room for only one signature. Read it before you rotate.",
+        examples=[None],
+    )
     public_only: bool = Field(
         description="Whether a portal session or restricted key has chosen a URL, which rules out private networks."
     )
@@ -394,8 +407,8 @@ class EndpointShown(ResponseModel, _OptionTypes):
     warnings: list[str] = Field(description=WARNINGS_HELP, examples=[[]])
 
     @classmethod
-    def of(cls, endpoint: Endpoint, default_retry: RetryPolicy, *, full_url: bool) -> EndpointShown:
-        return cls(**_fields(endpoint, default_retry, full_url=full_url))
+    def of(cls, endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> EndpointShown:
+        return cls(**_fields(endpoint, deps, full_url=full_url))
 
 
 class EndpointCreated(EndpointShown):
@@ -410,6 +423,10 @@ class SecretGiven(RequestModel):
     model_config = request_config({})
 
     secret: SecretStr | None = Field(None, description="Your own signing secret, or a chat's bot or webhook token.")
+    overlap_seconds: Annotated[float, Field(strict=True, ge=0, le=90 * _DAY)] | None = Field(
+        default=None,
+        description="How long the old secret stays in use. Defaults to `RELAY_SECRET_OVERLAP_SECS` (one day).",
+    )
 
     _not_null = field_validator("secret", mode="before")(reject_null)
 
@@ -423,6 +440,7 @@ class SecretRotated(ResponseModel):
     secret: str = Field(description=SECRET_HELP, examples=["whsec_C2FVsBQI..."])
     public_key: str | None = Field(description=PUBLIC_KEY_HELP)
     previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
+    warnings: list[str] = Field(description="Which secret signs, if `hmac` has one signature.", examples=[[]])
 
 
 class EndpointPage(ResponseModel):
@@ -432,8 +450,8 @@ class EndpointPage(ResponseModel):
     next_cursor: str | None
 
 
-def created_endpoint(endpoint: Endpoint, default_retry: RetryPolicy, secret: str) -> EndpointCreated:
-    return EndpointCreated(**_fields(endpoint, default_retry, full_url=True), secret=endpoint.public_key or secret)
+def created_endpoint(endpoint: Endpoint, deps: ServiceDeps, secret: str) -> EndpointCreated:
+    return EndpointCreated(**_fields(endpoint, deps, full_url=True), secret=endpoint.public_key or secret)
 
 
 def health_fields(health: Health) -> dict[str, Any]:
@@ -461,6 +479,7 @@ def config_fields(config: EndpointConfig, *, full_url: bool) -> dict[str, Any]:
         "headers": mask_headers(config.headers),
         "success_statuses": list(config.success_statuses),
         "metadata": config.metadata,
+        "hmac": config.hmac,
         "tls": TlsShown.of(config.tls) if config.tls else None,
         "oauth2": OAuth2Shown.of(config.oauth2) if config.oauth2 else None,
         **{name: shown_values(each, config.credentials.get(name)) for name, each in CREDENTIALS.items()},
@@ -479,12 +498,13 @@ def _vendor_rules(config: EndpointConfig, default_retry: RetryPolicy) -> VendorR
     return VendorRules(retry=retry, retry_on=retry_on, breaker_holds=BreakerHolds.RETRIES)
 
 
-def _fields(endpoint: Endpoint, default_retry: RetryPolicy, *, full_url: bool) -> dict[str, Any]:
+def _fields(endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> dict[str, Any]:
     return {
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         **config_fields(endpoint.config, full_url=full_url),
-        "vendor_rules": _vendor_rules(endpoint.config, default_retry) if endpoint.has_vendor_source else None,
+        "vendor_rules": _vendor_rules(endpoint.config, deps.limits.retry) if endpoint.has_vendor_source else None,
+        "rotation_warning": describe_rotation(deps, endpoint),
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
         **health_fields(endpoint.health),

@@ -8,13 +8,15 @@ from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressRejection, check_url
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
+from relay.domain.endpoints.own_format import FORMAT_FIELDS
 from relay.services.context import Context
 from relay.services.endpoints import access, transformation_rules, validation
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX, check_server_url
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew
-from relay.services.parsing import parse_body
+from relay.services.parsing import invalid_field, parse_body
 from relay.store.endpoints.config import ConfigChange
+from relay.transports.registry import DRIVERS
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 
@@ -34,6 +36,8 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
         omitted = {"rate_per_second", "burst"} - new.model_fields_set
         config = replace(config, **{name: getattr(caps.defaults, name) for name in omitted})
         _check_caps(caps, None, config)
+        if DRIVERS[config.transport].is_webhook and not config.sign_as_vendor:
+            _check_same_format(caps.defaults, config)
     return config
 
 
@@ -62,6 +66,7 @@ async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) ->
         transformation_rules.check_exposure(ctx, old, new)
         if caps is not None:
             _check_caps(caps, old, new)
+            _check_same_format(old, new)
         if new.public_only:
             _check_public(ctx, old, new)
         return new
@@ -116,6 +121,12 @@ async def _load_caps(ctx: Context) -> portal.PortalCaps:
 def _check_caps(caps: portal.PortalCaps, old: EndpointConfig | None, new: EndpointConfig) -> None:
     if errors := [FieldError(pointer(field), detail) for field, detail in caps.errors(old, new)]:
         raise invalid(errors)
+
+
+def _check_same_format(expected: EndpointConfig, new: EndpointConfig) -> None:
+    for name in FORMAT_FIELDS:
+        if getattr(new, name) != getattr(expected, name):
+            raise invalid_field(name, "Only the organization can change this option. Omit it.")
 
 
 def _check_public(ctx: Context, old: EndpointConfig | None, new: EndpointConfig) -> None:

@@ -1,20 +1,50 @@
-"""Choose an endpoint's signing secret when it is created, rotated or given another signature profile."""
+"""Choose an endpoint's signing secret when it is created, rotated or given another signature profile or format."""
 
 from __future__ import annotations
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints import signing
-from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
+from relay.domain.endpoints.own_format import check_imported_secret, new_secret_for
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import Rotation
 
 
-def generate_secret(ctx: Context, *, ed25519: bool) -> Secret:
-    return signing.new_secret(ctx.deps.runtime.entropy(signing.SECRET_ENTROPY_BYTES), ed25519=ed25519)
+def generate_secret(ctx: Context, *, ed25519: bool, hmac: dict[str, str] | None = None) -> Secret:
+    entropy = ctx.deps.runtime.entropy(signing.SECRET_ENTROPY_BYTES)
+    return new_secret_for(hmac, entropy) if hmac else signing.new_secret(entropy, ed25519=ed25519)
 
 
-def rotation_for_profile(
+def rotation_for_change(
+    ctx: Context, current: Destination, new: EndpointConfig, supplied: Secret | None = None
+) -> Rotation | None:
+    """Return the rotation that a new `signature` or `hmac` needs, or raise `ProblemError` if the secrets do not fit."""
+    if current.hmac or new.hmac:
+        secrets = filter(None, (current.secret, current.previous_secret))
+        if error := next(filter(None, (_misfit(current, new, each) for each in secrets)), None):
+            if supplied is not None:
+                return Rotation(ctx.new_id(), supplied, 0.0)
+            remedy = "Rotate to a secret that fits, and wait for the overlap to end."
+            raise invalid_field("hmac", f"The current or previous secret does not fit: {error}. {remedy}")
+    return None if new.hmac else _rotation_for_profile(ctx, current, new.signature, supplied)
+
+
+def _misfit(current: Destination, new: EndpointConfig, secret: Secret) -> str | None:
+    """Return the reason that a stored secret cannot sign after the change, if any."""
+    if signing.is_private_key(current.signature, secret.expose()):
+        return "hmac needs a shared secret instead of an Ed25519 key"
+    try:
+        if new.hmac:
+            check_imported_secret(new.signature, new.hmac, secret.expose())
+        else:
+            signing.create_signer(new.signature, (secret,))
+    except signing.InvalidSecret as error:
+        return str(error)
+    return None
+
+
+def _rotation_for_profile(
     ctx: Context, current: Destination, profile: SignatureProfile, supplied: Secret | None = None
 ) -> Rotation | None:
     """Return the rotation that a change to `profile` needs, or None if the endpoint can keep its secrets.

@@ -22,6 +22,7 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
+from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.services.context import Context, command, query
@@ -38,7 +39,7 @@ from relay.services.endpoints.models import (
     SecretRotated,
     created_endpoint,
 )
-from relay.services.endpoints.rotation import generate_secret, rotation_for_profile
+from relay.services.endpoints.rotation import generate_secret, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
@@ -115,7 +116,7 @@ class DeliveryQuery(PageQuery):
 @command(portal=True)
 async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0) -> Versioned[EndpointCreated]:
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
-    created = created_endpoint(endpoint, ctx.deps.limits.retry, secret.expose())
+    created = created_endpoint(endpoint, ctx.deps, secret.expose())
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
@@ -149,7 +150,8 @@ async def store_endpoint(
         config, shared = await source_rules.read_new(ctx, new, config, supplied)
         if new.source is None:
             config = await handlers.complete_implied(ctx, config)
-        secret = shared or supplied or generate_secret(ctx, ed25519=config.signature is SignatureProfile.ED25519)
+        is_ed25519 = config.signature is SignatureProfile.ED25519
+        secret = shared or supplied or generate_secret(ctx, ed25519=is_ed25519, hmac=config.hmac)
         try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant,
@@ -255,17 +257,16 @@ async def _change(
     update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, update(endpoint.config))
-    signature = validation.given_fields(change).get("signature")
     rotation = None
-    if signature is not None and DRIVERS[endpoint.config.transport].signs:
+    if change.model_fields_set & {"signature", "hmac"} and DRIVERS[endpoint.config.transport].signs:
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination
         if relinking is not None:
             destination = replace(destination, secret=relinking.secret, previous_secret=None)
-        rotation = rotation_for_profile(ctx, destination, signature, secret)
+        rotation = rotation_for_change(ctx, destination, update(endpoint.config), secret)
         # A concurrent rotation could add a secret that does not fit the profile.
-        revisions = frozenset({destination.revision}) if revisions is None else revisions
+        revisions = frozenset({endpoint.revision}) if revisions is None else revisions
     changed = await ctx.endpoints.update(
         ctx.tenant,
         endpoint_id,
@@ -325,17 +326,21 @@ async def rotate_secret(
     overlap_seconds: float | None = None,
 ) -> Versioned[SecretRotated]:
     """Replace the secret. The old one also signs for `overlap_seconds`, which defaults to the installation's."""
+    if given.overlap_seconds is not None:
+        overlap_seconds = given.overlap_seconds
     overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
     rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
     endpoint, secret = await _retry_if_changed(rotate, revisions)
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
+    warning = rotation_warning(endpoint.config.hmac, overlap, is_overlapping=False)
     rotated = SecretRotated(
         id=ids.write(ids.ENDPOINT, endpoint.id),
         secret=endpoint.public_key or secret.expose(),
         public_key=endpoint.public_key,
         previous_secret_expires_at=expires_at,
+        warnings=[warning] if warning else [],
     )
     return Versioned(rotated, endpoint.revision)
 
@@ -355,12 +360,14 @@ async def _rotate(
     supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
     if supplied and signs:
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
-        if isinstance(current, Destination) and (current.revision, current.secret) == (endpoint.revision, supplied):
+        stored = (current.revision, current.secret) if isinstance(current, Destination) else None
+        if stored == (endpoint.revision, supplied) and given.overlap_seconds != 0:
             # A repeated request must not end the overlap of the secret that the receiver still uses.
             return endpoint, supplied
-        # A concurrent change could select a profile that the secret does not fit.
+    if (supplied and signs) or endpoint.config.hmac:
+        # A concurrent change could select a profile or format that the secret does not fit.
         revisions = frozenset({endpoint.revision})
-    secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None)
+    secret = supplied or generate_secret(ctx, ed25519=endpoint.public_key is not None, hmac=endpoint.config.hmac)
     rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
     if profile is not endpoint.config.signature or linked != endpoint.config:
@@ -442,7 +449,7 @@ async def _dead_letter_removed(deps: ServiceDeps, tenant: str) -> None:
 
 def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
     endpoint = replace(endpoint, config=shown_to(ctx.customer_access, endpoint.config))
-    return EndpointShown.of(endpoint, ctx.deps.limits.retry, full_url=Scope.ADMIN in ctx.caller.scopes)
+    return EndpointShown.of(endpoint, ctx.deps, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 
 async def _checked(ctx: Context, endpoints: Sequence[Endpoint]) -> list[EndpointShown]:

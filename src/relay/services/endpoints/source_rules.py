@@ -22,7 +22,7 @@ from relay.store.endpoints.config import ConfigChange, Rotation
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 _LINK = frozenset({"source", "sign_as_vendor"})
-_PROTECTED = ("source", "sign_as_vendor", "url", "transformation", "signature")
+_PROTECTED = ("source", "sign_as_vendor", "url", "transformation", "signature", "hmac")
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,10 +142,10 @@ def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secret
     if after is not None and after.secret is not None and follows_secret(new, after):
         return after.secret if has_moved or not followed else None
     if followed and (has_moved or not new.sign_as_vendor):
-        return generate_secret(ctx, ed25519=False)
+        return generate_secret(ctx, ed25519=False, hmac=new.hmac)
     if has_moved and (held := secrets.held(old)) and new.source not in held:
         is_own = not held_sources(old, secrets.current, secrets.vendors)
-        return secrets.current if is_own else generate_secret(ctx, ed25519=False)
+        return secrets.current if is_own else generate_secret(ctx, ed25519=False, hmac=new.hmac)
     return None
 
 

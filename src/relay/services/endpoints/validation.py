@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from importlib.util import find_spec
@@ -29,7 +30,9 @@ from relay.domain.egress.masking import MASK
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import keep_literals
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.own_format import check_format, check_imported_secret
 from relay.domain.endpoints.signing import InvalidSecret
+from relay.domain.vendors.options import InvalidOption
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import transformation_rules
 from relay.services.endpoints.credentials import check_authorization, read_declared, read_oauth2, read_tls, restore_url
@@ -81,6 +84,8 @@ def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
     given = body.model_dump(exclude_unset=True, exclude={"secret", *CREDENTIALS})
     if given.get("filter") == {}:
         given["filter"] = None
+    if body.hmac is not None:
+        given["hmac"] = body.hmac.model_dump(exclude_none=True)
     return {name: tuple(value) if isinstance(value, list) else value for name, value in given.items()}
 
 
@@ -93,13 +98,14 @@ def given_credentials(body: EndpointNew | EndpointChange) -> dict[str, Any]:
 
 def read_secret(body: EndpointNew) -> Secret | None:
     """Return the secret that the client supplied, or None if Relay should generate one."""
-    signature = given_fields(body).get("signature", SignatureProfile.RELAY)
-    return _validate_secret(requested_transport(body), body.secret, signature)
+    given = given_fields(body)
+    signature = given.get("signature", SignatureProfile.RELAY)
+    return _validate_secret(requested_transport(body), body.secret, signature, given.get("hmac"))
 
 
 def read_rotation(config: EndpointConfig, given: SecretGiven) -> Secret | None:
     """Return the secret or chat token that the client supplied, or None if Relay should generate the new secret."""
-    return _validate_secret(config.transport, given.secret, config.signature)
+    return _validate_secret(config.transport, given.secret, config.signature, config.hmac)
 
 
 def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
@@ -174,6 +180,8 @@ def _check_config(config: EndpointConfig) -> None:
         raise invalid_field("sign_as_vendor", "Only an endpoint with a source can sign as its vendor. Set `source`.")
     check_authorization(config)
     _check_signature_headers(config)
+    with format_errors():
+        check_format(config)
     driver = DRIVERS[config.transport]
     for each in driver.required_credentials:
         if each.name not in config.credentials:
@@ -183,6 +191,14 @@ def _check_config(config: EndpointConfig) -> None:
         raise reject(ErrorCode.URL_REFUSED, url_error, reason=str(EgressRejectionReason.MALFORMED))
     if errors:
         raise invalid([FieldError(f"/{field}", detail) for field, detail in errors])
+
+
+@contextmanager
+def format_errors() -> Iterator[None]:
+    try:
+        yield
+    except InvalidOption as error:
+        raise invalid([FieldError(pointer(*error.field.split(".")), str(error))]) from None
 
 
 def _check_signature_headers(config: EndpointConfig) -> None:
@@ -231,8 +247,13 @@ def validate_url(deps: ServiceDeps, transport: str, url: str, *, public_only: bo
     return result
 
 
-def _validate_secret(transport: str, secret: SecretStr | None, signature: SignatureProfile) -> Secret | None:
+def _validate_secret(
+    transport: str, secret: SecretStr | None, signature: SignatureProfile, hmac: Mapping[str, str] | None
+) -> Secret | None:
     try:
+        if hmac and secret is not None:
+            with format_errors():
+                return check_imported_secret(signature, hmac, secret.get_secret_value())
         return DRIVERS[transport].validate_secret(None if secret is None else secret.get_secret_value(), signature)
     except InvalidSecret as error:
         raise invalid_field("secret", str(error)) from None

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
-from relay.domain.endpoints.config import EndpointConfig, Ordering
+from typing import TYPE_CHECKING
+
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering
+from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.transformations.mistakes import code_warnings
 from relay.transports.registry import DRIVERS
+
+if TYPE_CHECKING:
+    from relay.services.deps import ServiceDeps
 
 UNORDERED = (
     "This destination keeps messages in the order of their arrival, but Relay sends them concurrently. Events with the "
@@ -20,3 +26,10 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     if config.transformation and config.transformation.enabled:
         warnings += code_warnings(config.transformation.script.code)
     return warnings
+
+
+def describe_rotation(deps: ServiceDeps, endpoint: Endpoint) -> str | None:
+    """Say what a rotation would do now, if the endpoint's `hmac` has only one signature."""
+    until = endpoint.previous_secret_expires_at
+    is_overlapping = until is not None and until > deps.runtime.now()
+    return rotation_warning(endpoint.config.hmac, deps.secret_overlap_seconds, is_overlapping=is_overlapping)

@@ -23,6 +23,7 @@ from relay.services.context import Context
 from relay.services.receipts.models import PUBLISH, RequestShown
 from relay.services.receipts.outputs import Recomputed, recompute, run_of
 from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView
+from relay.transports.http.handler import HandlerRequest
 from relay.transports.http.redaction import mask_signatures
 from relay.transports.interface import Outgoing
 from relay.transports.message import Message
@@ -125,6 +126,8 @@ def _claim(delivery: DeliveryView, event: DeliveryEvent, attempt: AttemptView, r
 def shown_headers(request: Outgoing) -> dict[str, str]:
     """Mask the signatures, and omit `traceparent`, whose random span id is not stored."""
     headers = request.attributes.items() if isinstance(request, Message) else request.headers
+    if isinstance(request, HandlerRequest):
+        headers = request.masked_headers()
     return {
         name: mask_signatures(value.encode()).decode() if "signature" in name.lower() else value
         for name, value in headers

@@ -145,6 +145,9 @@ class Destinations:
             portal_fields=config.portal_fields,
             svix_id=config.svix_id,
             source=config.source,
+            hmac=config.hmac,
+            event_id_header=config.event_id_header,
+            event_type_header=config.event_type_header,
             external_id=row["external_id"]
             and external_id(row["external_id"], by_customer=has_customer_credentials(config)),
             transformation_revision=row["transformation_revision"] if row["transformation_enabled"] else None,

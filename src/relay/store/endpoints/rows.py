@@ -21,7 +21,7 @@ from relay.store.encryption.vault import Vault
 _COLUMNS = tuple(
     field.name for field in fields(EndpointConfig) if field.name not in ("has_url_credentials", "transformation")
 )
-_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials")
+_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter", "credentials", "hmac")
 _ADDED = "relay.added"
 _ENUM_TRANSPORTS = ("http", "telegram", "discord", "slack", "pull")
 """The values of the `transport` column that version 0.2.0 reads. Later transports are stored in `other_transport`.

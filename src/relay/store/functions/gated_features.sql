@@ -74,6 +74,11 @@ language sql immutable as $$
         ('0.5.0', 'a signature in forward_headers', t = 'sources' and (
             r #>> '{options,forward_headers}' ~* 'sign|hmac|\msig\M'
             or lower(r #>> '{options,forward_headers}')::jsonb ? lower(r #>> '{options,hmac,header}'))),
+        ('0.5.0', 'event_id_header', t = 'endpoints' and r ->> 'event_id_header' is not null),
+        ('0.5.0', 'event_type_header', t = 'endpoints' and r ->> 'event_type_header' is not null),
+        ('0.5.0', 'hmac', t = 'endpoints' and r ->> 'hmac' is not null),
+        ('0.5.0', 'a default for hmac or an event header', t = 'tenants'
+            and r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         -- With these two profiles, the endpoint has a copy of the source's secret, which 0.4.0 signs with.
         ('0.5.0', 'sign_as_vendor', t = 'endpoints' and r ->> 'sign_as_vendor' = 'true'
             and r ->> 'signature' not in ('stripe', 'github')),

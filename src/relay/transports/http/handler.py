@@ -29,13 +29,20 @@ from relay.transports.redaction import Redactor, find_credentials
 _PROFILES_WITH_SOURCE_SECRET = (SignatureProfile.STRIPE, SignatureProfile.GITHUB)
 _GITHUB_LABELS = ("x-github-delivery", "x-github-event")
 _ENCODED_SIGNATURE = re.compile(r"[A-Za-z0-9+/]{27,}")
+_PADDED_SIGNATURE = re.compile(_ENCODED_SIGNATURE.pattern + "=*")
 
 
 @dataclass(slots=True)
 class HandlerRequest(OutboundRequest):
-    """A request with a vendor's `credentials`. They can have any format, so only their values identify them."""
+    """A request with a vendor's or `hmac`'s `credentials`. They have any format, so only their values identify them."""
 
     credentials: tuple[str, ...] = field(default=(), repr=False)
+
+    def masked_headers(self) -> Headers:
+        return tuple(
+            (name, _PADDED_SIGNATURE.sub(MASK, value) if value in self.credentials else value)
+            for name, value in self.headers
+        )
 
 
 def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:

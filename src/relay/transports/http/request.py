@@ -33,6 +33,7 @@ from relay.domain.endpoints.signing import Headers, Signer, create_signer, signe
 from relay.domain.events import ordering_key
 from relay.domain.events.source_test import TEST_MARK
 from relay.transports.http.handler import Handler
+from relay.transports.http.own_format import OwnFormat
 from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
@@ -63,11 +64,16 @@ class HttpDestination:
     options: RequestOptions | None = None
     public_only: bool = False
     handler: Handler | None = None
+    own_format: OwnFormat | None = None
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         """Build one attempt. For a handler, this can raise `CannotSign`."""
         if self.handler is None:
-            return build(claimed, self, timestamp=timestamp, entropy=entropy)
+            request = build(claimed, self, timestamp=timestamp, entropy=entropy)
+            if self.own_format is None:
+                return request
+            is_rotating = self.signer_for(claimed) is not self.signer
+            return self.own_format.apply(request, claimed, self.static_headers, timestamp, is_rotating=is_rotating)
         content_type = ("Content-Type", self.content_type or encode_header_value(claimed.content_type))
         signed = self.handler.sign(claimed, self.url, (content_type, *self.static_headers), timestamp)
         if signed is None:
@@ -105,10 +111,13 @@ def prepare(
     """
     secrets = (destination.secret,)
     endpoint_id = signed_endpoint_id(destination.signature, destination.endpoint_id, destination.svix_id)
-    signer = create_signer(destination.signature, secrets, endpoint_id)
+    is_imported = destination.hmac is not None
+    signer = create_signer(destination.signature, secrets, endpoint_id, is_imported=is_imported)
     overlap_signer = signer
     if destination.previous_secret is not None:
-        overlap_signer = create_signer(destination.signature, (*secrets, destination.previous_secret), endpoint_id)
+        overlap_signer = create_signer(
+            destination.signature, (*secrets, destination.previous_secret), endpoint_id, is_imported=is_imported
+        )
     headers = {"user-agent": ("User-Agent", user_agent)} | {each[0].lower(): each for each in destination.headers}
     content_type = headers.pop("content-type", None)
     is_plain = destination.method is HttpMethod.POST and destination.tls is None
@@ -126,6 +135,7 @@ def prepare(
         content_type=None if content_type is None else content_type[1],
         options=None if is_plain else RequestOptions(destination.method, destination.tls),
         public_only=destination.public_only,
+        own_format=OwnFormat.of(destination),
         handler=Handler.of(destination, user_agent),
     )
 

@@ -1,0 +1,83 @@
+"""Add an endpoint's own format to a finished request, so that its signature covers exactly what is sent."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import encode_header_id, encode_header_value
+from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import OutboundRequest
+from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.own_format import check_imported_secret, has_format, parse_format
+from relay.domain.endpoints.signing import Headers
+from relay.domain.vendors.header_names import header_key
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.schemes import Hmac
+from relay.domain.vendors.timestamps import FORMATS, format_timestamp
+from relay.transports.http.handler import HandlerRequest
+
+
+@dataclass(frozen=True, slots=True)
+class OwnFormat:
+    """An endpoint's `hmac` and event headers. Names keep the case that the user gave, and secrets are newest first."""
+
+    id_header: str | None
+    type_header: str | None
+    hmac: dict[str, str]
+    scheme: Hmac | None
+    secrets: tuple[Secret, ...]
+
+    @classmethod
+    def of(cls, destination: Destination) -> OwnFormat | None:
+        """Raise `ValueError` if the secret cannot sign."""
+        if not has_format(destination):
+            return None
+        hmac, scheme = destination.hmac or {}, None
+        secrets = tuple(filter(None, (destination.secret, destination.previous_secret)))
+        if hmac:
+            check_imported_secret(destination.signature, hmac, destination.secret.expose())
+            scheme = parse_format(hmac)
+            secrets = tuple(each for each in secrets if scheme.can_sign(each.expose()))
+        return cls(destination.event_id_header, destination.event_type_header, hmac, scheme, secrets)
+
+    def apply(
+        self, request: OutboundRequest, claimed: ClaimedDelivery, custom: Headers, timestamp: int, *, is_rotating: bool
+    ) -> OutboundRequest:
+        """Return the request with the format's headers. A script's `custom` headers can replace the ID and type."""
+        event_id = claimed.event_id
+        encode = encode_header_value if event_id == event_id.strip() else encode_header_id
+        chosen = {name.lower() for name, _ in custom}
+        for name, value in ((self.id_header, encode(event_id)), (self.type_header, claimed.type)):
+            if name and name.lower() not in chosen:
+                request.headers = _with_header(request.headers, name, value)
+        if self.scheme is None:
+            return request
+        secrets = self.secrets if is_rotating else self.secrets[:1]
+        return self._sign(request, self.scheme, secrets if self.scheme.lists_signatures else secrets[-1:], timestamp)
+
+    def _sign(self, request: OutboundRequest, scheme: Hmac, secrets: tuple[Secret, ...], now: int) -> HandlerRequest:
+        headers = request.headers
+        if name := self.hmac.get("timestamp_header"):
+            example = FORMATS.get(self.hmac.get("timestamp_header_format", ""), scheme.timestamp_example)
+            headers = _with_header(headers, name, format_timestamp(now, example))
+        received = [(name.lower().encode(), value.encode().strip()) for name, value in headers]
+        unsigned = VendorRequest("POST", request.url, received, request.body)
+        signature = dict(scheme.sign(unsigned, [each.expose() for each in secrets], now))[scheme.header]
+        return HandlerRequest(
+            url=request.url,
+            display_url=request.display_url,
+            headers=_with_header(headers, self.hmac["header"], signature),
+            body=request.body,
+            timeout_seconds=request.timeout_seconds,
+            silence_seconds=request.silence_seconds,
+            options=request.options,
+            public_only=request.public_only,
+            credentials=(signature,),
+        )
+
+
+def _with_header(headers: Headers, name: str, value: str) -> Headers:
+    """Set a header. It replaces any of that name that came with the event."""
+    key = header_key(name)
+    return (*[each for each in headers if len(each[0]) != len(key) or header_key(each[0]) != key], (name, value))

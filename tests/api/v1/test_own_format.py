@@ -1,0 +1,116 @@
+"""Saving, inheriting and rotating an endpoint's own signature format."""
+
+import hmac
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.transports.http.request import prepare
+from tests.api.harness import ENDPOINTS, URL
+from tests.api.v1.test_portal_endpoints import OAUTH2, change, destination, sign_in
+from tests.transports.samples import BODY, CLAIMED, ENTROPY
+
+HMAC = {"header": "X-Acme-Proof"}
+FORMAT = {"hmac": HMAC, "event_id_header": "X-Acme-Id", "event_type_header": "X-Acme-Event"}
+
+
+def rejected(reply):
+    assert reply.status == 422, reply.json()
+    return reply.json()["errors"][0]["pointer"]
+
+
+def format_of(endpoint):
+    return {name: endpoint[name] for name in FORMAT}
+
+
+async def signs_with(harness, endpoint, key):
+    prepared = prepare(await destination(harness, endpoint), user_agent="Relay", timeout_seconds=1)
+    request = prepared.request(CLAIMED._replace(sign_with_previous=True), timestamp=1, entropy=ENTROPY)
+    return dict(request.headers)["X-Acme-Proof"] == hmac.digest(key, BODY, "sha256").hex()
+
+
+async def rotate(harness, endpoint, **body):
+    return await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret", body)
+
+
+async def set_defaults(harness, tenant, **defaults):
+    return await harness.send("PATCH", f"/v1/tenants/{tenant}", {"endpoint_defaults": defaults})
+
+
+async def test_edit_that_would_break_the_format_is_rejected(harness):
+    signed = {"header": "Authorization", "signed_text": "{header:X-Id}{header:X-Team}{header:webhook-id}{body}"}
+    fields = {"hmac": signed, "event_id_header": "X-Id", "headers": {"X-Team": "a"}, "signature": "standard"}
+    endpoint = await harness.create(**fields, secret="short!")
+    for edit, place in (
+        ({"headers": {}}, "/hmac/signed_text"),
+        ({"event_id_header": None}, "/hmac/signed_text"),
+        ({"signature": "none"}, "/hmac/signed_text"),
+        ({"signature": "ed25519"}, "/signature"),
+        ({"headers": {"X-Team": "a", "x_id": "b"}}, "/event_id_header"),
+        ({"oauth2": OAUTH2}, "/hmac/header"),
+        ({"hmac": HMAC | {"algorithm": "ed25519"}}, "/hmac/algorithm"),
+    ):
+        assert rejected(await change(harness, endpoint, **edit)) == place
+        assert rejected(await harness.send("POST", ENDPOINTS, {"url": URL, **fields, **edit})) == place
+    assert rejected(await change(harness, endpoint, hmac=HMAC | {"key_encoding": "hex"})) == "/hmac"
+    assert rejected(await change(harness, endpoint, hmac=None)) == "/hmac"
+    assert (await change(harness, endpoint, hmac=None, signature="relay")).json()["hmac"] is None
+    assert rejected(await harness.send("POST", ENDPOINTS, {"transport": "pull", "hmac": HMAC})) == "/hmac"
+    keyed = await harness.create(signature="ed25519")
+    assert rejected(await change(harness, keyed, hmac=HMAC, signature="svix")) == "/hmac"
+
+
+async def test_secrets_fit_the_key_encoding(harness):
+    endpoint = await harness.create(hmac=HMAC | {"key_encoding": "hex"}, signature="standard")
+    assert await signs_with(harness, endpoint, bytes.fromhex(endpoint["secret"]))
+    assert rejected(await rotate(harness, endpoint, secret="not hexadecimal at all")) == "/secret"
+    rotated = (await rotate(harness, endpoint, overlap_seconds=0)).json()
+    assert await signs_with(harness, endpoint, bytes.fromhex(rotated["secret"]))
+
+
+async def test_single_signature_changes_when_the_overlap_ends(harness):
+    endpoint = await harness.create(hmac=HMAC, secret="old")
+    assert (await rotate(harness, endpoint, secret="new")).json()["warnings"] == [endpoint["rotation_warning"]]
+    assert await signs_with(harness, endpoint, b"old")
+    assert (await change(harness, endpoint)).json()["rotation_warning"] != endpoint["rotation_warning"]
+    await rotate(harness, endpoint, secret="new", overlap_seconds=0)
+    assert await signs_with(harness, endpoint, b"new")
+    assert (await change(harness, endpoint, hmac=HMAC | {"rotation": "list"})).json()["rotation_warning"] is None
+
+
+async def test_new_endpoints_inherit_the_format_and_customers_keep_it(harness, organization):
+    earlier = await harness.create()
+    colliding = await set_defaults(harness, organization.id, hmac={"header": "webhook-signature"})
+    assert rejected(colliding) == "/endpoint_defaults/hmac/header"
+    await set_defaults(harness, organization.id, **FORMAT)
+    assert (await change(harness, earlier)).json()["hmac"] is None
+    assert (await harness.create(hmac=None))["hmac"] is None
+    assert (await harness.send("POST", ENDPOINTS, {"transport": "pull"})).json()["hmac"] is None
+    await sign_in(harness, organization)
+    own = await harness.create(secret="clé")
+    assert await signs_with(harness, own, "clé".encode())
+    assert format_of((await change(harness, own, url=f"{URL}/2")).json()) == FORMAT
+    for name in FORMAT:
+        assert rejected(await change(harness, own, **{name: None})) == f"/{name}"
+        assert rejected(await harness.send("POST", ENDPOINTS, {"url": URL, name: None})) == f"/{name}"
+
+
+async def test_attempt_shows_the_format_with_a_masked_signature(harness):
+    await harness.create(**FORMAT | {"hmac": HMAC | {"prefix": "mac=", "encoding": "base64", "algorithm": "sha1"}})
+    await harness.post_event()
+    claimed = await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    headers = (await harness.get(f"/v1/deliveries/{claimed.id}")).json()["attempts"][0]["request"]["headers"]
+    assert (headers["X-Acme-Proof"], headers["X-Acme-Id"]) == ("mac=***", claimed.event_id)
+
+
+@pytest.mark.parametrize(("header", "fails"), [("X-Nonce", False), ("X-Nonce-2", True)])
+async def test_preview_has_the_format_and_a_script_must_set_its_signed_header(harness, header, fails):
+    code = f"function handler(webhook) {{ webhook.headers = {{'{header}': 'a'}}; return webhook }}"
+    signed = HMAC | {"signed_text": "{header:X-Nonce}{body}"}
+    endpoint = await harness.create(hmac=signed, transformation={"code": code})
+    path = f"{ENDPOINTS}/{endpoint['id']}/transformation/test"
+    tested = (await harness.send("POST", path, {"type": "a", "payload": {}})).json()
+    assert bool(tested["error"]) is fails
+    assert fails or tested["request"]["headers"]["X-Acme-Proof"] == "***"
+    assert rejected(await change(harness, endpoint, transformation=None)) == "/hmac/signed_text"
