@@ -35,11 +35,17 @@ function handler(webhook) {
 }
 """
 _ENDPOINTS: Mapping[str, Mapping[str, Any]] = {
-    "billing": {"description": "Billing service", "event_types": ["stripe.*"], "retry": RETRY_LATER},
+    "billing": {
+        "description": "Billing service",
+        "source": "stripe",
+        "sign_as_vendor": True,
+        "retry_on": "transient",
+        "retry": RETRY_LATER,
+    },
     "analytics": {"description": "Analytics", "event_types": ["stripe.*", "order.*"]},
-    "deploys": {"description": "Deploy bot", "event_types": ["github.*"]},
+    "deploys": {"description": "Deploy bot", "source": "github", "sign_as_vendor": True},
     "warehouse": {"description": "Warehouse", "event_types": ["order.paid"], "transformation": {"code": SCRIPT}},
-    "crm": {"description": "CRM sync", "event_types": ["customer.*"], "retry": RETRY_LATER},
+    "crm": {"description": "CRM sync", "event_types": ["stripe.customer.*", "customer.*"], "retry": RETRY_LATER},
 }
 _CUSTOMER = {"id": "cus_R4n8WqZ1", "email": "maya@example.com", "plan": "team"}
 _INVOICE = {"id": "in_1QbX2cKd2LpR4hNe", "customer": "cus_R4n8WqZ1", "amount_paid": 4900, "currency": "eur"}
@@ -123,13 +129,13 @@ def _vendor_request(vendor: str, event_type: str, data: Mapping[str, Any]) -> tu
 
 async def populate_shop(scene: Showcase, services_url: str) -> None:
     """Create the sources, endpoints and events. `scene.receipts["failed"]` is the rejected invoice."""
-    for name, fields in _ENDPOINTS.items():
-        scene.endpoint(name, f"{services_url}/{name}", **fields)
     checkout = scene.call("POST", "/v1/keys", {"name": "checkout", "scopes": ["ingest"]})["secret"]
     urls = {
         name: scene.call("POST", "/v1/sources", {"name": name, "provider": name, "secret": SECRET})["ingest_url"]
-        for name in ("stripe", "github")
+        for name in ("stripe", "github", "shopify")
     }
+    for name, fields in _ENDPOINTS.items():
+        scene.endpoint(name, f"{services_url}/{name}", **fields)
     with scene.api() as client:
         for source, event_type, data in _EVENTS:
             if source in urls:

@@ -64,6 +64,7 @@ def shots(scene: Showcase) -> list[Screenshot]:
     return [
         Screenshot("start", "/console/start?goal=receive", key=new_tenant.admin),
         Screenshot("overview", "/console/"),
+        Screenshot("sources", "/console/settings/sources"),
         Screenshot("events", f"/console/events?event={scene.receipts['failed']}"),
         Screenshot("endpoint-new", "/console/endpoints/new?transport=slack"),
         Screenshot("script", f"/console/endpoints/{scene.endpoints['warehouse']}/transformation", button="Try script"),

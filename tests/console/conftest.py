@@ -5,6 +5,7 @@ import pytest
 from tests.api.conftest import resources, sandboxes
 from tests.api.harness import Harness
 from tests.console.harness import ConsoleHarness
+from tests.support.credentials import bearer
 
 __all__ = ["resources", "sandboxes"]
 
@@ -20,3 +21,12 @@ async def harness(resources):
 def browser(harness):
     """A client without a cookie."""
     return harness.browser()
+
+
+@pytest.fixture
+async def admin(harness, browser):
+    """A browser that is signed in to the empty default tenant. API calls use the same key."""
+    key = (await harness.relay.credentials.key("admin")).secret
+    harness.relay.default_headers[:] = [bearer(key)]
+    await browser.sign_in(key)
+    return browser

@@ -100,6 +100,21 @@ class Page:
         found = re.findall(rf"<(\w+)\s[^>]*{re.escape(marker)}[^>]*>(.*?)</\1>", self.markup, re.DOTALL)
         return [text_of(content) for _, content in found]
 
+    def form(self, field_name: str) -> dict[str, str]:
+        """Return the values that a browser would submit for the form that has this field."""
+        forms = re.findall(r"<form\b.*?</form>", self.markup, re.DOTALL)
+        (form,) = (each for each in forms if f' name="{field_name}"' in each)
+        fields = {}
+        for tag in re.findall(r"<input\b[^>]*>", form):
+            is_box = values_of(tag, "type") in (["checkbox"], ["radio"])
+            if " checked" in tag or not is_box:
+                fields |= dict.fromkeys(values_of(tag, "name"), [*values_of(tag, "value"), "on" if is_box else ""][0])
+        for name, text in re.findall(r'<textarea[^>]* name="(\w+)"[^>]*>\n?(.*?)</textarea>', form, re.DOTALL):
+            fields[name] = unescape(text).replace("\n", "\r\n")
+        for name, options in re.findall(r'<select[^>]* name="(\w+)"[^>]*>(.*?)</select>', form, re.DOTALL):
+            fields[name] = values_of("".join(re.findall(r"<option[^>]* selected", options)) or options, "value")[0]
+        return fields
+
     @property
     def alert(self) -> str:
         """The text of the page's only error message."""

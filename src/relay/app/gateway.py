@@ -337,6 +337,7 @@ def _endpoint_limits(settings: Settings) -> EndpointLimits:
         max_in_flight=settings.global_concurrency // 2,
         max_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,
         retry=settings.retry,
+        silence_seconds=settings.read_timeout_secs,
         timeout_seconds=settings.total_timeout_secs,
     )
 

@@ -30,8 +30,10 @@ from relay.console.pages.replays import routes as replays
 from relay.console.pages.search import routes as search
 from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
+from relay.console.pages.start import receive
 from relay.console.pages.start import routes as start
 from relay.console.pages.vendors import routes as vendors
+from relay.console.pages.vendors import testing
 from relay.console.rendering import ASSETS
 from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, error_page, page_endpoint
 from relay.console.security_headers import SecurityHeadersMiddleware
@@ -62,7 +64,9 @@ PAGE_MODULES = (
     actions,
     durability,
     credentials,
+    receive,
     vendors,
+    testing,
     event_types,
     schemas,
     tenants,

@@ -29,8 +29,6 @@ NOTICES: Mapping[str, str] = {
     "transformation_removed": "Transformation removed. New deliveries send the original payload.",
     "key_revoked": "Key revoked. Requests that use it are now rejected.",
     "source_made": "Source created. It authenticates with its certificate.",
-    "vendor_source_made": "Source created. Give its URL to the vendor.",
-    "first_event": "The first event arrived.",
     "source_removed": "Source deleted, along with its keys. Its requests are now rejected.",
     "source_changed": "Source updated. The change takes effect with its next request.",
     "rejections_discarded": "Rejections discarded.",

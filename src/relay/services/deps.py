@@ -73,6 +73,7 @@ class EndpointLimits:
     max_timeout_seconds: float
     retry: RetryPolicy
     timeout_seconds: float = 10.0
+    silence_seconds: float = 5.0
     max_payload_bytes: int = 1_048_576
     is_payload_limit_default: bool = False
 

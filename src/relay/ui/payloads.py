@@ -16,7 +16,7 @@ MAX_TEXT_BYTES = 64 * 1024
 
 MAX_HEX_BYTES = 4 * 1024
 
-PREVIEW_BYTES = 200
+PREVIEW_BYTES = 400
 
 _MAX_INDENT = 64
 _MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
@@ -24,6 +24,7 @@ _HEX_ROW = 16
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[\[\]{},:]|[^\s\[\]{},:"]+')
 _ENVELOPE = re.compile(r'^\{ ?(?:"(?:type|timestamp)": ?"[^"]*", ?)+"data": ?')
+_STRIPE_ENVELOPE = re.compile(r'\{ ?"id": ?"evt_[^{]*"data": ?\{ ?"object": ?')
 _CONTROL_CATEGORIES = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
 _HARMLESS = "\t\n\r\u200c\u200d"
 
@@ -61,12 +62,20 @@ def shown(body: bytes, size: int = 0) -> PayloadView:
 
 
 def preview(start: bytes) -> str:
-    """Format the start of a payload as one line, without a standard envelope's fields. Binary data has no preview."""
+    """Format the start of a payload as one line, without a known envelope's fields. Binary data has no preview."""
     line = " ".join((_decode(start, is_whole=False) or "").split())
-    data = _ENVELOPE.sub("", line)
-    if data != line and _pretty(line) is not None:  # The payload is complete, so it ends with the envelope's brace.
-        data = data[:-1].rstrip()
-    return escape_controls(data)
+    envelope = _ENVELOPE.match(line) or _STRIPE_ENVELOPE.match(line)
+    return escape_controls(_first_value(line[envelope.end() :]) if envelope else line)
+
+
+def _first_value(text: str) -> str:
+    """Return the JSON value that starts the text, or all of the text if it ends inside that value."""
+    depth = 0
+    for token in _TOKEN.finditer(text):
+        depth += (token[0] in "[{") - (token[0] in "]}")
+        if depth == 0:
+            return text[: token.end()] if token.start() == 0 or token[0] in "]}" else text
+    return text
 
 
 def escape_controls(text: str) -> str:

@@ -89,12 +89,15 @@ def picker_value(text: str) -> str | None:
     return at.isoformat(timespec="milliseconds" if at.microsecond else "seconds" if at.second else "minutes")
 
 
-def by_prefix(catalog: Iterable[tuple[str, str]]) -> list[tuple[str, list[tuple[str, str]]]]:
-    """Group event types and their descriptions by a prefix such as `invoice.`. Types without one come first."""
+def by_prefix(catalog: Iterable[tuple[str, str]], shared: str = "") -> list[tuple[str, list[tuple[str, str]]]]:
+    """Group event types and their descriptions by a prefix such as `invoice.`. Types without one come first.
+
+    `shared` starts every type, such as `stripe.`, and is not a group by itself.
+    """
     groups: dict[str, list[tuple[str, str]]] = {}
     for name, description in catalog:
-        prefix = _TYPE_PREFIX.match(name)
-        groups.setdefault(prefix[0] if prefix else "", []).append((name, description))
+        prefix = _TYPE_PREFIX.match(name, len(shared))
+        groups.setdefault(name[: prefix.end()] if prefix else "", []).append((name, description))
     return sorted(groups.items())
 
 

@@ -13,6 +13,7 @@ from importlib.resources import files
 from typing import Protocol
 
 from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.transports.registry import DRIVERS
 
 SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
@@ -73,6 +74,7 @@ class Snippet:
 
 
 class _Endpoint(Protocol):
+    sign_as_vendor: bool
     public_key: str | None
     signed_endpoint_id: str | None
 
@@ -80,6 +82,11 @@ class _Endpoint(Protocol):
     def transport(self) -> str: ...
     @property
     def signature(self) -> str: ...
+
+
+def has_vendors_secret(endpoint: _Endpoint) -> bool:
+    """Return whether the endpoint's own secret may be a copy of its source's, which no page shows."""
+    return endpoint.sign_as_vendor and endpoint.signature in VENDOR_PROFILES.values()
 
 
 def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:

@@ -21,6 +21,7 @@ NEVER_SERVED = {
     r"POST /v1/endpoints/\{id\}/(receive|ack|nack|extend|release)": 422,  # It is not a pull endpoint.
     r"POST /console/settings/sources/\{id\}/change": 422,  # This form is not for a vendor source.
     r"POST /v1/listen/sign": 422,  # The event is not a vendor's. test_listen.py tries one with a restricted key.
+    r"POST /console/start": 422,  # A customer has no first run.
     # The sweep has already deleted the resource through another route.
     r"DELETE /v1/(keys|endpoints)/\{id\}|POST .*/(endpoints|sources)/\{id\}/(remove|delete)": 404,
 }
@@ -50,6 +51,8 @@ async def sweep_fields(site, who, route):
     """Return the fields with which a route passes validation."""
     if re.fullmatch(r"POST /console/endpoints/\{id\}/(edit|rotate)", route):
         return form_fields(Page(await site.send(who, "GET /console/endpoints/{id}/edit")))
+    if route == "POST /console/settings/sources/{id}/test":
+        return form_fields(Page(await site.send(who, route.replace("POST", "GET"))))
     name = re.sub(r"\W+", "-", route).strip("-").lower()
     needed = {
         r"POST /v1/listen/sign": {"receipt_id": site.ids["receipts"], "url": URL},
@@ -70,6 +73,7 @@ async def sweep_fields(site, who, route):
         r"POST /v1/config/apply": {"config": {}},
         r"POST /console/settings/keys": {"name": name, "scopes": "read"},
         r"POST /console/settings/sources": {"name": name, "auth": "hmac"},
+        r"POST /console/settings/sources/.*/setup": {"url": URL, "past": "on"},
         r"POST /console/dead-letters/discard": {"as_of": site.since, "sure": "on"},
         r"POST /portal/.*/replay": {"since": site.since},
         r"POST /console/receipts/.*/discard": {"until": site.since},

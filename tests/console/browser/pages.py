@@ -26,6 +26,8 @@ EXAMPLES: Mapping[str, Callable[[Showcase], list[str]]] = {
         f"/console/settings/tenants/{showcase.call('GET', '/v1/tenants')['data'][0]['id']}"
     ],
     "/console/settings/sources/new/{provider}": lambda _: ["/console/settings/sources/new/hmac"],
+    "/console/settings/sources/{id}/setup": lambda showcase: _vendor_pages(showcase, "setup"),
+    "/console/settings/sources/{id}/test": lambda showcase: _vendor_pages(showcase, "test"),
     "/console/settings/sources/{id}": lambda showcase: [
         f"/console/settings/sources/{each['id']}" for each in showcase.call("GET", "/v1/sources?limit=100")["data"]
     ],
@@ -82,6 +84,11 @@ async def ordering_and_pull_pages(showcase: Showcase) -> dict[str, str]:
         "endpoint-pull-edit": f"/console/endpoints/{pulled}/edit",
         "receipt-blocked": f"/console/receipts/{waiting}",
     }
+
+
+def _vendor_pages(showcase: Showcase, page: str) -> list[str]:
+    sources = showcase.call("GET", "/v1/sources?limit=100")["data"]
+    return [f"/console/settings/sources/{each['id']}/{page}" for each in sources if each["provider"]]
 
 
 def _dry_run(showcase: Showcase) -> str:

@@ -71,7 +71,10 @@ async def populate(showcase: Showcase, receiver: ScriptedServer) -> None:
     showcase.call("POST", "/v1/keys", {"name": hostile("key-name", 100), "scopes": ["read"]})
     showcase.call("POST", "/v1/sources", {"name": f"javascript/alert.{uuid4().hex}", "auth": ["bearer", "hmac"]})
     vendor = {"provider": "hmac", "hmac": {"header": "X-Signature", "prefix": "\"'>" + hostile("hmac", 100)}}
-    showcase.call("POST", "/v1/sources", {"name": "W" * 30 + uuid4().hex, "type_prefix": "hostile", **vendor})
+    source, handler = "W" * 30 + uuid4().hex, hostile("handler", 100)
+    showcase.call("POST", "/v1/sources", {"name": source, "type_prefix": "hostile", "secret": "shared", **vendor})
+    showcase.endpoint(handler, receiver.url(path), source=source, sign_as_vendor=True, **fields)
+    showcase.sample_endpoints.append(handler)
     schema = {"title": hostile("schema"), "$comment": hostile("schema"), "properties": {hostile("schema"): {}}}
     showcase.schema("hostile.schema/v1", schema)
 
@@ -181,8 +184,10 @@ async def test_hostile_text_is_inert_on_the_pages_that_show_it(visitor: Visitor,
     for path in (f"endpoints/{endpoint}", "dead-letters", "settings/keys", f"settings/schemas/{showcase.schemas[0]}"):
         await page.goto(f"/console/{path}")
         read += await assert_inert(page)
-    await page.goto(next(urls("/console/settings/sources/{id}", showcase)))
-    read += await assert_inert(page)
+    for suffix in ("", "/{id}", "/{id}/setup", "/{id}/test"):
+        await page.goto(next(urls(f"/console/settings/sources{suffix}", showcase)))
+        read += (text := await assert_inert(page))
+        assert f"<{MARK}>handler" in text, suffix
     assert [kind for kind in EXPECTED_KINDS if f"<{MARK}>{kind}" not in read] == []
 
 

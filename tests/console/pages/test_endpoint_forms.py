@@ -22,7 +22,7 @@ HOSTILE = "<script>alert(1)</script>"
 
 _SECRET = re.compile(r'id="secret"[^>]* value="([^"]+)"')
 _FIELD = re.compile(r'<(?:input|textarea)[^>]* name="(\w+)"(?:[^>]* value="([^"]*)")?[^>]*>(?:\n?([^<]*)</textarea>)?')
-_UNCHECKED = re.compile(r'<input type="radio"(?![^>]* checked)[^>]*>')
+_UNCHECKED = re.compile(r'<input type="(?:radio|checkbox)"(?![^>]* checked)[^>]*>')
 _SELECT = re.compile(r'<select[^>]* name="(\w+)".*?</select>', re.DOTALL)
 _SELECTED = re.compile(r'<option value="([^"]*)" selected>')
 
@@ -104,6 +104,7 @@ async def test_empty_fields_get_the_defaults_shown_as_placeholders(harness: Cons
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
     for endpoint, page in ((created, form), (chat, await browser.get(f"{NEW}?transport=telegram"))):
         shown = dict(re.findall(r'name="(\w+)" value="" placeholder="([\d.]+)"', page.markup))
+        assert int(shown.pop("max_attempts")) == harness.relay.api.state.deps.limits.retry.max_attempts
         assert {name: float(text) for name, text in shown.items()} == {
             name: endpoint[name] for name in ("rate_per_second", "burst", "max_in_flight")
         }

@@ -284,6 +284,8 @@ async def test_list_and_page_show_the_same_badge(harness: ConsoleHarness, browse
     [
         (b'{"type": "a", "data": {"id": 7}}', '{"id": 7}'),
         (b'{"type": "a", "data": {"a": {"id": 7}', '{"a": {"id": 7}'),
+        (b'{"id": "evt_1", "created": 1, "data": {"object": {"id": "in_1"}}, "type": "a"}', '{"id": "in_1"}'),
+        (b'{"type": "a", "data": "cut sho', '"cut sho'),
         (b'{"id": 7}', '{"id": 7}'),
     ],
 )

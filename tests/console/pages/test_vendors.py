@@ -7,7 +7,6 @@ import pytest
 
 from relay.domain.vendors.providers import PROVIDERS
 from tests.support.asgi import call
-from tests.support.installation import eventually
 from tests.support.vendor_requests import signed_request
 
 SOURCES = "/console/settings/sources"
@@ -25,12 +24,12 @@ async def create(browser, provider, **fields):
     assert (await browser.get(path)).status == 200
     created = await browser.post(path, {"name": provider, **fields})
     assert created.status == 303, created.text
-    return created.location.partition("?")[0]
+    return created.location.removesuffix("/setup")
 
 
 async def test_every_provider_explains_its_url_and_is_flagged_until_it_has_a_secret(browser):
     for name, provider in PROVIDERS.items():
-        page = await browser.get(await create(browser, name, hmac_header="X-Signature"))
+        page = await browser.get(await create(browser, name, hmac_header="X-Signature") + "/setup")
         assert provider.url_help in page.text
         assert ("verify-token" in page.values("id")) == (name == "meta")
     statuses = (await browser.get(SOURCES)).values("data-status")
@@ -38,8 +37,9 @@ async def test_every_provider_explains_its_url_and_is_flagged_until_it_has_a_sec
 
 
 async def test_a_rejected_secret_is_not_shown_again(browser):
-    for path in (f"{await create(browser, 'stripe')}/secret", f"{SOURCES}/new/stripe"):
-        page = await browser.post(path, {"name": "payments", "secret": "sk_live_mistake"})
+    source = await create(browser, "stripe")
+    for path in (f"{source}/secret", f"{source}/setup"):
+        page = await browser.post(path, {"step": "secret", "secret": "sk_live_mistake"})
         assert (page.status, "secret-error" in page.values("id")) == (422, True)
         assert "sk_live_mistake" not in page.markup
 
@@ -65,7 +65,7 @@ async def test_only_a_rotation_without_revoking_keeps_the_previous_secret(browse
 )
 async def test_a_stale_form_does_not_replace_the_secret(browser, provider, first, second):
     path = await create(browser, provider)
-    seen = (await browser.get(path)).seen
+    seen = (await browser.get(path if provider == "token" else f"{path}/setup")).seen
     assert (await browser.post(f"{path}/secret", {"seen": seen, **first})).status == 303
     current = (await browser.get(path)).seen
     assert (await browser.post(f"{path}/secret", {"seen": seen, **second})).status == 412
@@ -106,6 +106,14 @@ async def test_a_number_and_a_switch_are_saved_with_their_types(harness, browser
     assert json.loads(row[0]).items() >= saved.items()
     assert "2000000" in (await browser.get(path)).values("value")
     assert "max_payload_bytes-error" in (await browser.post(f"{path}/options", {"max_payload_bytes": "x"})).values("id")
+
+
+async def test_saving_unedited_options_changes_none(harness, browser):
+    path = await create(browser, "github")
+    options = json.dumps({"forward_headers": PROVIDERS["github"].forward_headers})
+    await harness.relay.sql("update sources set options = $1::text::jsonb where provider = 'github'", options)
+    assert (await browser.post(f"{path}/options", (await browser.get(path)).form("forward_headers"))).status == 303
+    assert (await harness.relay.sql("select options::text from sources where provider = 'github'"))[0][0] == options
 
 
 async def test_a_reader_sees_no_credential_and_changes_nothing(harness, browser):
@@ -153,23 +161,12 @@ async def test_rejections_are_shown_retried_and_discarded(harness, browser):
     assert "kept" not in (await browser.get(path)).values("data-fact")
 
 
-async def test_a_waiting_page_reloads_for_the_first_event_and_lists_only_its_own(harness, browser):
+async def test_a_source_lists_only_its_own_events(harness, browser):
     path = await create(browser, "github", secret="right")
-    assert "data-waiting" in (await browser.get(path)).markup
-    browser.headers.append(("hx-request", "true"))
-    assert "hx-redirect" not in (await browser.get(path)).reply.headers
     (row,) = await harness.relay.sql("select url_token from sources where provider is not null")
     request = signed_request("github", f"/in/{row[0]}", secret="right")
     await call(harness.relay.app, "POST", request.url, headers=request.headers.items(), body=request.body)
-
-    async def redirect():
-        return (await browser.get(path)).reply.headers.get("hx-redirect")
-
-    await eventually(redirect, 30, "the first event")
-    assert await redirect() == f"{path}?said=first_event"
-    browser.headers.clear()
-    page = await browser.get(path)
-    assert (len(page.values("data-receipt")), "data-waiting" in page.markup) == (1, False)
+    assert len((await browser.get(path)).values("data-receipt")) == 1
     await browser.post(SOURCES, {"name": "till", "auth": "bearer"})
     (other,) = await harness.relay.sql("select id from sources where name = 'till'")
     assert (await browser.get(f"{SOURCES}/src_{other[0].hex}")).is_empty

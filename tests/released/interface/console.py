@@ -31,6 +31,7 @@ _PATHS = [
     ("/settings/sources", "/{id}/change", "/{id}/rotate", "/{id}/remove"),
     ("/settings/sources", "/new", "/new/{provider}", "/{id}", "/{id}/secret", "/{id}/options"),
     ("/settings/sources", "/new/application", "/{id}/rejections/retry", "/{id}/rejections/discard"),
+    ("/settings/sources/{id}", "/setup", "/setup/handler", "/setup/live", "/test"),
     ("/settings/tenants", "/look", "/{id}/settings", "/{id}/branding", "/{id}/change", "/{id}/remove"),
 ]
 

@@ -270,6 +270,13 @@ async def test_delivery_page_cost_is_flat(
     assert costs[0] <= MAX_RATIO * costs[1]
 
 
+async def test_sent_types_cost_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
+    """A source without events is the worst case, because no match ends the search early."""
+    for session in (deep, small):
+        assert await History(session.harness.database).sent_types(TENANT, "silent", "", NEWEST) == []
+    assert deep.blocks <= MAX_RATIO * small.blocks
+
+
 async def test_endpoint_page_cost_depends_only_on_page_size(wide: ProfiledSession) -> None:
     """The small database has less than a page of endpoints, so compare page sizes. Each row costs one state lookup."""
     costs = []

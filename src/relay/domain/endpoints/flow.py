@@ -80,13 +80,15 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
         *_wrong_types(source, [*named_types(endpoint.filter)], in_filter=True),
     ]
     if endpoint.channels and source.type_prefix:
-        warnings.append(f"Events from {source.name} have no channels, so none matches. Remove the endpoint's channels.")
+        warnings.append(f'Events from "{source.name}" have no channels, so none matches. Remove `channels`.')
     if (
         not warnings
         and not can_match_source(endpoint.filter, endpoint.event_types, source.name, source.start, solver)
         and not filter_warnings(endpoint.filter, endpoint.event_types)
     ):
-        warnings.append(f"The filter matches no event from {source.name}. Change its conditions on the type or source.")
+        warnings.append(
+            f'The filter matches no event from "{source.name}". Change its conditions on the type or source.'
+        )
     return warnings
 
 
@@ -97,7 +99,7 @@ def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool =
             suggested = [each.removesuffix(ALL) for each in suggested]
         remedy = "In the filter, use" if in_filter else "Subscribe to"
         yield (
-            f'The source {source.name} never sends {_listed(wrong)}, because its types start with "{source.start}". '
+            f'The source "{source.name}" never sends {_listed(wrong)}, because its types start with "{source.start}". '
             f"{remedy} {_listed(suggested)}."
         )
 
@@ -160,7 +162,7 @@ class Flow:
         """Warn about the endpoints without a `source` whose types no longer match, because a prefix has changed."""
         changed = [(old, new) for name, new in self.sources.items() if (old := before.sources.get(name, new)) != new]
         return [
-            f'{each.name}: It no longer gets the events of {new.name}, whose types now start with "{new.start}". '
+            f'{each.name}: It no longer gets the events of "{new.name}", whose types now start with "{new.start}". '
             "Change its event types or filter."
             for old, new in (changed if self.is_complete else ())
             for each in self.endpoints.values()
@@ -177,4 +179,4 @@ class Flow:
         if not self._is_received(source):
             has_own = any(each.source == source.name for each in self.endpoints.values())
             remedy = "Check its endpoints' types, filters and states." if has_own else "Give an endpoint this source."
-            yield f"No endpoint receives the events of {source.name}. {remedy}"
+            yield f'No endpoint receives the events of "{source.name}". {remedy}'

@@ -49,15 +49,18 @@ def review_setup(source: Document, endpoints: Document) -> Setup:
     solver = Solver(MAX_STEPS)
     subscribers = [each for each in endpoints["data"] if read_subscriber(each).receives(producer, solver)]
     is_partial = endpoints["next_cursor"] is not None
-    if provider.needs_secret and not source["has_secret"]:
-        status = Status.INCOMPLETE
-    elif _is_rejecting(source["last_rejection"], source["last_event"], source.get("last_duplicate")):
-        status = Status.REJECTING
-    elif not subscribers and not is_partial:
-        status = Status.UNSUBSCRIBED
-    else:
-        status = Status.RECEIVING if source["last_event"] else Status.WAITING
+    status = source_status(source, is_unreceived=not subscribers and not is_partial)
     return Setup(provider, status, producer.start + ALL, subscribers, is_partial)
+
+
+def source_status(source: Document, *, is_unreceived: bool = False) -> Status:
+    if PROVIDERS[source["provider"]].needs_secret and not source["has_secret"]:
+        return Status.INCOMPLETE
+    if _is_rejecting(source["last_rejection"], source["last_event"], source.get("last_duplicate")):
+        return Status.REJECTING
+    if is_unreceived:
+        return Status.UNSUBSCRIBED
+    return Status.RECEIVING if source["last_event"] else Status.WAITING
 
 
 def _is_rejecting(rejection: Document | None, *accepted: Document | None) -> bool:

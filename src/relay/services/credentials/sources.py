@@ -26,7 +26,7 @@ from relay.services.credentials.models import (
     SourceRotated,
     SourceShown,
 )
-from relay.services.credentials.vendor_models import SourceEndpoint, SourceRotation, VendorSettings
+from relay.services.credentials.vendor_models import SourceRotation, VendorSettings
 from relay.services.endpoints.flow import check_source, load_flow
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
@@ -137,17 +137,6 @@ async def remove_source(ctx: Context, source_id: UUID) -> None:
         await apply_change(
             ctx, lambda seen: ctx.credentials.remove_source(ctx.tenant, source_id, credentials_version=seen)
         )
-
-
-@command()
-async def forward_source(ctx: Context, source_id: UUID, url: str) -> SourceEndpoint:
-    """Create the endpoint of `forward_to` for a vendor source that already exists."""
-    forwarding.check_url(ctx, url)
-    with source_errors():
-        source = await ctx.credentials.source(ctx.tenant, source_id)
-    if source.vendor is None:
-        raise not_found("vendor source")
-    return await forwarding.add_endpoint(ctx, source, url)
 
 
 async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str, base_url: str) -> SourceCreated:

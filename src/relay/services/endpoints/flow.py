@@ -37,7 +37,7 @@ async def source_removal_warnings(ctx: Context, source_id: UUID) -> list[str]:
     except NoSuchSource:
         raise not_found("source") from None
     return [
-        f"{each.name}: It gets no events without the source {source.name}. Change its source, or remove it too."
+        f'{each.name}: It gets no events without the source "{source.name}". Change its source, or remove it too.'
         for each in (await ctx.deps.endpoints.flows.endpoints(ctx.tenant)).values()
         if each.source == source.name
     ]

@@ -82,8 +82,8 @@ class ReceiptQuery(PageQuery):
 
 
 @query(portal=True)
-async def list_receipts(ctx: Context, params: ReceiptQuery, *, source: str | None = None) -> ReceiptPage:
-    source = source or params.source
+async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
+    source = params.source
     if source is not None and ":" in source and ctx.is_restricted:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")

@@ -4,13 +4,22 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection
+from dataclasses import fields
 from uuid import UUID
+
+import asyncpg
 
 from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
 _NEWEST = UUID(int=2**128 - 1)
+_MAX_SUBSCRIPTION_BYTES = 256 * 1024
+
+
+def _read_subscriber(row: asyncpg.Record) -> Subscriber:
+    values = {each.name: row[each.name] for each in fields(Subscriber)}
+    return Subscriber(**values | {"filter": json.loads(row["filter"] or "null")})
 
 
 class FlowReader:
@@ -33,7 +42,12 @@ class FlowReader:
 
     async def endpoints(self, tenant: str) -> dict[str, Subscriber]:
         rows = await self._database.fetch("list_subscribers", tenant, _NEWEST, MAX_CHECKED + 1)
-        return {row["name"]: Subscriber(**{**row, "filter": json.loads(row["filter"] or "null")}) for row in rows}
+        return {row["name"]: _read_subscriber(row) for row in rows}
+
+    async def by_urgency(self, tenant: str, limit: int) -> tuple[dict[UUID, Subscriber], bool]:
+        """Return endpoints, with the failing and stopped ones first, and whether the tenant has more."""
+        rows = await self._database.fetch("list_subscribers_by_urgency", tenant, limit, _MAX_SUBSCRIPTION_BYTES)
+        return {row["id"]: _read_subscriber(row) for row in rows}, bool(rows) and rows[0]["total"] > len(rows)
 
     async def flow(self, tenant: str, *, is_organization: bool) -> Flow:
         return Flow(await self.sources(tenant), await self.endpoints(tenant), is_organization)

@@ -28,6 +28,25 @@ from endpoints e
 where e.tenant = $1 and e.id < $2 and e.removed_at is null
 order by e.id desc limit $3;
 
+-- name: list_subscribers_by_urgency
+-- parameters: tenant, limit, max bytes of subscriptions
+-- index: endpoints_page or endpoints_name, endpoint_state_pkey
+-- Choose the endpoints that have a source before the others. `total` exceeds the number of rows if any is left out.
+with chosen as materialized (
+    select e.id, e.name, e.source, e.event_types, e.filter, e.channels, e.status, e.when_disabled from endpoints e
+    where e.tenant = $1 and e.removed_at is null
+    order by e.source is null, e.id desc limit $2::bigint + 1
+), sized as (
+    select c.*, count(*) over () as total, row_number() over earlier as place,
+           coalesce(sum(octet_length(concat(c.event_types, c.filter, c.channels))) over earlier, 0) as bytes_before
+    from chosen c
+    window earlier as (order by c.source is null, c.id desc rows between unbounded preceding and 1 preceding)
+)
+select e.id, e.total, e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
+from sized e cross join lateral state_of(e.id) s
+where e.place <= $2 and e.bytes_before < $3::bigint
+order by unhealthy_since(s) is null, e.status = 'active', e.source is null, e.name;
+
 -- name: list_top_level_tenants
 -- parameters: limit
 -- index: tenants_top_level

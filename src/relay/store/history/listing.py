@@ -38,6 +38,9 @@ OLDEST = UUID(int=0)
 MAX_DELIVERIES = 100
 """Maximum number of deliveries shown for each receipt in a list."""
 
+_TYPE_SAMPLE = (2_000, 1_000, 20)
+"""How many of the newest events, how many types, and how many events of each type `sent_types` examines."""
+
 _VISIBLE_STATUSES = tuple(status for status in DeliveryStatus if status is not DeliveryStatus.VOID)
 
 
@@ -97,6 +100,10 @@ class History:
                 windows = search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
             return Page(await _load(connection, tenants, page.items, deliveries), page.next)
+
+    async def sent_types(self, tenant: str, source: str, start: str, last: UUID) -> list[str]:
+        """List the types that begin with `start` in a sample of a source's events. `last` is its newest known one."""
+        return [row[0] for row in await self._database.fetch("sent_types", tenant, source, start, last, *_TYPE_SAMPLE)]
 
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int

@@ -1,4 +1,4 @@
--- Filters that no index covers. Each takes receipts that a scan of the caller's tenant found, and keeps their order.
+-- Filters that no index covers. A *_among takes receipts that a scan of the caller's tenant found, and keeps their order.
 
 -- name: failed_among
 -- parameters: receipts uuid[], endpoints uuid[]
@@ -60,3 +60,42 @@ select max(s.n) as examined, max(s.total) as bytes,
                                                regexp_replace(w.text, '\\[0-7]{3}', '\\', 'g')) > 0)
        )) as found
 from sized s where s.total - s.size < $2::bigint;
+
+-- name: sent_types
+-- parameters: tenant, source, start of its types, before id, newest events, max types, events of each type
+-- index: receipts_page, receipts_type, journal_pkey
+-- No index has the source, so examine two samples. The tenant's newest events have the common types. For the rare ones,
+-- skip from type to type. That index mixes all tenants' types, so in a large installation the skipping ends early.
+with recursive kind as (
+    (select type_key(r.tenant, r.type) as key, r.tenant, r.type, 1 as steps from receipts r
+     order by type_key(r.tenant, r.type) limit 1)
+    union all
+    select n.key, n.tenant, n.type, k.steps + 1 from kind k
+    cross join lateral (
+        select type_key(r.tenant, r.type) as key, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
+    ) n
+    where k.steps < $6
+), sample as (
+    (select r.id, r.journal_day, r.tenant, r.type from receipts r
+     where (r.tenant, r.id) <= ($1::text, $4::uuid)
+       and (r.tenant, r.id) >= ($1, '00000000-0000-0000-0000-000000000000'::uuid)
+     order by r.tenant desc, r.id desc limit $5)
+    union all
+    select n.* from kind k
+    cross join lateral (
+        select r.id, r.journal_day, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) = k.key order by time_slot(r.id) desc limit $7
+    ) n
+    where k.tenant = $1 and starts_with(k.type, $3)
+), candidate as materialized (
+    select s.type, array_agg(s.id) as ids, array_agg(s.journal_day) as days from sample s
+    where s.tenant = $1 and starts_with(s.type, $3) group by s.type
+)
+select c.type from candidate c
+where (select true from unnest(c.ids, c.days) as e (id, day)
+       cross join lateral (
+           select j0.source, j0.forwarded from journal j0 where j0.day = e.day and j0.receipt_id = e.id offset 0
+       ) j
+       where j.source = $2::text and not is_source_test(j.forwarded) limit 1)
+order by c.type collate "C";

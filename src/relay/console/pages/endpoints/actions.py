@@ -19,6 +19,7 @@ from relay.console.pages.events.routes import receipt_url
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.services.endpoints.flow import endpoint_removal_warnings
 from relay.services.endpoints.health import get_endpoint_health
 from relay.services.endpoints.models import EndpointShown, SecretGiven
 from relay.services.endpoints.service import (
@@ -39,11 +40,14 @@ from relay.services.receipts.service import get_receipt
 from relay.transports.registry import DRIVERS
 from relay.ui import wording
 from relay.ui.rendering import format_capped
-from relay.ui.snippets import endpoint_snippets
+from relay.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.web.auth.caller import require_scope
 from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError, reject
 
+_NO_VENDOR_SIGNATURE = (
+    "It is not signed as the vendor, so the handler may reject it. An admin can test the source instead."
+)
 _STALE_FORM = (
     "The secret was not rotated because the endpoint changed after you opened this page. Review it and try again."
 )
@@ -56,6 +60,7 @@ class Confirmation:
     verb: str
     paragraphs: tuple[str, ...]
     danger: bool = False
+    warnings: Sequence[str] = ()
 
 
 def current_endpoint_url(visit: PageVisit, action: str = "") -> str:
@@ -75,6 +80,14 @@ def etag(endpoint: Versioned[EndpointShown]) -> str:
 
 def has_token(endpoint: EndpointShown) -> bool:
     return DRIVERS[endpoint.transport].has_token
+
+
+async def confirm_change(visit: PageVisit, changed: EndpointShown) -> Response:
+    """Return to the endpoint's page, unless the change has warnings that the page would not show."""
+    back = current_endpoint_url(visit)
+    if changed.warnings and changed.warnings != (await current_endpoint(visit)).value.warnings:
+        return visit.page("saved.html", title="Endpoint updated", warnings=changed.warnings, back=back)
+    return visit.redirect_with_notice(back, "endpoint_changed")
 
 
 async def show_pause(visit: PageVisit) -> Response:
@@ -98,8 +111,10 @@ async def pause(visit: PageVisit) -> Response:
 
 async def show_disable(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
+    skips = endpoint.when_disabled == "skip"
+    warnings = await endpoint_removal_warnings(visit.client, visit.path_id(ids.ENDPOINT)) if skips else []
     paragraphs = ("Attempts in progress will finish.", DISABLED_EFFECTS[endpoint.when_disabled])
-    return _confirm(visit, endpoint, "disable", Confirmation("Disable endpoint", paragraphs))
+    return _confirm(visit, endpoint, "disable", Confirmation("Disable endpoint", paragraphs, warnings=warnings))
 
 
 async def disable(visit: PageVisit) -> Response:
@@ -139,6 +154,8 @@ def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
     if has_token(endpoint):
         yield "The new token replaces the old one, starting with the next message."
         return
+    if has_vendors_secret(endpoint):
+        yield "Another secret turns off Sign as vendor. To change the vendor's secret, open the source instead."
     if endpoint.public_key:
         yield "Relay generates a new key pair, unless you enter a whsk_ key, or a whsec_ secret to switch to HMAC."
     else:
@@ -186,7 +203,7 @@ def show_secret(
         endpoint=endpoint,
         back=endpoint_url(endpoint.id),
         secret=secret,
-        snippets=endpoint_snippets(endpoint, secret),
+        snippets=[] if endpoint.sign_as_vendor else endpoint_snippets(endpoint, secret),
         until=None if endpoint.signature == "github" else until,
     )
 
@@ -200,6 +217,7 @@ async def show_test(visit: PageVisit) -> Response:
             "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
             "The event is signed, retried and listed like any other.",
             "It is sent even if the circuit breaker is open, but not while the endpoint is paused or disabled.",
+            *([_NO_VENDOR_SIGNATURE] if endpoint.sign_as_vendor else []),
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
@@ -245,6 +263,7 @@ async def show_remove(visit: PageVisit) -> Response:
             "The delivery history is kept. You cannot restore a deleted endpoint.",
         ),
         danger=True,
+        warnings=await endpoint_removal_warnings(visit.client, visit.path_id(ids.ENDPOINT)),
     )
     return _confirm(visit, endpoint, "remove", confirmation)
 

@@ -38,6 +38,8 @@ FIELDS = (
     "transport",
     "template",
     *_OPTION_NAMES,
+    "source",
+    "sign_as_vendor",
     "event_types",
     "retry",
     *RETRY_NUMBERS,
@@ -81,12 +83,12 @@ class OptionField(NamedTuple):
     choices: list[tuple[str, str]]
 
 
-def option_fields(driver: TransportDriver, defaults: Mapping[str, Any], *, is_new: bool) -> Iterator[OptionField]:
+def option_fields(driver: TransportDriver, defaults: settings.Defaults, *, is_new: bool) -> Iterator[OptionField]:
     """Yield the controls of the options that the transport supports."""
     for option in OPTIONS:
         if _is_offered(option, driver):
             # In an existing endpoint, an empty field means null, which can differ from the default.
-            unset = settings.option_text(option, defaults[option.name] if is_new or driver.is_pulled else None)
+            unset = defaults.text(option, defaults.values[option.name] if is_new or driver.is_pulled else None)
             menu = [(value, settings.option_text(option, value)) for value in _choices(option, driver)]
             if menu and is_new:
                 menu.insert(0, ("", f"Default ({unset})"))
@@ -103,10 +105,10 @@ def _is_offered(option: Option, driver: TransportDriver) -> bool:
     return option.name not in unsupported_fields(driver) and len(_choices(option, driver)) != 1
 
 
-def retry_choices(default: Mapping[str, Any] | None) -> list[tuple[str, str]]:
+def retry_choices(default: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Return the menu of retry policies. `default` is the rule that applies if none is selected."""
     presets = ((name, settings.retry_text({"preset": name})) for name in PRESETS)
-    label = f"Default ({settings.retry_text(default)})" if default else settings.retry_text(None)
+    label = f"Default ({settings.retry_text(default)})"
     return [(DEFAULT, label), *presets, (CUSTOM, "Custom")]
 
 
@@ -121,6 +123,8 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
         **advanced_fields.form_values(endpoint),
         **credential_fields.form_values(endpoint),
         "event_types": "\n".join(endpoint["event_types"]),
+        "source": endpoint["source"] or "",
+        "sign_as_vendor": "on" if endpoint["sign_as_vendor"] else "",
         "retry": rule,
         **{name: settings.input_text(name, retry.get(name)) for name in RETRY_NUMBERS},
         "headers": "\n".join(f"{name}: {value}" for name, value in endpoint["headers"].items()),
@@ -185,9 +189,9 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     if retry is not None:
         body["retry"] = retry
     advanced, advanced_errors = advanced_fields.edited_body(form, {}, {})
-    body |= advanced | _credentials(form, {})
+    body |= advanced | _credentials(form, {}) | _link(form, {})
     chat, chat_errors = _chat(form)
-    errors |= retry_errors | advanced_errors | _url_error(form) | _duration_errors(form) | chat_errors
+    errors |= retry_errors | advanced_errors | url_error(form) | _duration_errors(form) | chat_errors
     return body | chat, errors
 
 
@@ -226,17 +230,24 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
         body["retry"] = retry
     if form.text("url") != before["url"]:
         body["url"] = form.text("url")
-        errors |= _url_error(form)
+        errors |= url_error(form)
     advanced, advanced_errors = advanced_fields.edited_body(form, before, endpoint)
     errors |= retry_errors | advanced_errors | _duration_errors(form)
-    return body | advanced | _credentials(form, before), errors
+    return body | advanced | _credentials(form, before) | _link(form, before), errors
+
+
+def _link(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
+    """Return the edited fields of the link to a source. A form without the menu changes neither."""
+    values = {"source": form.text("source") or None, "sign_as_vendor": form.has("sign_as_vendor")}
+    is_edited = form.has("source") and any(form.text(name) != before.get(name, "") for name in values)
+    return values if is_edited else {}
 
 
 def _credentials(form: Form, before: Mapping[str, str]) -> dict[str, Any]:
     return credential_fields.edited_body({name: form.text(name) for name in FIELDS if form.has(name)}, before)
 
 
-def _url_error(form: Form) -> dict[str, str]:
+def url_error(form: Form) -> dict[str, str]:
     """Return a form error if the URL still contains `MASK`, the placeholder for a hidden credential."""
     url = form.text("url")
     return {"url": f"Replace {MASK} with the real value, which is hidden here."} if MASK in url else {}

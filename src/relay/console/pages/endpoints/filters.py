@@ -6,7 +6,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import form_errors
-from relay.console.pages.endpoints.actions import current_endpoint, current_endpoint_url
+from relay.console.pages.endpoints.actions import confirm_change, current_endpoint, current_endpoint_url
 from relay.console.pages.endpoints.advanced_fields import filter_text, read_filter
 from relay.console.pages.endpoints.view import PATH
 from relay.console.pages.events.routes import receipt_url
@@ -31,8 +31,10 @@ async def submit(visit: PageVisit) -> Response:
     if not errors:
         try:
             if visit.form.has("save"):
-                await change_endpoint(visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern}))
-                return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_changed")
+                changed = await change_endpoint(
+                    visit.client, endpoint_id, parse_body(EndpointChange, {"filter": pattern})
+                )
+                return await confirm_change(visit, changed.value)
             tested = await try_filter(visit.client, endpoint_id, parse_body(FilterToTest, {"filter": pattern}))
         except ProblemError as rejection:
             # Without a list of fields, each message keeps the JSON Pointer to its place in the filter.
@@ -47,7 +49,7 @@ async def _page(
     return visit.page(
         "endpoints/filter.html",
         status=422 if errors else 200,
-        title=f"Filter for {endpoint.name}",
+        title=f"Filter for “{endpoint.name}”",
         endpoint=endpoint,
         action=current_endpoint_url(visit, "filter"),
         back=current_endpoint_url(visit),

@@ -7,6 +7,7 @@ from dataclasses import replace
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.catalog import find_source
 from relay.console.charts import RANGE, load_charts
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
 from relay.console.pages.endpoints import settings, view
@@ -22,7 +23,6 @@ from relay.services.endpoints.service import (
     DeliveryQuery,
     EndpointListQuery,
     get_endpoint,
-    get_endpoint_defaults,
     list_deliveries,
     list_endpoints,
 )
@@ -33,10 +33,10 @@ from relay.services.signals.service import find_limited_backlog
 from relay.transports.registry import DRIVERS
 from relay.ui import payloads, wording
 from relay.ui.rendering import as_json
-from relay.ui.snippets import endpoint_snippets
+from relay.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.web.problems import ProblemError
 
-FILTERS = ("search", "state")
+FILTERS = ("search", "state", "source")
 FAILING = "failing"
 PAGE_SIZE = 25
 RECENT_EVENTS = 10
@@ -73,7 +73,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
 
 async def _list(visit: PageVisit, listing: ListRequest, tenant: str) -> EndpointPage:
     is_failing = listing.fields["state"] == FAILING
-    fields = {"search": listing.fields["search"], "state": "active" if is_failing else listing.fields["state"]}
+    fields = {name: listing.fields[name] for name in FILTERS} | ({"state": "active"} if is_failing else {})
     params = replace(listing, fields=fields).params(EndpointListQuery, limit=PAGE_SIZE, tenant=tenant)
     return await list_endpoints(visit.organization_client, params, failing=is_failing)
 
@@ -89,8 +89,8 @@ async def show_endpoint(visit: PageVisit) -> Response:
         deliveries, links = await _recent_events(visit, listing)
     except ProblemError as rejection:
         deliveries, links, errors = [], PageLinks(), filter_errors(rejection, ("status",))
-    inherited = await get_endpoint_defaults(visit.client)
-    defaults = settings.default_values(visit.client.deps, driver, inherited, endpoint.url)
+    source = await find_source(visit, endpoint.source)
+    defaults = await settings.load_defaults(visit.client, driver, endpoint.url, source)
     return visit.page(
         "endpoints/detail.html",
         status=400 if errors else 200,
@@ -98,6 +98,10 @@ async def show_endpoint(visit: PageVisit) -> Response:
         endpoint=endpoint,
         url=view.endpoint_url(endpoint.id),
         driver=driver,
+        source=source,
+        is_handler=settings.is_handler(driver, source),
+        verifies_vendor=view.verifies_vendor(endpoint, source),
+        has_vendors_secret=has_vendors_secret(endpoint),
         may_transform=await may_transform(visit.client, endpoint_id),
         address=mask_endpoint_url(endpoint.url),
         why=view.blocked_reason(endpoint),

@@ -8,9 +8,13 @@ from typing import Any, NamedTuple
 
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.durations import parse_duration
+from relay.domain.endpoints import handlers
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
+from relay.services.context import Client
+from relay.services.credentials.models import SourceShown
 from relay.services.deps import ServiceDeps
+from relay.services.endpoints.service import get_endpoint_defaults, get_handler_defaults
 from relay.services.endpoints.validation import default_in_flight
 from relay.transports.interface import TransportDriver
 from relay.transports.registry import DRIVERS, option_errors, unsupported_fields
@@ -53,6 +57,22 @@ class Setting(NamedTuple):
     label: str
     text: str
     is_default: bool
+    is_handler_rule: bool = False
+
+
+class Defaults(NamedTuple):
+    """The options that a new endpoint would get, and the values that apply where `retry` or the timeout is null."""
+
+    values: Mapping[str, Any]
+    retry: Mapping[str, Any]
+    timeout: str
+
+    def text(self, option: Option, value: object) -> str:
+        return self.timeout if option.name == "timeout_seconds" and value is None else option_text(option, value)
+
+    def whole_retry(self, rule: Mapping[str, Any] | None) -> Mapping[str, Any]:
+        """Return a retry rule with the numbers that it leaves to the default."""
+        return rule if rule and "preset" in {*rule, *self.retry} else {**self.retry, **(rule or {})}
 
 
 def is_duration(name: str) -> bool:
@@ -95,21 +115,57 @@ def default_values(
     return {**{each.name: each.default for each in OPTIONS}, "max_in_flight": in_flight, "retry": None, **chosen}
 
 
-def describe_settings(endpoint: Mapping[str, Any], defaults: Mapping[str, Any]) -> list[Setting]:
+def is_handler(driver: TransportDriver, source: SourceShown | None) -> bool:
+    return driver.is_webhook and source is not None and source.provider is not None
+
+
+async def load_defaults(client: Client, driver: TransportDriver, url: str, source: SourceShown | None) -> Defaults:
+    limits = client.deps.limits
+    values = default_values(client.deps, driver, await get_endpoint_defaults(client), url)
+    if is_handler(driver, source):
+        values |= await get_handler_defaults(client)
+        retry = values["retry"] or {}
+        return Defaults(
+            values, retry if "preset" in retry else limits.retry.numbers() | retry, duration(values["timeout_seconds"])
+        )
+    timeout = duration(limits.timeout_seconds)
+    if (driver.is_webhook or driver.has_token) and limits.silence_seconds < limits.timeout_seconds:
+        timeout = f"{duration(limits.silence_seconds)} of silence, {timeout} in all"
+    return Defaults(values, limits.retry.numbers(), timeout)
+
+
+def vendor_rules_text(endpoint: Mapping[str, Any]) -> str:
+    """Describe the rules that vendors' events follow instead of the endpoint's options, if any."""
+    if not (rules := endpoint["vendor_rules"]):
+        return ""
+    options = (f"{each.label}: {option_text(each, rules[each.name]).lower()}" for each in OPTIONS if each.name in rules)
+    return ". ".join([retry_text(rules["retry"]), *options]) + "."
+
+
+def describe_settings(endpoint: Mapping[str, Any], defaults: Defaults) -> list[Setting]:
     """Return the settings that the endpoint's transport supports, in the order of `SECTIONS`."""
     unsupported = unsupported_fields(DRIVERS[endpoint["transport"]])
-    found = [setting for field, setting in _settings(endpoint, defaults) if field not in unsupported]
+    found = [
+        setting._replace(is_handler_rule=field in handlers.FIELDS)
+        for field, setting in _settings(endpoint, defaults)
+        if field not in unsupported
+    ]
     return sorted(found, key=lambda each: list(SECTIONS).index(each.section))
 
 
-def _settings(endpoint: Mapping[str, Any], defaults: Mapping[str, Any]) -> Iterator[tuple[str, Setting]]:
+def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple[str, Setting]]:
     retry, tls, oauth2 = endpoint["retry"], endpoint["tls"] or {}, endpoint["oauth2"] or {}
-    yield "retry", Setting("retries", "Retry policy", retry_text(retry), retry == defaults["retry"])
+    yield (
+        "retry",
+        Setting("retries", "Retry policy", retry_text(defaults.whole_retry(retry)), retry == defaults.values["retry"]),
+    )
+    if text := vendor_rules_text(endpoint):
+        yield "", Setting("retries", "For vendors' events", text, is_default=False)
     for option in OPTIONS:
         if option.section != "general":
             value = endpoint[option.name]
-            text = option_text(option, value)
-            yield option.name, Setting(option.section, option.label, text, value == defaults[option.name])
+            text = defaults.text(option, value)
+            yield option.name, Setting(option.section, option.label, text, value == defaults.values[option.name])
     for label, text in credential_fields.facts(endpoint):
         yield "", Setting("security", label, text, is_default=False)
     for field, section, label, value in (

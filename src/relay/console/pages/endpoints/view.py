@@ -13,6 +13,8 @@ from relay.console.pages.events.rows import LIMITS, EventRow
 from relay.domain import ids
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.endpoints.config import WhenDisabled
+from relay.domain.vendors.providers import PROVIDERS
+from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
@@ -59,6 +61,12 @@ def short_address(endpoint: EndpointShown) -> str:
     """Return the endpoint's masked URL without `https://`, or the name of its transport if it has no URL."""
     url = mask_endpoint_url(endpoint.url)
     return url.removeprefix("https://").removeprefix("http://") or DRIVERS[endpoint.transport].label
+
+
+def verifies_vendor(endpoint: EndpointShown, source: SourceShown | None) -> bool:
+    """Return whether the receiver checks the vendor's authentication, and so needs no code for Relay's signature."""
+    provider = PROVIDERS.get(source.provider or "") if source else None
+    return endpoint.sign_as_vendor and (provider is None or provider.needs_secret)
 
 
 def blocked_reason(endpoint: EndpointShown) -> str:

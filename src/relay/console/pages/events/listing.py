@@ -30,7 +30,6 @@ PAGE_SIZE = 50
 class EventQuery(ReceiptQuery):
     """The API's filter for receipts, and the console's additions."""
 
-    source: FilterText | None = None
     customer: FilterText | None = None
 
 
@@ -75,7 +74,7 @@ async def list_events(visit: PageVisit, listing: ListRequest, limit: int = PAGE_
     params.tenant = ALL_TENANTS if visit.spans_customers else visit.caller.tenant
     if params.customer is not None:
         params.tenant = await find_customer(visit.organization_client, params.customer)
-    return await list_receipts(visit.organization_client, params, source=params.source)
+    return await list_receipts(visit.organization_client, params)
 
 
 def field_errors(rejection: ProblemError) -> dict[str, str]:

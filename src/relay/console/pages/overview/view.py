@@ -254,7 +254,7 @@ def _secret_alert(source: SuspectSource) -> Alert:
     name = f"{source.tenant_name} / {source.name}" if customer else source.name
     url = tenant_url(f"/console/settings/sources/{ids.write(ids.SOURCE, source.id)}", customer)
     advice = "Its secret is probably wrong or missing. Fix it, then retry them before they expire."
-    return Alert("secret", "warn", f"The source {name} rejected requests", Link("Check the secret", url), advice)
+    return Alert("secret", "warn", f"The source “{name}” rejected requests", Link("Check the secret", url), advice)
 
 
 def _delay_alerts(commit: SignalCard, oldest: SignalCard, *, is_explained: bool) -> Iterator[Alert]:

@@ -65,7 +65,7 @@ async def create_key(visit: PageVisit) -> Response:
     except ProblemError as rejection:
         return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source", "endpoint", "expires_at")))
     return _secret_page(
-        visit, f"Key {created.name} created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
+        visit, f"Key “{created.name}” created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
     )
 
 
@@ -84,7 +84,7 @@ async def create_source(visit: PageVisit) -> Response:
         )
     if created.secret is None:
         return visit.redirect_with_notice(SOURCES, "source_made")
-    return _secret_page(visit, f"Source {created.name} created", SOURCES, created.secret)
+    return _secret_page(visit, f"Source “{created.name}” created", SOURCES, created.secret)
 
 
 async def change_source(visit: PageVisit) -> Response:
@@ -106,7 +106,7 @@ async def change_source(visit: PageVisit) -> Response:
         return await show_source(visit, form_errors(rejection, ("auth", "certificate_subject", "type_from")))
     if changed.secret is None:
         return visit.redirect_with_notice(SOURCES, "source_changed")
-    return _secret_page(visit, f"Source {changed.name} updated", SOURCES, changed.secret)
+    return _secret_page(visit, f"Source “{changed.name}” updated", SOURCES, changed.secret)
 
 
 async def rotate_source(visit: PageVisit) -> Response:

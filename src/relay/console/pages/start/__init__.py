@@ -1,1 +1,1 @@
-"""The first run, which leads an empty tenant to its first delivery."""
+"""The guided setups, which lead to an application's or a vendor's first delivery."""

@@ -21,6 +21,12 @@ def submitted_options(form: Form, provider: Provider) -> dict[str, object]:
     return options
 
 
+def edited_options(form: Form, provider: Provider, source: Document) -> dict[str, object]:
+    """Return only the options that differ from the source's."""
+    saved = submitted_options(Form({name: [text] for name, text in saved_values(source).items()}), provider)
+    return {name: value for name, value in submitted_options(form, provider).items() if value != saved[name]}
+
+
 def submitted_values(form: Form) -> dict[str, str]:
     """Return the fields to show again after an error. The secret is not among them."""
     return {name: form.raw(name) for name in ("name", *OPTION_FIELDS)}

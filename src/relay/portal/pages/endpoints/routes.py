@@ -27,7 +27,7 @@ from relay.services.recoveries.service import get_manual_disabling, recent_recov
 from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
 from relay.ui import credential_fields
-from relay.ui.snippets import endpoint_snippets
+from relay.ui.snippets import endpoint_snippets, has_vendors_secret
 
 _RECENT = 10
 
@@ -75,6 +75,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         driver=DRIVERS[endpoint.transport],
         may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
         credentials=credential_fields.facts(endpoint.model_dump()),
+        has_vendors_secret=has_vendors_secret(endpoint),
         snippets=endpoint_snippets(endpoint),
     )
 

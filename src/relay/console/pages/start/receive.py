@@ -1,0 +1,204 @@
+"""The setup of a vendor: its source, its secret and its handlers.
+
+Every form names its source in the URL, so the tenant's other sources and endpoints do not affect a step.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from datetime import datetime, timedelta
+from itertools import count
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.console.catalog import all_sources
+from relay.console.lists import form_errors
+from relay.console.pages.endpoints import fields as endpoint_fields
+from relay.console.pages.endpoints.destinations import errors_by_field
+from relay.console.pages.endpoints.view import short_address
+from relay.console.pages.start.result import Result, load_result, watch_result
+from relay.console.pages.vendors.fields import OPTION_FIELDS, saved_values, submitted_options, submitted_values
+from relay.console.pages.vendors.routes import NEW, SOURCES, current_vendor, show_new_application
+from relay.console.requests import PageVisit, page_endpoint
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.source_link import forwarding_fields
+from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
+from relay.domain.vendors.providers import PROVIDERS, Provider
+from relay.services.credentials import sources
+from relay.services.credentials.models import SourceChange, SourceNew, SourceShown
+from relay.services.credentials.rejections import retry_rejections
+from relay.services.endpoints.fan_out import list_handlers
+from relay.services.endpoints.models import EndpointNew
+from relay.services.endpoints.service import create_endpoint
+from relay.services.parsing import invalid_field, not_found, parse_body
+from relay.services.replays.models import ReplayNew
+from relay.services.replays.service import create_replay
+from relay.ui.snippets import has_vendors_secret
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
+from relay.web.public_url import base_url, public_url
+
+NEW_SOURCE_AGE = timedelta(days=1)
+"""A source's first handler gets its past events by default until the source is this old."""
+
+
+def _page(visit: PageVisit, errors: Mapping[str, str] | None, **view: object) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    return visit.page(
+        "start/receive.html",
+        status=422 if errors else 200,
+        title="Receive webhooks",
+        may_go_back="source" not in view,
+        errors=errors or {},
+        **{"provider": None, "source": None, "handlers": [], "is_adding": False, "secrets": {}, **view},
+    )
+
+
+async def show_vendors(visit: PageVisit, errors: Mapping[str, str] | None = None, **secrets: str | None) -> Response:
+    return _page(visit, errors, providers=PROVIDERS.values(), secrets=secrets)
+
+
+async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -> Response:
+    provider = _chosen_provider(visit)
+    if visit.visitor.is_anonymous:
+        return await show_vendors(visit, errors)
+    name = _unused_name(provider.name, {each.name for each in await all_sources(visit)})
+    values = submitted_values(visit.form) if errors else saved_values({"provider": provider.name, "name": name})
+    return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FIELDS)
+
+
+async def create_source(visit: PageVisit) -> Response:
+    provider = _chosen_provider(visit)
+    body = {"provider": provider.name, **visit.form.filled("name", "secret"), **submitted_options(visit.form, provider)}
+    try:
+        created = await sources.create_source(visit.client, parse_body(SourceNew, body), base_url(visit.request.scope))
+    except ProblemError as rejection:
+        return await show_name(visit, form_errors(rejection, ("name", *OPTION_FIELDS)))
+    return RedirectResponse(_setup_url(created), 303)
+
+
+async def show_setup(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await show_steps(visit, source)
+
+
+async def show_new_handler(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await show_steps(visit, source, is_adding=True)
+
+
+async def show_steps(
+    visit: PageVisit,
+    source: SourceShown,
+    errors: Mapping[str, str] | None = None,
+    *,
+    is_adding: bool = False,
+    secret: str | None = None,
+) -> Response:
+    """Show a source's steps. `secret` is the signing secret of a handler that was just created."""
+    handlers = await list_handlers(visit.client, source.name)
+    is_adding = is_adding or not handlers
+    return _page(
+        visit,
+        errors,
+        provider=PROVIDERS[source.provider or ""],
+        source=source,
+        url=_setup_url(source),
+        handlers=handlers,
+        short_address=short_address,
+        is_adding=is_adding,
+        values=_handler_values(visit, source, {each.name for each in handlers}) if is_adding else {},
+        result=None if is_adding else await load_result(visit, handlers[0].id, source),
+        secrets={"secret": secret},
+        has_public_url=bool(public_url(visit.request.scope)),
+    )
+
+
+def _handler_values(visit: PageVisit, source: SourceShown, taken: Collection[str]) -> Mapping[str, object]:
+    if visit.form.has("url"):
+        timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
+        return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
+    now = visit.deps.runtime.now()
+    # Otherwise the application may have processed the past events already.
+    past = not taken and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
+    name = _unused_name(f"{source.name}-handler", taken) if taken else source.name
+    return {"url": "", "name": name, "opened_at": now.isoformat(), "past": past}
+
+
+async def submit(visit: PageVisit) -> Response:
+    source, _ = await current_vendor(visit)
+    return await (_set_secret if visit.form.text("step") == "secret" else _add_handler)(visit, source)
+
+
+async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
+    source_id, base = visit.path_id(ids.SOURCE), base_url(visit.request.scope)
+    try:
+        change = parse_body(SourceChange, {"secret": visit.form.text("secret")})
+        await sources.change_source(visit.client, source_id, change, base, visit.form.text("seen"))
+    except ProblemError as rejection:
+        return await show_steps(visit, source, form_errors(rejection, ("secret",)))
+    if await list_handlers(visit.client, source.name):
+        await retry_rejections(visit.client, source_id, None, base)
+    return RedirectResponse(_setup_url(source), 303)
+
+
+async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
+    """Create a handler, and give it the events that arrived during the setup."""
+    form, handlers = visit.form, await list_handlers(visit.client, source.name)
+    body = forwarding_fields(source.name, source.provider or "", form.text("url")) | {"name": form.text("name") or None}
+    since = source.created_at if form.has("past") else form.text("opened_at")
+    if errors := endpoint_fields.url_error(form):
+        return await show_steps(visit, source, errors, is_adding=True)
+    try:
+        if any(each.url == form.text("url") for each in handlers):
+            raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")
+        missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
+        created = (await create_endpoint(visit.client, parse_body(EndpointNew, body))).value
+    except ProblemError as rejection:
+        errors = {name if name in ("url", "name") else "": text for name, text in errors_by_field(rejection).items()}
+        return await show_steps(visit, source, errors, is_adding=True)
+    await create_replay(visit.client, ids.parse(ids.ENDPOINT, created.id), missed)
+    if not handlers:
+        await retry_rejections(visit.client, visit.path_id(ids.SOURCE), None, base_url(visit.request.scope))
+    return await show_steps(visit, source, secret=None if has_vendors_secret(created) else created.secret)
+
+
+async def watch_setup(visit: PageVisit) -> Response:
+    async def load() -> Result | None:
+        source, _ = await current_vendor(visit)
+        handlers = await list_handlers(visit.client, source.name, limit=1)
+        return await load_result(visit, handlers[0].id, source) if handlers else None
+
+    require_scope(visit.caller, Scope.ADMIN)
+    await current_vendor(visit)
+    return watch_result(visit, load)
+
+
+def _setup_url(source: SourceShown) -> str:
+    return f"{SOURCES}/{source.id}/setup"
+
+
+def _unused_name(name: str, taken: Collection[str]) -> str:
+    return name if name not in taken else next(each for n in count(2) if (each := f"{name}-{n}") not in taken)
+
+
+def _chosen_provider(visit: PageVisit) -> Provider:
+    require_scope(visit.caller, Scope.ADMIN)
+    provider = PROVIDERS.get(visit.request.path_params["provider"])
+    if provider is None:
+        raise not_found("provider")
+    return provider
+
+
+routes = [
+    Route(NEW, page_endpoint(show_vendors), methods=["GET"]),
+    Route(f"{NEW}/application", page_endpoint(show_new_application), methods=["GET"]),
+    Route(f"{NEW}/{{provider}}", page_endpoint(show_name), methods=["GET"]),
+    Route(f"{NEW}/{{provider}}", page_endpoint(create_source), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/setup", page_endpoint(show_setup), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}/setup", page_endpoint(submit), methods=["POST"]),
+    Route(f"{SOURCES}/{{id}}/setup/handler", page_endpoint(show_new_handler), methods=["GET"]),
+    Route(f"{SOURCES}/{{id}}/setup/live", page_endpoint(watch_setup), methods=["GET"]),
+]

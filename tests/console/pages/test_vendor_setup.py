@@ -1,0 +1,98 @@
+"""Test the setup of a vendor without JavaScript, for a first and for later sources and handlers."""
+
+import re
+from urllib.parse import urlsplit
+
+from tests.support.asgi import call
+from tests.support.vendor_requests import signed_request
+
+SOURCES = "/console/settings/sources"
+URL = "https://example.com/hook"
+
+
+async def start(admin, provider="github"):
+    """Create a source with the suggested name, and return the path of its setup."""
+    path = f"{SOURCES}/new/{provider}"
+    return (await admin.post(path, (await admin.get(path)).form("name"))).location
+
+
+async def save_secret(admin, setup, secret):
+    return await admin.post(setup, (await admin.get(setup)).form("secret") | {"secret": secret})
+
+
+async def add_handler(admin, setup, url=URL):
+    return await admin.post(setup, (await admin.get(f"{setup}/handler")).form("url") | {"url": url})
+
+
+async def post_from_github(harness, admin, setup):
+    (url,) = (await admin.get(setup)).texts('id="ingest-url"')
+    request = signed_request("github", urlsplit(url).path, secret="right")
+    return (await call(harness.app, "POST", request.url, headers=request.headers.items(), body=request.body)).status
+
+
+async def listed(harness, path):
+    return (await harness.relay.get(f"/v1/{path}")).json()["data"]
+
+
+async def test_every_account_and_handler_is_linked_and_signed(harness, admin):
+    for provider in ("github", "github", "shopify"):
+        setup = await start(admin, provider)
+        await save_secret(admin, setup, "vendors-secret")
+        page = await add_handler(admin, setup)
+        assert (page.status, "vendors-secret" in page.markup) == (200, False)
+    assert "url-error" in (await add_handler(admin, setup)).values("id")
+    assert (await add_handler(admin, setup, f"{URL}/2")).values("data-handler") == ["shopify-handler", "shopify"]
+    assert (await add_handler(admin, await start(admin, "token"))).texts('id="signing-secret"')
+    links = [(each["source"], each["sign_as_vendor"]) for each in await listed(harness, "endpoints")]
+    assert links == [(name, True) for name in ("token", "shopify", "shopify", "github-2", "github")]
+
+
+async def test_secret_is_saved_after_other_endpoints_and_sources_appear(harness, admin):
+    setup = await start(admin)
+    page = await admin.get("/console/")
+    assert setup in page.values("action")
+    await harness.relay.create(event_types=["order.*"])
+    await start(admin, "stripe")
+    await admin.post(setup, page.form("secret") | {"secret": "right"})
+    assert await post_from_github(harness, admin, setup) == 200
+
+
+async def test_corrected_secret_recovers_the_request_that_came_first(harness, admin):
+    setup = await start(admin)
+    assert await post_from_github(harness, admin, setup) == 503
+    await save_secret(admin, setup, "wrong")
+    assert (await add_handler(admin, setup, "nonsense")).status == 422
+    assert (await add_handler(admin, setup)).values("data-result") == ["rejected"]
+    await save_secret(admin, setup, "right")
+    assert (await admin.get(setup)).values("data-result") == ["wait"]
+    assert len(await harness.relay.sql("select from deliveries")) == 1
+
+
+async def test_first_handler_gets_past_events_and_a_second_those_since_its_form_opened(harness, admin):
+    setup = await start(admin)
+    await save_secret(admin, setup, "right")
+    await post_from_github(harness, admin, setup)
+    await add_handler(admin, setup)
+    form = (await admin.get(f"{setup}/handler")).form("url")
+    await harness.relay.post_event()
+    await admin.post(setup, form | {"url": f"{URL}/2"})
+    for handler, event in zip(await listed(harness, "endpoints"), await listed(harness, "receipts"), strict=True):
+        (replay,) = await listed(harness, f"endpoints/{handler['id']}/replays")
+        covered = await listed(harness, f"receipts?since={replay['since']}&until={replay['until']}")
+        assert (replay["mode"], [each["receipt_id"] for each in covered]) == ("missing", [event["receipt_id"]])
+
+
+async def test_a_test_event_goes_only_to_the_handlers_that_the_page_named(harness, admin):
+    setup = await start(admin)
+    path = re.sub("setup$", "test", setup)
+    await save_secret(admin, setup, "right")
+    await harness.relay.create()
+    outdated = await admin.get(path)
+    await add_handler(admin, setup)
+    page = await admin.post(path, outdated.form("payload"))
+    assert (page.status, page.values("data-handler"), await listed(harness, "receipts")) == (422, ["github"], [])
+    (receipt,) = (await admin.post(path, page.form("payload"))).values("data-sent")
+    assert (await admin.post(path, page.form("payload"))).status == 409
+    assert len(await harness.relay.sql("select from deliveries")) == 1
+    assert (await admin.get(f"/console/receipts/{receipt}")).texts("data-test")
+    assert not (await admin.get(path)).texts('id="type-suggestions"')
