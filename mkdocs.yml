@@ -84,6 +84,7 @@ nav:
       - reference/errors.md
       - reference/providers.md
       - reference/handlers.md
+      - reference/signature-formats.md
       - reference/ingest.md
       - reference/clients.md
       - reference/forwarders.md

@@ -1,5 +1,6 @@
 """Endpoints, their secrets and their headers."""
 
+import hmac
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -191,3 +192,15 @@ def test_customers_own_key_cannot_move_an_endpoint(server, organization, api, ap
     customer = server.client(server.create_key(organization.native.get("/tenants/ada").json()["id"], "admin"))
     for send in (customer.put, customer.patch):
         assert send(f"/app/{app}/endpoint/{created['id']}", json={"url": "http://127.0.0.2:9/"}).status_code == 403
+
+
+def test_endpoint_inherits_and_keeps_the_default_format(api, organization, receiver):
+    defaults = {"hmac": {"header": "X-Mac"}, "event_id_header": "X-Id"}
+    organization.native.patch("/tenants/ada", json={"endpoint_defaults": defaults}).raise_for_status()
+    created = create(api, secret="short!")
+    api.put(f"{ENDPOINTS}/{created['id']}", json={"url": receiver.url()}).raise_for_status()
+    assert api.put(f"{ENDPOINTS}/{created['id']}/headers", json={"headers": {"X-Mac": "a"}}).status_code == 422
+    api.post("/app/ada/msg", json={"eventType": "a.b", "eventId": "order-1", "payload": {}}).raise_for_status()
+    (arrival,) = receiver.wait_for(1, DEADLINE)
+    assert arrival.header("x-mac") == hmac.digest(b"short!", arrival.body, "sha256").hex()
+    assert arrival.header("x-id") == "order-1"

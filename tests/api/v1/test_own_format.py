@@ -8,6 +8,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.transports.http.request import prepare
 from tests.api.harness import ENDPOINTS, URL
+from tests.api.v1.test_config import apply, export
 from tests.api.v1.test_portal_endpoints import OAUTH2, change, destination, sign_in
 from tests.transports.samples import BODY, CLAIMED, ENTROPY
 
@@ -114,3 +115,50 @@ async def test_preview_has_the_format_and_a_script_must_set_its_signed_header(ha
     assert bool(tested["error"]) is fails
     assert fails or tested["request"]["headers"]["X-Acme-Proof"] == "***"
     assert rejected(await change(harness, endpoint, transformation=None)) == "/hmac/signed_text"
+
+
+async def test_one_customer_has_another_header(harness, organization):
+    await set_defaults(harness, organization.id, **FORMAT)
+    own = {"header": "X-Ada", "signed_text": "{header:X-Acme-Id}{body}"}
+    assert rejected(await set_defaults(harness, "ada", burst=1)) == "/endpoint_defaults/burst"
+    assert (
+        rejected(await set_defaults(harness, "ada", hmac={"header": "webhook-id"})) == "/endpoint_defaults/hmac/header"
+    )
+    for customer in ("ada", "bob", "new"):
+        reply = await harness.send("PUT", f"/v1/tenants/{customer}", {"endpoint_defaults": {"hmac": own}})
+        assert format_of(reply.json()["endpoint_defaults"]) == FORMAT | {"hmac": own}
+    assert (await harness.send("PATCH", "/v1/tenants/bob", {"endpoint_defaults": None})).json()[
+        "endpoint_defaults"
+    ] is None
+    await set_defaults(harness, organization.id, event_id_header=None, burst=7)
+    await sign_in(harness, organization)
+    created = await harness.create()
+    assert (format_of(created), created["burst"]) == (FORMAT | {"hmac": own}, 7)
+
+
+async def test_file_applies_and_exports_the_format(harness, organization):
+    entries = {"inherits": {"url": URL, "secret": "x"}, "plain": {"url": URL, "hmac": None}}
+    config = {"settings": {"endpoint_defaults": FORMAT}, "endpoints": entries}
+    assert await apply(harness, config) == ["change settings", "create endpoints inherits", "create endpoints plain"]
+    exported = await export(harness)
+    assert format_of(exported["endpoints"]["inherits"]) == FORMAT
+    assert await apply(harness, config, reset_omitted=True) == await apply(harness, exported) == []
+    in_hex = {"hmac": HMAC | {"key_encoding": "hex"}}
+    assert await apply(harness, {"endpoints": {"plain": in_hex}}) == ["/config/endpoints/plain/hmac"]
+    await harness.send("POST", "/v1/config/apply", {"config": {"endpoints": {"plain": in_hex | {"secret": "6162"}}}})
+    (plain,) = (await harness.get(f"{ENDPOINTS}?search=plain")).json()["data"]
+    assert await signs_with(harness, plain, b"ab")
+
+
+async def test_formats_are_gated(harness, organization):
+    async def gated(table):
+        used = f"select from {table} r, gated_features($1, to_jsonb(r)) where is_used and release = '0.5.0'"
+        return len(await harness.sql(used, table))
+
+    await harness.create()
+    await set_defaults(harness, organization.id, **dict.fromkeys(FORMAT))
+    assert (await gated("endpoints"), await gated("tenants")) == (0, 0)
+    await set_defaults(harness, "ada", signature="none")
+    await set_defaults(harness, organization.id, **FORMAT)
+    await harness.create()
+    assert (await gated("endpoints"), await gated("tenants")) == (3, 2)

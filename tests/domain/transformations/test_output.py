@@ -107,3 +107,9 @@ def test_message_that_may_quote_a_credential_in_hidden_code_is_hidden(secret):
     assert "private" not in hide_from_customer(Script(secret), script_input(), failure).message
     assert hide_from_customer(Script(secret), script_input(), OUT_OF_TIME) == OUT_OF_TIME
     assert hide_from_customer(Script(handler("webhook.payload.a.b")), script_input(), failure) == failure
+
+
+def test_script_must_set_the_headers_that_hmac_signs():
+    required = frozenset({"x-nonce"})
+    assert check({"headers": {"X-Nonce": "a"}}, required_headers=required).headers == {"X-Nonce": "a"}
+    assert check({}, required_headers=required).kind is FailureKind.INVALID_OUTPUT

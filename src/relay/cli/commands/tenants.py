@@ -165,7 +165,14 @@ def create(relay: ApiClient, streams: Streams, /, tenant: str | None, **options:
 
 
 def _create(relay: ApiClient, streams: Streams, options: Mapping[str, object]) -> None:
-    body = settings_body(options)
+    def inherited_hmac() -> dict[str, str]:
+        if options.get("kind") != "customer" and options.get("uid") is None:
+            return {}
+        # A caller that can create a customer sees only one organization.
+        organizations = relay.call("GET", f"{PATH}?kind=organization&limit=1")["data"]
+        return _default_hmac(relay, organizations[0]["id"]) if organizations else {}
+
+    body = settings_body(options, inherited_hmac)
     created = relay.call("POST", PATH, body=body)
     streams.mark_done(f"tenant {created['id']} was created")
     _print_tenant(streams, created)
@@ -191,7 +198,7 @@ def update(relay: ApiClient, streams: Streams, /, tenant: str, **options: object
 
 
 def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[str, object]) -> None:
-    body = settings_body(options)
+    body = settings_body(options, lambda: _default_hmac(relay, tenant))
     if not body:
         raise click.UsageError("Nothing to change. Add an option such as --name or --metadata.")
     path = tenant_path(tenant)
@@ -199,6 +206,17 @@ def _update(relay: ApiClient, streams: Streams, tenant: str, options: Mapping[st
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
+    if "endpoint_defaults" in body and not streams.json:
+        streams.note("The defaults apply to new endpoints. To change an existing one, use `relay endpoints update`.")
+
+
+def _default_hmac(relay: ApiClient, tenant: str) -> dict[str, str]:
+    """Return the `hmac` that a tenant's new endpoints get."""
+    with _explain_unknown(tenant):
+        shown = relay.call("GET", tenant_path(tenant))
+    if shown["endpoint_defaults"] is None and shown["parent"]:
+        return _default_hmac(relay, shown["parent"])
+    return dict((shown["endpoint_defaults"] or {}).get("hmac", {}))
 
 
 @api_command(command, "delete", "relay admin tenants delete acct_acme --yes")

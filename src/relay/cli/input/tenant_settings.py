@@ -11,17 +11,24 @@ import click
 
 from relay.cli.input.durations import WholeSeconds
 from relay.cli.input.options import FiniteFloat, options, parse_pairs
+from relay.cli.input.vendor_options import HMAC_FIELD_OPTIONS, hmac_flags, read_hmac
 from relay.domain.auth.tenants import LIMITS, SETTINGS, Setting, TenantConfig, TenantKind, nest_limits
+from relay.domain.endpoints.config import OPTIONS
+from relay.domain.endpoints.own_format import FORMAT_FIELDS
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 KINDS = click.Choice([kind.value for kind in TenantKind])
+
+_EVENT_HEADERS = {each.name: each for each in OPTIONS if each.name in FORMAT_FIELDS}
 
 _OTHER_FLAGS = {
     "id": "--id",
     "kind": "--kind",
     "uid": "--uid",
     "metadata": "--metadata",
+    **{f"endpoint_defaults/{name}": flag for name, flag in HMAC_FIELD_OPTIONS.items()},
+    **{f"endpoint_defaults/{name}": each.flag for name, each in _EVENT_HEADERS.items()},
     "endpoint_defaults": "--endpoint-defaults",
     "notification_emails": "--notification-email",
 }
@@ -53,10 +60,15 @@ _OPTIONS = {
         metavar="NAME=VALUE",
         help="A value for your own use. Can be repeated. Replaces all earlier values.",
     ),
-    "endpoint_defaults": click.option(
-        "--endpoint-defaults",
-        metavar="JSON",
-        help="An organization's default options for new endpoints. Omitted ones are kept. Null removes one.",
+    "endpoint_defaults": options(
+        click.option(
+            "--endpoint-defaults",
+            metavar="JSON",
+            help="Default options for new endpoints. Omitted ones are kept. Null removes one. The --hmac-* and "
+            "--event-*-header flags also set these defaults.",
+        ),
+        *hmac_flags(),
+        *(click.option(each.flag, metavar="NAME", help=each.description) for each in _EVENT_HEADERS.values()),
     ),
     "notification_emails": click.option(
         "--notification-email",
@@ -68,7 +80,7 @@ _OPTIONS = {
     **{name: _declared_option(setting) for name, setting in SETTINGS.items()},
 }
 
-_NOT_FOR_CUSTOMERS = {"kind", "endpoint_defaults", "operational_events", "strict_schemas"} | {
+_NOT_FOR_CUSTOMERS = {"kind", "operational_events", "strict_schemas"} | {
     name for name, setting in SETTINGS.items() if setting.organization_only
 }
 
@@ -79,9 +91,9 @@ def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
     return options(*(_OPTIONS[each.name] for each in fields(TenantConfig) if each.name in names))
 
 
-def settings_body(given: Mapping[str, Any]) -> dict[str, Any]:
+def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]]) -> dict[str, Any]:
     """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed."""
-    body = {name: value for name, value in given.items() if value not in (None, ())}
+    body = {name: value for name, value in given.items() if value not in (None, ()) and not name.startswith("hmac_")}
     if "metadata" in body:
         body["metadata"] = parse_pairs(body["metadata"], "=", "NAME=VALUE")
     if "endpoint_defaults" in body:
@@ -89,6 +101,7 @@ def settings_body(given: Mapping[str, Any]) -> dict[str, Any]:
             body["endpoint_defaults"] = json.loads(body["endpoint_defaults"])
         except (ValueError, RecursionError):
             raise click.BadParameter("It is not valid JSON.", param_hint="--endpoint-defaults") from None
+    _add_format(body, read_hmac(given), current_hmac)
     if body.get("notification_emails") == ("none",):
         body["notification_emails"] = []
     for name, setting in SETTINGS.items():
@@ -109,3 +122,15 @@ def _parse(setting: Setting, text: str) -> object:
         return text
     number: Callable[..., Callable[[str], object]] = FiniteFloat if setting.value_type is float else click.IntRange
     return number(setting.minimum, min_open=setting.excludes_minimum)(text)
+
+
+def _add_format(body: dict[str, Any], hmac: dict[str, Any], current_hmac: Callable[[], dict[str, str]]) -> None:
+    """Move the flags of a signature format into the body's `endpoint_defaults`."""
+    own_format = {name: body.pop(name) or None for name in _EVENT_HEADERS if name in body}
+    if hmac:
+        own_format["hmac"] = current_hmac() | hmac
+    if own_format:
+        defaults = body.get("endpoint_defaults", {})
+        if not isinstance(defaults, dict) or defaults.keys() & own_format:
+            raise click.UsageError("Set each default either in the object --endpoint-defaults or with its own flags.")
+        body["endpoint_defaults"] = defaults | own_format

@@ -285,8 +285,11 @@ def check_config(config: TenantConfig) -> TenantConfig:
         raise InvalidTenant("kind", "A tenant cannot be converted to or from a customer.")
     if config.uid is not None and not is_customer:
         raise InvalidTenant("uid", "Only a customer can have a uid.")
-    if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION:
-        raise InvalidTenant("endpoint_defaults", "Only an organization can have endpoint defaults.")
+    has_own_format = config.kind is TenantKind.CUSTOMER and config.endpoint_defaults
+    if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION and not has_own_format:
+        raise InvalidTenant(
+            "endpoint_defaults", "Use null. Only an organization, or a customer with its own format, has defaults."
+        )
     if config.portal is not None and config.kind is not TenantKind.ORGANIZATION:
         raise InvalidTenant("portal", "Only an organization can have portal settings.")
     if config.operational_events and is_customer:

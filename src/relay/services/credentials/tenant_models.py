@@ -119,7 +119,8 @@ class _TenantFields(RequestModel):
         None,
         description=(
             "An organization's default options for new endpoints, also in its customers. A change keeps the defaults "
-            "that it omits, and null removes one."
+            "that it omits, and null removes one. Existing endpoints keep their options. A customer can have its own "
+            "`signature`, `hmac`, `event_id_header` and `event_type_header`."
         ),
     )
     limits: TenantLimits | None = Field(

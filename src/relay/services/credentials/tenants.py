@@ -6,8 +6,9 @@ An operator manages every tenant. An organization manages its customers, and its
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from relay.domain.auth.credentials import Scope
@@ -33,7 +34,7 @@ from relay.services.credentials.tenant_models import (
     TenantQuery,
     TenantShown,
 )
-from relay.services.endpoints.defaults import changed_defaults
+from relay.services.endpoints.defaults import changed_customer_defaults, changed_defaults
 from relay.services.fields import without_duplicates
 from relay.services.parsing import invalid_field, not_found, parse_tenant_id
 from relay.store.auth.tenants import HasCustomers, TenantRow
@@ -61,7 +62,8 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
     if not ctx.is_operator and new.id is not None:
         # Ids are global, so choosing one would reveal whether another tenant has it.
         raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
-    tenant, config = new.id or ID_PREFIX + ctx.new_id().hex, with_fields(ctx, _initial_config(ctx, new), new)
+    tenant, initial = new.id or ID_PREFIX + ctx.new_id().hex, _initial_config(ctx, new)
+    config = with_fields(ctx, initial, new, await _parent_defaults(ctx, initial, new))
     return await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
 
 
@@ -70,12 +72,12 @@ async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tu
     """Create or update the customer with this uid, and return whether it is new. A customer's id only updates."""
     require_manager(ctx)
 
-    def apply(config: TenantConfig) -> TenantConfig:
+    def apply(config: TenantConfig, inherited: Mapping[str, Any] | None) -> TenantConfig:
         if config.kind is not TenantKind.CUSTOMER:
             raise invalid_field("kind", "This tenant is not a customer. Use PATCH to change it.")
         if "uid" in change.model_fields_set and change.uid != config.uid:
             raise invalid_field("uid", "The uid differs from the customer's. Omit it, or use PATCH to change it.")
-        return with_fields(ctx, config, change)
+        return with_fields(ctx, config, change, inherited)
 
     initial = None if reference.startswith(ID_PREFIX) else _initial_customer(ctx, reference)
     for _ in range(_MAX_PUT_RACES):
@@ -85,8 +87,10 @@ async def put_customer(ctx: Context, reference: str, change: TenantChange) -> tu
             elif found := await ctx.tenants.get(reference, ctx.tenant):
                 tenant = found
             else:
-                return TenantShown.of(await ctx.tenants.create(ID_PREFIX + ctx.new_id().hex, apply(initial))), True
-            return TenantShown.of(await ctx.tenants.change(tenant.id, apply)), False
+                config = apply(initial, await _parent_defaults(ctx, initial, change))
+                return TenantShown.of(await ctx.tenants.create(ID_PREFIX + ctx.new_id().hex, config)), True
+            update = partial(apply, inherited=await _parent_defaults(ctx, tenant.config, change))
+            return TenantShown.of(await ctx.tenants.change(tenant.id, update)), False
         except (NameTaken, NoSuchTenant):
             continue  # Another request created or deleted the customer after the lookup.
     raise reject(ErrorCode.OVERLOADED, "Other requests keep creating and deleting this customer. Try again.")
@@ -132,11 +136,12 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
     tenant = await find_tenant(ctx, reference)
     if change.kind is not None or ("limits" in change.model_fields_set and tenant.id == ctx.tenant):
         require_scope(ctx.caller, Scope.OPERATOR)
+    inherited = await _parent_defaults(ctx, tenant.config, change)
 
     async def apply(seen: int | None) -> TenantRow:
         try:
             return await ctx.tenants.change(
-                tenant.id, lambda old: with_fields(ctx, old, change), credentials_version=seen
+                tenant.id, lambda old: with_fields(ctx, old, change, inherited), credentials_version=seen
             )
         except NoSuchTenant:
             raise not_found("tenant") from None
@@ -210,7 +215,17 @@ def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
     return TenantConfig(new.name, kind, parent=ctx.tenant, unrouted=Unrouted.CLOSE)
 
 
-def with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantChange) -> TenantConfig:
+async def _parent_defaults(
+    ctx: Context, config: TenantConfig, request: TenantNew | TenantChange
+) -> Mapping[str, Any] | None:
+    """Load the organization's endpoint defaults if the request sets a customer's."""
+    parent = await ctx.tenants.get(config.parent) if config.parent and request.endpoint_defaults else None
+    return parent.config.endpoint_defaults if parent else None
+
+
+def with_fields(
+    ctx: Context, config: TenantConfig, request: TenantNew | TenantChange, inherited: Mapping[str, Any] | None = None
+) -> TenantConfig:
     """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict."""
     require_settable(ctx, config, request.model_fields_set)
     _check_name_change(config.name, request.name)
@@ -230,7 +245,14 @@ def with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantC
     elif (request.kind or config.kind) is TenantKind.ORGANIZATION:
         change = given.get("endpoint_defaults", {})
         given["endpoint_defaults"] = changed_defaults(ctx.deps, config.endpoint_defaults, change)
-    changed = replace(config, **given)
+    elif config.kind is TenantKind.CUSTOMER and request.endpoint_defaults:
+        current = config.endpoint_defaults or inherited or {}
+        given["endpoint_defaults"] = changed_customer_defaults(ctx.deps, current, request.endpoint_defaults)
+    return _checked(replace(config, **given), given)
+
+
+def _checked(changed: TenantConfig, given: Mapping[str, Any]) -> TenantConfig:
+    """Validate the settings for the tenant's kind, and reset those that it does not have."""
     if changed.kind is TenantKind.ORGANIZATION and given.get("operational_events") is False:
         raise invalid_field("operational_events", "An organization always receives operational events.")
     if changed.kind is not TenantKind.ORGANIZATION:

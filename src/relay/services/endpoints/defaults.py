@@ -19,6 +19,9 @@ from relay.web.problems import FieldError, ProblemError, invalid, pointer
 FIELDS = ("retry", "success_statuses", "hmac", *(option.name for option in OPTIONS))
 """The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
 
+CUSTOMER_FIELDS = ("signature", *FORMAT_FIELDS)
+"""A customer's own defaults replace all of these together, so that no change by its organization can conflict."""
+
 _STARTING = {
     "signature": SignatureProfile.STANDARD,
     "retry": {"preset": "patient"},
@@ -56,10 +59,29 @@ def changed_defaults(
     return changed
 
 
+def changed_customer_defaults(
+    deps: ServiceDeps, current: Mapping[str, Any], change: Mapping[str, Any]
+) -> dict[str, Any]:
+    """Apply a change to the format of a customer's new endpoints. At first, `current` is its organization's."""
+    if unknown := [name for name in change if name not in CUSTOMER_FIELDS]:
+        detail = f"Set this default on the organization. A customer can have: {', '.join(CUSTOMER_FIELDS)}."
+        raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
+    kept = {name: value for name, value in current.items() if name in CUSTOMER_FIELDS}
+    return {"signature": SignatureProfile.RELAY} | changed_defaults(deps, kept, change)
+
+
 async def inherited_defaults(ctx: Context) -> dict[str, Any]:
     """Return the defaults that apply in the caller's tenant. They are empty outside organizations."""
-    organization = None if ctx.caller.organization is None else await ctx.tenants.get(ctx.caller.organization)
-    return defaults_of(ctx.deps, organization.config) if organization else {}
+    if ctx.caller.organization is None:
+        return {}
+    found = await ctx.tenants.get_many(ctx.caller.organization, ctx.tenant)
+    organization, customer = found.pop(ctx.caller.organization, None), found.get(ctx.tenant)
+    if organization is None:
+        return {}
+    defaults = defaults_of(ctx.deps, organization.config)
+    if customer and (own := customer.config.endpoint_defaults):
+        return {name: value for name, value in defaults.items() if name not in CUSTOMER_FIELDS} | dict(own)
+    return defaults
 
 
 def defaults_of(deps: ServiceDeps, tenant: TenantConfig) -> dict[str, Any]:

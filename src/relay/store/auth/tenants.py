@@ -142,6 +142,9 @@ class TenantStore:
         row = await self._database.fetch_one("get_tenant", reference, organization)
         return None if row is None else _tenant(row)
 
+    async def get_many(self, *tenants: str) -> dict[str, TenantRow]:
+        return {row["id"]: _tenant(row) for row in await self._database.fetch("get_tenants", list(tenants))}
+
     async def external_id(self, tenant: str) -> str:
         """Return the tenant's identifier in the trust policy of a cloud role. Raises `NoSuchTenant`."""
         found: str | None = await self._database.fetch_value("get_external_id", tenant)

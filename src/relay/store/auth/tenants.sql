@@ -54,6 +54,11 @@ limit 1;
 -- index: tenants_pkey
 select external_id(t) from tenants t where t.id = $1 and t.removed_at is null;
 
+-- name: get_tenants
+-- parameters: ids text[]
+-- index: tenants_pkey
+select t.* from tenants t where t.id = any ($1::text[]) and t.removed_at is null;
+
 -- name: get_tenant_for_update
 -- parameters: tenant
 -- index: tenants_pkey

@@ -77,6 +77,8 @@ language sql immutable as $$
         ('0.5.0', 'event_id_header', t = 'endpoints' and r ->> 'event_id_header' is not null),
         ('0.5.0', 'event_type_header', t = 'endpoints' and r ->> 'event_type_header' is not null),
         ('0.5.0', 'hmac', t = 'endpoints' and r ->> 'hmac' is not null),
+        ('0.5.0', 'endpoint_defaults of a customer', t = 'tenants' and r ->> 'parent' is not null
+            and r ->> 'endpoint_defaults' is not null),
         ('0.5.0', 'a default for hmac or an event header', t = 'tenants'
             and r -> 'endpoint_defaults' ?| array['event_id_header', 'event_type_header', 'hmac']),
         -- With these two profiles, the endpoint has a copy of the source's secret, which 0.4.0 signs with.
