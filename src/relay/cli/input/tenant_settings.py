@@ -91,7 +91,7 @@ def settings_options(*, for_customer: bool = False) -> Callable[[F], F]:
     return options(*(_OPTIONS[each.name] for each in fields(TenantConfig) if each.name in names))
 
 
-def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]]) -> dict[str, Any]:
+def settings_body(given: Mapping[str, Any], current_hmac: Callable[[], dict[str, str]] = dict) -> dict[str, Any]:
     """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed."""
     body = {name: value for name, value in given.items() if value not in (None, ()) and not name.startswith("hmac_")}
     if "metadata" in body:
