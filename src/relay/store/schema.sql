@@ -1100,7 +1100,9 @@ CREATE TABLE public.secrets (
     id uuid NOT NULL,
     ciphertext bytea NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
-    key_id bytea
+    key_id bytea,
+    copied_from text,
+    is_customers boolean
 );
 
 CREATE TABLE public.service_settings (
@@ -1206,6 +1208,8 @@ CREATE TABLE public.sources (
     last_duplicate jsonb,
     by_customer boolean DEFAULT false NOT NULL,
     allows_large_events boolean DEFAULT false NOT NULL,
+    customer_owns_from timestamp with time zone,
+    is_continued boolean DEFAULT false NOT NULL,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
     CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
@@ -1944,6 +1948,8 @@ CREATE TRIGGER an_endpoint_has_one_state BEFORE INSERT ON public.endpoint_state 
 CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public.receipts FOR EACH ROW WHEN ((old.void_at IS DISTINCT FROM new.void_at)) EXECUTE FUNCTION public.recount_unrouted_event();
 
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.reject_audit_change();
+
+CREATE TRIGGER audit_marks_secret_owner AFTER INSERT ON public.audit FOR EACH ROW WHEN ((new.action ~~ 'source.%'::text)) EXECUTE FUNCTION public.mark_secret_owner();
 
 CREATE TRIGGER audit_marks_source AFTER INSERT ON public.audit FOR EACH ROW WHEN ((new.action ~~ 'source.%'::text)) EXECUTE FUNCTION public.mark_customer_source();
 

@@ -5,17 +5,22 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from relay.admin.doctor.sources import diagnose_secret_copies
 from relay.domain import ids
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.store.endpoints.older_links import check_endpoints
+from relay.store.erasure.customers import CustomerDeletions, DeletionSteps
 from tests.api.harness import ENDPOINTS, JSON, URL
 from tests.api.v1.test_customer_keys import use_own_key
+from tests.api.v1.test_disabled_periods import act
 from tests.api.v1.test_portal_endpoints import change, destination, sign_in
+from tests.api.v1.test_recoveries import SKIPPING, recover
 from tests.api.v1.test_replays import pending, replay
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
 from tests.api.v1.test_vendor_sources import rotate
 from tests.support.asgi import call
 from tests.support.consistency import assert_consistent
+from tests.support.failing import gone
 from tests.support.pull import Consumer
 
 OTHER_URL = "https://other.example.com/hook"
@@ -35,11 +40,11 @@ async def code(harness):
     return await create_source(harness, "code", provider="github", secret=SECRET, forward_to=URL)
 
 
-async def post(harness, source):
+async def post(harness, source, *headers):
     """Send a vendor's event, and return its receipt's ID."""
     body = json.dumps({"type": "paid", "n": await harness.count("receipts")}).encode()
     assert (
-        await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON], body=body)
+        await call(harness.app, "POST", urlsplit(source["ingest_url"]).path, headers=[JSON, *headers], body=body)
     ).status == 200
     ((receipt,),) = await harness.sql("select receipt_id from journal where payload = $1", body)
     return ids.write(ids.RECEIPT, receipt)
@@ -107,7 +112,18 @@ async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(
     await change(harness, endpoint, source="live")
     assert [each["receipt_id"] for _ in range(2) for each in await consumer.receive()] == [own]
     assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).code == "not_redrivable"
-    assert (await harness.send("POST", "/v1/dead-letters/redrive", {})).json()["count"] == 0
+    name = (await harness.pages(ENDPOINTS))[0]["name"]
+    for selection in ({}, {"consumer": name}, {"reason": "source_changed"}, {"receipt_id": other}):
+        for action, dry_run, count in (("redrive", True, 0), ("redrive", False, 0), ("discard", True, 1)):
+            reply = await harness.send("POST", f"/v1/dead-letters/{action}", {"dry_run": dry_run, **selection})
+            assert reply.json()["count"] == count, (selection, action)
+    for query in ("", f"&consumer={name}", f"&receipt_id={other}", "&tenant=*"):
+        for reason, count in (("source_changed", 1), ("endpoint_removed", 0)):
+            listed = await harness.pages(f"/v1/dead-letters?reason={reason}{query}")
+            assert [each["reason"] for each in listed] == [reason] * count
+    assert (await harness.get(f"/v1/receipts/{other}")).json()["diagnosis"]["code"] == "source_changed"
+    assert [each["reason"] for each in await harness.pages("/v1/dead-letters/groups")] == ["source_changed"]
+    assert await harness.count("deliveries where dead_reason = 'endpoint_removed'") == 1
     assert await replay(harness, endpoint, "failed") == 0
     await change(harness, endpoint, source=None)
     assert await replay(harness, endpoint, "failed") == 1
@@ -147,7 +163,7 @@ async def test_forward_to_adds_each_url_once(harness, code):
 
 async def test_copy_of_the_secret_is_not_returned_and_moves_with_the_source(harness, code):
     endpoint = await harness.create(**GENERATED)
-    assert endpoint["secret"] == "***"
+    assert (endpoint["secret"], len(endpoint["warnings"])) == ("***", 2)
     await create_source(harness, "other", provider="github", secret="two")
     assert (await change(harness, endpoint, source="other")).json()["filter"] is None
     assert await link(harness, endpoint) == ("other", True, "two")
@@ -156,15 +172,16 @@ async def test_copy_of_the_secret_is_not_returned_and_moves_with_the_source(harn
 
 @pytest.mark.parametrize("edit", [{"source": None}, {"sign_as_vendor": False}])
 async def test_endpoint_loses_the_secret_with_the_link(harness, code, edit):
-    await change(harness, code["endpoint"], **edit)
+    assert (await change(harness, code["endpoint"], **edit)).json()["warnings"]
     found = await destination(harness, code["endpoint"])
     assert (found.secret.expose() == SECRET, found.previous_secret) == (False, None)
 
 
 async def test_own_secret_ends_the_vendors_signature(harness, code):
-    own = (await harness.send("POST", f"{ENDPOINTS}/{code['endpoint']['id']}/rotate-secret", {})).json()["secret"]
+    own = (await harness.send("POST", f"{ENDPOINTS}/{code['endpoint']['id']}/rotate-secret", {})).json()
+    assert own["warnings"]
     await rotate(harness, code, secret="next")
-    assert await link(harness, code["endpoint"]) == ("code", False, own)
+    assert await link(harness, code["endpoint"]) == ("code", False, own["secret"])
 
 
 async def test_handler_built_by_hand_follows_the_secret_but_metadata_alone_does_not(harness, code):
@@ -194,6 +211,8 @@ async def test_customer_cannot_direct_the_vendors_signature(harness, organizatio
         ("PATCH", f"{ENDPOINTS}/{plain['id']}", {"sign_as_vendor": True}),
         ("PATCH", path, {"url": OTHER_URL}),
         ("PATCH", path, {"source": "open"}),
+        ("PATCH", path, {"headers": {"X-Shopify-Topic": "orders/paid"}}),
+        ("PATCH", path, {"method": "PUT"}),
         ("PATCH", path, {"transformation": {"code": "function handler(webhook) { return webhook }"}}),
         ("POST", f"{path}/test", {"type": "invoice.paid"}),
         ("POST", f"{path}/rotate-secret", {}),
@@ -227,3 +246,76 @@ async def test_handler_that_0_4_0_widened_is_linked_and_named(harness, code, ste
     warnings += [each.fields["detail"] for each in caplog.records if each.message == "endpoint_source_migrated"]
     assert [code["endpoint"]["id"] in each for each in warnings] == [True]
     assert await link(harness, code["endpoint"]) == ("code", True, "next" if step == "rotate" else SECRET)
+
+
+async def test_upgrade_limits_a_shared_secret_to_its_sources_and_doctor_names_a_leak(harness, sources):
+    shared = [await create_source(harness, name, provider="gitlab", secret=SECRET) for name in "ab"]
+    endpoint, unrelated = await harness.create(signature="github", secret=SECRET), await harness.create()
+    await edit_as_0_4_0(harness, "filter = null")
+    vault, warnings = harness.api.state.deps.credentials.vault, []
+    assert len(await diagnose_secret_copies(harness.database, vault)) == 1
+    await check_endpoints(harness.database, vault, warnings.append)
+    assert [endpoint["id"] in each for each in warnings] == [True]
+    assert await harness.count("endpoints where not is_link_checked") == 0
+    assert await diagnose_secret_copies(harness.database, vault) == ()
+    own = {await post(harness, each, ("x-gitlab-token", SECRET)) for each in shared}
+    await harness.post_event()
+    assert (set(await pending(harness, endpoint)), len(await pending(harness, unrelated))) == (own, 3)
+
+
+@pytest.mark.parametrize(("secret", "is_same"), [(SECRET, True), ("another-accounts-secret", False)])
+@pytest.mark.parametrize("is_set_later", [False, True])
+async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness, secret, is_same, is_set_later):
+    await authenticate(harness)
+    old = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    receipt = await post(harness, old, ("x-gitlab-token", SECRET))
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    new = await create_source(harness, "code", provider="gitlab", **({} if is_set_later else {"secret": secret}))
+    if is_set_later:
+        await rotate(harness, new, secret=secret)
+    await post(harness, new, ("x-gitlab-token", secret))
+    assert ((await destination(harness, old["endpoint"])).vendor.replaced_at is None) is is_same
+    delivery = (await pending(harness, old["endpoint"]))[receipt]
+    assert ((await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status < 300) is is_same
+    for signs, expected in ((True, 1 + is_same), (False, 2)):
+        assert await replay(harness, await harness.create(source="code", sign_as_vendor=signs)) == expected
+
+
+@pytest.mark.parametrize(
+    ("fields", "dead"), [({"filter": {"metadata": {"source": "live"}}}, 0), ({"filter": {"id": "1"}}, 1)]
+)
+async def test_only_the_filter_of_0_4_0_closes_an_api_event(harness, sources, fields, dead):
+    await harness.create(source="live", event_types=["token.sent"], **fields)
+    await harness.post_event("token.sent")
+    await post(harness, sources[0])  # A vendor's unwanted event always closes.
+    assert len(await harness.pages("/v1/dead-letters")) == dead
+    assert await harness.count("receipts where outcome = 'no_subscribers'") == 2 - dead
+
+
+@pytest.mark.parametrize("before", ["live", None])
+async def test_recovery_keeps_to_the_source(harness, sources, before):
+    endpoint = await harness.create(source=before, **SKIPPING)
+    await post(harness, sources[0])
+    await gone(harness)
+    own, other = [await post(harness, each) for each in sources]
+    await change(harness, endpoint, source="live")
+    await act(harness, endpoint, "resume")
+    await recover(harness)
+    assert (await pending(harness, endpoint)).keys() & {own, other} == {own}
+
+
+async def test_one_name_in_two_tenants_and_the_deletion_of_one(harness, organization):
+    created = {}
+    for customer in organization.customers:
+        organization.act_in(customer)
+        created[customer] = await create_source(harness, "code", provider="gitlab", secret=customer * 9, forward_to=URL)
+    for customer, source in created.items():
+        organization.act_in(customer)
+        own = await post(harness, source, ("x-gitlab-token", customer * 9))
+        assert list(await pending(harness, source["endpoint"])) == [own]
+        vendor = (await destination(harness, source["endpoint"])).vendor
+        assert (vendor.secret.expose(), vendor.replaced_at) == (customer * 9, None)
+        await CustomerDeletions(harness.database).start(source["tenant"])
+        while await DeletionSteps(harness.database, settle_seconds=0).take_step():
+            pass
+    assert [await harness.count(each) for each in ("endpoints", "sources where provider is not null")] == [0, 0]

@@ -9,11 +9,19 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
 from relay.domain.endpoints.implied_links import (
     SECRET_SOURCE,
+    gets_api_events,
     with_requested_link,
     with_stored_link,
     without_implied_link,
 )
-from relay.domain.endpoints.source_link import VendorSecret, follows_secret, forwarding_fields, may_receive, with_prefix
+from relay.domain.endpoints.source_link import (
+    VendorSecret,
+    describe_link_change,
+    follows_secret,
+    forwarding_fields,
+    may_receive,
+    with_prefix,
+)
 from relay.domain.events.routing import Rule
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import count_conditions
@@ -21,7 +29,7 @@ from relay.domain.filters.pattern import count_conditions
 VENDORS = {
     each.name: each
     for each in (
-        VendorSecret("a", "github", Secret("one"), "token-a"),
+        VendorSecret("a", "github", Secret("one"), "token-a", previous_secret=Secret("old")),
         VendorSecret("b", "github", Secret("shared")),
         VendorSecret("c", "github", Secret("shared")),
         VendorSecret("waiting", "github", None),
@@ -58,6 +66,7 @@ def asking(name):
         (asking("a") | {"public_only": True}, "one", ("a", False), ("a", False)),
         (asking("a") | {"portal_fields": ("transformation",)}, "one", ("a", False), ("a", False)),
         ({"url": "https://relay.example.com/in/token-a"}, "one", UNLINKED, UNLINKED),
+        ({}, "old", ("a", False), ("a", False)),
         ({}, "shared", UNLINKED, UNLINKED),
         (asking("c"), "shared", ("c", True), ("c", True)),
         ({}, "whsec_y", ("connect", False), UNLINKED),
@@ -97,3 +106,23 @@ def test_source_binds_routing_and_existing_deliveries():
     assert (rule.reads_event, rule.is_conditional) == (True, False)
     assert [each for each in sources if rule.accepts(FilterInput("1", "relay.x", each, ids.EPOCH, b""))] == ["a"]
     assert [each for each in sources if may_receive("a", each)] == ["a", "example:key:a"]
+
+
+@pytest.mark.parametrize("own", [None, {"id": "1"}, {"$and": [{"id": "1"}]}])
+def test_endpoint_with_a_shared_secret_is_limited_to_its_sources_once(own):
+    old = replace(PLAIN, filter=own)
+    new = with_stored_link(old, Secret("shared"), VENDORS)
+    assert (gets_api_events(old), gets_api_events(new)) == (True, False)
+    assert count_conditions(new.filter) == (2 if own else 1)
+    assert with_stored_link(new, Secret("shared"), VENDORS) == new
+
+
+def test_customers_endpoint_signs_only_with_the_customers_secret():
+    vendors = (VENDORS["a"], replace(VENDORS["a"], is_customers=True))
+    assert [each.may_sign_at(replace(PLAIN, public_only=True)) for each in vendors] == [False, True]
+
+
+def test_each_change_of_a_link_is_described():
+    linked, signing = replace(PLAIN, source="a"), replace(PLAIN, source="a", sign_as_vendor=True)
+    changes = ((PLAIN, signing), (signing, linked), (linked, linked))
+    assert [len([*describe_link_change(*each)]) for each in changes] == [2, 1, 0]

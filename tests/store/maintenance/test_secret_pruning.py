@@ -141,14 +141,13 @@ async def test_removed_sources_secrets_are_pruned_and_active_one_stays(database:
     assert await harness.count_rows("secrets") == 1
 
 
-async def test_removed_source_keeps_its_secret_while_its_handler_has_deliveries(
+async def test_removed_source_keeps_its_secret_while_it_has_a_handler(
     database: Database, harness: Harness, retention: Retention
 ) -> None:
     admin = CredentialFactory(database, harness.vault)
     await admin.key()
     await admin.remove(await admin.source("hmac"))
-    endpoint = await harness.add_endpoint()
-    await harness.enqueue(1, endpoint)
+    await harness.add_endpoint()
     await harness.sql(
         "update endpoints set sign_as_vendor = true, source = (select name from sources where auth <> '{}')"
     )
@@ -156,7 +155,7 @@ async def test_removed_source_keeps_its_secret_while_its_handler_has_deliveries(
     kept = "select from sources where secret_id is not null"
     await prune_all(retention)
     assert len(await harness.sql(kept)) == 1
-    await harness.record(attempt(await harness.claim_one()))
+    await harness.sql("update endpoints set sign_as_vendor = false")
     await prune_all(retention)
     assert await harness.sql(kept) == []
 

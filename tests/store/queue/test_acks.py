@@ -203,7 +203,7 @@ async def test_ack_of_discarded_delivery_completes_receipt(harness: Harness, ack
     assert await harness.sql("select acked, discarded from receipts") == [(1, 0)]
 
 
-DEAD_REASONS = [reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE]
+DEAD_REASONS = [reason for reason in DeadReason if reason not in (DeadReason.NO_ROUTE, DeadReason.SOURCE_CHANGED)]
 """Every reason why a delivery can be dead. An unrouted event has no deliveries."""
 
 EACH_REASON = [(reason, *flags) for reason, flags in zip(DEAD_REASONS, cycle(product([False, True], repeat=2)))]

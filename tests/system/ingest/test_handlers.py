@@ -215,3 +215,17 @@ async def test_an_unchanged_program_runs_once(installation, call, tmp_path, prog
         await installation.wait_until_delivered(1, DEADLINE)
         await eventually(lambda: asyncio.sleep(0, runs.exists() and runs.read_text()), DEADLINE, "a run")
     assert runs.read_text() == "abc"
+
+
+async def test_waiting_event_of_a_deleted_source_is_not_sent_with_another_secret(call, echo):
+    for mode in ("test", "live"):
+        source = connect(call, "gitlab", echo.url, secret=f"secret-of-{mode}-mode")
+        call("POST", f"endpoints/{source['endpoint']['id']}/pause")
+        post(SignedRequest(source["ingest_url"], {"x-gitlab-token": f"secret-of-{mode}-mode"}, f'"{mode}"'.encode()))
+        call("DELETE", f"sources/{source['id']}")
+    call("POST", f"endpoints/{source['endpoint']['id']}/resume")
+    await eventually(
+        lambda: asyncio.sleep(0, call("GET", "dead-letters?reason=source_changed")["data"]), DEADLINE, "dead"
+    )
+    (request,) = await echo.take(1)
+    assert (request.body, request.headers["x-gitlab-token"]) == (b'"live"', "secret-of-live-mode")

@@ -559,6 +559,7 @@ DeadReason: TypeAlias = Literal[
     "too_old",
     "erased",
     "transformation_failed",
+    "source_changed",
 ]
 
 
@@ -624,6 +625,7 @@ DiagnosisCode: TypeAlias = Literal[
     "event_missing",
     "endpoint_disabled",
     "endpoint_removed",
+    "source_changed",
     "held_while_disabled",
     "paused",
     "behind_dead_letter",
@@ -974,3 +976,4 @@ class SourceRotated(TypedDict):
     secret: str
     ingest_url: str | None
     previous_secret_expires_at: str | None
+    warnings: list[str]

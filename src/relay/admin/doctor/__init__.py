@@ -36,7 +36,7 @@ from relay.admin.doctor.limits import diagnose_limits
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import read_running_settings
 from relay.admin.doctor.size import diagnose_size
-from relay.admin.doctor.sources import diagnose_flows, diagnose_sources
+from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies, diagnose_sources
 from relay.admin.doctor.threads import DaemonThreadExecutor
 from relay.app.installation import find_installation
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, NoDatabase, names_a_server
@@ -180,6 +180,7 @@ async def _check_with_database(
             *limits,
             *await diagnose_sources(database),
             *await diagnose_flows(database),
+            *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),
             *await diagnose_size(database, retention_windows(effective)),
             *await diagnose_backlog(database, retention_windows(effective)),

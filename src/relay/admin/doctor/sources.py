@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator, Sequence
 
 from relay.admin.doctor.api import ApiReader, Json
@@ -14,10 +15,13 @@ from relay.domain.vendors.setup import read_subscriber
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
+from relay.store.encryption.vault import Vault
 from relay.store.endpoints.flow import FlowReader
+from relay.store.endpoints.secret_copies import SecretCopies
 
 _CHECK = "sources"
 _MAX_TENANTS = 200
+_COMPARE_SECONDS = 5.0
 
 
 async def diagnose_sources(database: Database) -> Findings:
@@ -42,6 +46,23 @@ async def diagnose_flows(database: Database) -> Findings:
         return (failure(_CHECK, one_line(error)),)
     unchecked = [skipped(_CHECK, f"Only {_MAX_TENANTS} tenants were checked.")] if len(tenants) > _MAX_TENANTS else []
     return (*_shortened(findings), *unchecked)
+
+
+async def diagnose_secret_copies(database: Database, vault: Vault | None) -> Findings:
+    """Name the endpoints that sign any API key's events with a vendor's secret. Another check reports missing keys."""
+    if vault is None:
+        return ()
+    findings: list[Finding] = []
+    try:
+        async with asyncio.timeout(_COMPARE_SECONDS):
+            async for tenant, name, sources in SecretCopies(database, vault).exposed():
+                text = f"{name}: It signs API keys' events with the secret of {' and '.join(sources)}. Set its source."
+                findings.append(_finding(tenant, text))
+    except TimeoutError:
+        return (*_shortened(findings), skipped(_CHECK, "Not every endpoint's secret was compared with the sources'."))
+    except StoreUnavailable as error:
+        return (failure(_CHECK, one_line(error)),)
+    return _shortened(findings)
 
 
 async def diagnose_flows_through_api(api: ApiReader, tenants: Sequence[Json]) -> Findings:

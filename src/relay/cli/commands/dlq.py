@@ -41,6 +41,7 @@ REASONS = (
     "endpoint_disabled",
     "too_old",
     "transformation_failed",
+    "source_changed",
 )
 
 BATCH_SIZE = 1_000

@@ -389,6 +389,8 @@ def rotate_secret(
     )
     rotated = _mask_given_secret(rotated, token, streams)
     show_fields(streams, rotated, {name: value for name, value in rotated.items() if name != "warnings"})
+    if current["signature"] in ("stripe", "github"):  # The others' only warning was printed before the rotation.
+        streams.warn(*rotated.get("warnings", ()))
 
 
 @api_command(command, "delete", "relay endpoints delete ledger --yes")

@@ -271,7 +271,8 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
         check_overlap(found, "is valid")
     rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate", body=body or None)
     streams.mark_done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
-    show_fields(streams, rotated, {name: value for name, value in rotated.items() if value})
+    show_fields(streams, rotated, {name: value for name, value in rotated.items() if value and name != "warnings"})
+    streams.warn(*rotated.get("warnings", ()))
     if not streams.json and rotated.get("ingest_url") != found.get("ingest_url"):
         streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
 

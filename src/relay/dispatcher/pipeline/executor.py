@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySender
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.pending_outcome import CANCELED
@@ -17,7 +18,7 @@ from relay.dispatcher.pipeline.recorder import Recorder
 from relay.domain.delivery.circuit_breaker import FIRST_ATTEMPTS_PER_SECOND, free_attempt_policy, slots_after_failure
 from relay.domain.delivery.concurrency import may_be_occasional
 from relay.domain.delivery.internal_failure import describe_exception, repeats_lost_attempt
-from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import (
     Decision,
     HandBack,
@@ -199,9 +200,9 @@ class Executor:
             self.release(delivery, HandBackReason.GATE)
         elif delivery.lease_ends_at - now < endpoint.prepared.timeout_seconds:
             self.release(delivery, HandBackReason.LEASE)
-        elif endpoint.source is not None and not may_receive(endpoint.source, claimed.source):
+        elif endpoint.source is not None and not _is_from_source(claimed, endpoint):
             self.in_flight.finish(delivery)
-            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.ENDPOINT_REMOVED, OTHER_SOURCE)
+            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.SOURCE_CHANGED, OTHER_SOURCE)
         elif (size := len(claimed.payload)) > self._max_payload_bytes and size > size_limit(claimed.forwarded, 0):
             self.dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > delivery.retry.max_attempts and not repeats_lost_attempt(
@@ -243,3 +244,10 @@ def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
     Signatures and `Retry-After` dates then stay correct even if this machine's clock is wrong.
     """
     return delivery.claimed.claimed_at + timedelta(seconds=monotonic - delivery.claimed_at)
+
+
+def _is_from_source(claimed: ClaimedDelivery, endpoint: CachedEndpoint) -> bool:
+    replaced_at = endpoint.vendor.replaced_at if endpoint.vendor else None
+    if replaced_at is not None and claimed.source == endpoint.source:
+        return claimed.received_at >= replaced_at
+    return may_receive(endpoint.source, claimed.source)

@@ -19,6 +19,7 @@ class DiagnosisCode(StrEnum):
     EVENT_MISSING = "event_missing"
     ENDPOINT_DISABLED = "endpoint_disabled"
     ENDPOINT_REMOVED = "endpoint_removed"
+    SOURCE_CHANGED = "source_changed"
 
     # A delivery that cannot continue until someone acts.
     HELD_WHILE_DISABLED = "held_while_disabled"

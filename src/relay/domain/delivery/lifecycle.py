@@ -59,6 +59,7 @@ class DeadReason(StrEnum):
     TOO_OLD = "too_old"
     ERASED = "erased"
     TRANSFORMATION_FAILED = "transformation_failed"
+    SOURCE_CHANGED = "source_changed"
 
 
 # This is a named tuple for speed.

@@ -1,18 +1,20 @@
 """Recognize a source's handler that is written as in 0.4.0, which had no `source` field.
 
-Such an endpoint has a filter on the source's name, holds the source's secret, or both. An entry in its metadata asks to
-follow that secret. The entry alone grants nothing.
+Its source is the one whose secret it holds, or else the one that its filter names. It gets `sign_as_vendor` if its
+metadata also asks to follow that source's secret. The metadata alone grants nothing.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig
 from relay.domain.endpoints.own_format import has_format
 from relay.domain.endpoints.source_link import VendorSecret, has_vendor_profile
+from relay.domain.filters.warnings import can_match_source
 
 SECRET_SOURCE = "relay.secret_from"  # noqa: S105 - a name, not a secret
 
@@ -33,31 +35,44 @@ def named_sources(config: EndpointConfig) -> list[str]:
     return [name for name in (config.source, filtered_source(config), config.metadata.get(SECRET_SOURCE)) if name]
 
 
-def held_sources(config: EndpointConfig, secret: Secret | None, vendors: Vendors) -> list[str]:
+def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]:
     """Return the sources that have this secret. An endpoint that posts to a source is only its sender."""
     return [
         name
         for name, each in vendors.items()
-        if each.matches(secret) and not (each.url_token and each.url_token in config.url)
+        if each.matches(secret) and not (each.url_token and each.url_token in url)
     ]
 
 
 def with_stored_link(config: EndpointConfig, secret: Secret, vendors: Vendors) -> EndpointConfig:
-    """Link an endpoint that an earlier release stored."""
-    filtered = filtered_source(config)
-    return _linked(
-        config, secret, vendors, held_sources(config, secret, vendors), filtered if filtered in vendors else None
-    )
+    """Link an endpoint that an earlier release stored. If it serves several sources, a filter limits it to them."""
+    held, filtered = held_sources(config.url, secret, vendors), filtered_source(config)
+    is_vendors = filtered in vendors or filtered == _followed_source(config, vendors)
+    if source := _choose(config, held) or (filtered if is_vendors else None):
+        return _with_link(config, source, secret, vendors)
+    if not held or not gets_api_events(config):
+        return config
+    condition: dict[str, object] = {"metadata": {"source": {"$in": sorted(held)}}}
+    own: dict[str, Any] = config.filter or {}
+    return replace(config, filter={**own, "$and": [*own.get("$and", ()), condition]} if own else condition)
 
 
 def with_requested_link(config: EndpointConfig, secret: Secret | None, vendors: Vendors) -> EndpointConfig:
-    """Link an endpoint in a request. A filter alone stays a filter, unless the endpoint also has the source's name.
+    """Link an endpoint in a request. `secret` is None if the request leaves it to Relay.
 
-    `secret` is None if the request leaves the secret to Relay.
+    A request can set `source`, so it needs more evidence. A secret counts only with its vendor's profile. A filter
+    counts only with the source's name or metadata, as 0.4.0 generated it.
     """
-    held = [name for name in held_sources(config, secret, vendors) if has_vendor_profile(config, vendors[name])]
-    is_generated = config.name in vendors and filtered_source(config) == config.name
-    return _linked(config, secret, vendors, held, config.name if is_generated else None)
+    held = [name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])]
+    filtered = filtered_source(config)
+    is_generated = (filtered == config.name and filtered in vendors) or filtered == _followed_source(config, vendors)
+    source = config.source or _choose(config, held) or (filtered if is_generated else None)
+    return _with_link(config, source, secret, vendors) if source else config
+
+
+def gets_api_events(config: EndpointConfig) -> bool:
+    """Return whether the endpoint can get an event from an arbitrary API key."""
+    return config.source is None and can_match_source(config.filter, config.event_types, "key:any", "", None)
 
 
 def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
@@ -67,23 +82,21 @@ def without_implied_link(config: EndpointConfig, source: str) -> EndpointConfig:
     return replace(config, filter=kept or None, metadata=metadata)
 
 
-def _linked(
-    config: EndpointConfig, secret: Secret | None, vendors: Vendors, held: list[str], filtered: str | None
-) -> EndpointConfig:
-    asked = _asked_source(config, vendors)
-    preferred = [name for name in (*named_sources(config), config.name) if name in held]
-    if preferred or len(held) == 1:
-        implied: str | None = (preferred or held)[0]
-    else:
-        implied = filtered or (asked if asked == filtered_source(config) else None)
-    source = config.source or implied
-    vendor = vendors.get(source or "")
+def _choose(config: EndpointConfig, held: list[str]) -> str | None:
+    """Return the only source that has the endpoint's secret. Of several, return the one that the endpoint names."""
+    if len(held) == 1:
+        return held[0]
+    return next((name for name in (*named_sources(config), config.name) if name in held), None)
+
+
+def _with_link(config: EndpointConfig, source: str, secret: Secret | None, vendors: Vendors) -> EndpointConfig:
+    vendor = vendors.get(source)
     has_own_secret = vendor is not None and vendor.secret is not None and secret not in (None, vendor.secret)
-    signs = asked is not None and asked == source and not has_own_secret and not has_format(config)
+    signs = source == _followed_source(config, vendors) and not has_own_secret and not has_format(config)
     return replace(config, source=source, sign_as_vendor=signs)
 
 
-def _asked_source(config: EndpointConfig, vendors: Vendors) -> str | None:
+def _followed_source(config: EndpointConfig, vendors: Vendors) -> str | None:
     """Return the source whose secret 0.4.0 shares with the endpoint, unless a portal user controls its requests."""
     name = config.metadata.get(SECRET_SOURCE)
     is_trusted = not config.public_only and "transformation" not in config.portal_fields

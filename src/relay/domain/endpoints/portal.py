@@ -32,6 +32,7 @@ from relay.domain.endpoints.config import (
 )
 from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.endpoints.source_link import PROTECTED_FIELDS
 from relay.domain.transformations.script import Script
 from relay.domain.transformations.secrets import has_secrets
 
@@ -150,8 +151,11 @@ def changed_by_customer(
     fields = [*(access.entry(name) for name in _credentials(new) if name in owned), *_unchanged_entries(old, new)]
     # Version 0.4.0 would give the secret of the named source to any endpoint that is not `public_only`.
     asks_for_secret = new.metadata.get(SECRET_SOURCE) not in (None, old.metadata.get(SECRET_SOURCE))
+    directs_signature = new.sign_as_vendor and any(
+        getattr(new, name) != getattr(old, name) for name in PROTECTED_FIELDS
+    )
     public_only = old.public_only or (
-        access.is_restricted and (bool(new_urls) or has_new_credentials or asks_for_secret)
+        access.is_restricted and (bool(new_urls) or has_new_credentials or asks_for_secret or directs_signature)
     )
     return replace(new, public_only=public_only, portal_fields=tuple(dict.fromkeys(fields)))
 

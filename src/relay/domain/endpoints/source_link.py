@@ -2,6 +2,7 @@
 
 An endpoint with a `source` gets only that source's events, and the tests that are sent to the endpoint itself. The link
 is the source's name within the tenant, so a source that is deleted and created again keeps its endpoints.
+If it then has another secret, it does not sign the earlier events.
 
 With `sign_as_vendor`, each request also has the vendor's authentication. Two signature profiles use the same header as
 their vendors. An endpoint that combines the two follows the source's secret: it keeps a copy as its own.
@@ -9,8 +10,9 @@ their vendors. An endpoint that combines the two follows the source's secret: it
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
@@ -23,7 +25,20 @@ VENDOR_PROFILES: Mapping[str, SignatureProfile] = {
 }
 """The signature profile that has each provider's format."""
 
-OTHER_SOURCE = "the event is not from the endpoint's source"
+PROTECTED_FIELDS = (
+    "source",
+    "sign_as_vendor",
+    "url",
+    "method",
+    "headers",
+    "tls",
+    "transformation",
+    "signature",
+    "hmac",
+)
+"""The fields that decide what a vendor's signature vouches for, and who sees it. A header can hold the type."""
+
+OTHER_SOURCE = "the event is not from the endpoint's current source"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,15 +49,42 @@ class VendorSecret:
     provider: str
     secret: Secret | None
     url_token: str | None = None
-    by_customer: bool = False
+    # Whether a customer's own key set every secret that the source signs with.
+    is_customers: bool = False
+    previous_secret: Secret | None = None
 
     def matches(self, other: Secret | None) -> bool:
         """Return whether the holder of `other` can sign as this vendor."""
-        if self.secret is None or other is None:
-            return False
-        if self.provider == "stripe":
-            return not set(stripe_secrets(self.secret.expose())).isdisjoint(stripe_secrets(other.expose()))
-        return self.secret == other
+        return not (self._keys(self.secret) | self._keys(self.previous_secret)).isdisjoint(self._keys(other))
+
+    def may_sign_at(self, config: EndpointConfig) -> bool:
+        """Keep an organization's secret from an endpoint that a portal session or a restricted key has directed."""
+        return self.is_customers or not config.public_only
+
+    def _keys(self, secret: Secret | None) -> set[str]:
+        if secret is None:
+            return set()
+        return set(stripe_secrets(secret.expose())) if self.provider == "stripe" else {secret.expose()}
+
+
+class SecretOrigin(NamedTuple):
+    """The source that has, or once had, an endpoint's secret."""
+
+    source: str
+    is_customers: bool
+
+
+def describe_link_change(old: EndpointConfig, new: EndpointConfig) -> Iterator[str]:
+    """Describe a change to the link that the caller did not ask for."""
+    if new.source != old.source:
+        yield f"Relay set `source` to {new.source}, whose secret or filter the endpoint has. It gets no other events."
+    if new.sign_as_vendor > old.sign_as_vendor:
+        yield f"Relay turned on `sign_as_vendor`, so the endpoint follows the secret of {new.source}."
+    if new.sign_as_vendor < old.sign_as_vendor:
+        yield (
+            f"Relay turned off `sign_as_vendor`, so the endpoint no longer follows the secret of {old.source}. "
+            "To change the vendor's secret, turn it on again and rotate the source's secret."
+        )
 
 
 def may_receive(endpoint_source: str | None, event_source: str) -> bool:

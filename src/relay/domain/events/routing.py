@@ -85,7 +85,8 @@ class Rule:
     """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`.
 
     A rule with `channels` accepts only events that are in at least one of them. A rule with a `source` does not
-    exist for the events of other sources, so it does not keep them from being unrouted.
+    exist for the events of other sources, so it does not keep them from being unrouted. With `filters_source`,
+    its filter also names the source, as in 0.4.0. It then rejects them as any filter does.
     """
 
     endpoint_id: UUID
@@ -95,6 +96,7 @@ class Rule:
     filter: Filter | None = None
     channels: frozenset[str] | None = None
     source: str | None = None
+    filters_source: bool = False
 
     @property
     def is_conditional(self) -> bool:

@@ -50,6 +50,8 @@ class SigningSource:
     is_removed: bool = False
     # Whether requests are only shown, so that their signatures and credentials are masked.
     is_masked: bool = False
+    # Earlier events came from a deleted source of this name, which had another secret.
+    replaced_at: datetime | None = None
 
     @property
     def secrets(self) -> list[Secret]:

@@ -6,14 +6,21 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 from functools import partial
 
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Destination, Endpoint, EndpointConfig
+from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
-from relay.domain.endpoints.source_link import VendorSecret, follows_secret, forwarding_fields, with_prefix
+from relay.domain.endpoints.source_link import (
+    VendorSecret,
+    describe_link_change,
+    follows_secret,
+    forwarding_fields,
+    with_prefix,
+)
 from relay.services.context import Context
 from relay.services.credentials.vendor_models import SourceEndpoint
 from relay.services.endpoints import service, validation
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
+from relay.services.endpoints.source_rules import controls_secret
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import EndpointStore, Rotation
@@ -49,6 +56,8 @@ async def add_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpo
 async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint | None:
     wanted = (source.name, check_url(ctx, url))
     found = [each async for each in _related(ctx, source) if (each.config.source, each.config.url) == wanted]
+    vendor = await _load_vendor(ctx, source)
+    found = [each for each in found if vendor and vendor.may_sign_at(each.config)]
     if not found:
         return None
     change = parse_body(EndpointChange, {} if found[0].config.sign_as_vendor else {"sign_as_vendor": True})
@@ -73,45 +82,46 @@ async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **override
 
 
 async def check_links(ctx: Context) -> None:
-    """Link the handlers that an earlier release wrote, while their secrets still equal their sources'."""
-    async for endpoint in service.all_endpoints(ctx, ctx.tenant):
-        # An apply has locked only the endpoints that name its sources.
-        if named_sources(endpoint.config) or not ctx.client.is_planned:
-            await service.with_checked_link(ctx, endpoint)
+    """Link an earlier release's handlers and mark the copies of secrets, before a source's change hides both."""
+    if ctx.client.is_planned:
+        async for endpoint in service.all_endpoints(ctx, ctx.tenant):
+            if named_sources(endpoint.config):  # An apply has locked only these.
+                await service.with_checked_link(ctx, endpoint)
+    else:
+        await ctx.endpoints.check_links(ctx.tenant)
+    await ctx.endpoints.copies.mark(ctx.tenant)
 
 
-async def adopt_endpoints(ctx: Context, source: SourceRow) -> None:
-    """Connect a new source to the endpoints that already name it."""
-    vendor = _vendor_secret(source)
-    async for endpoint in _related(ctx, source):
-        old, rotation = endpoint.config, None
-        new = with_requested_link(old, None, {source.name: vendor}) if vendor and old.source is None else old
-        has_copy = follows_secret(old, None)
-        # A deleted source may have had another provider, or belonged to a customer that does not control this one.
-        if vendor is None or has_copy != follows_secret(old, vendor) or (old.public_only and not vendor.by_customer):
-            new = replace(new, sign_as_vendor=False)
-            rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False), 0.0) if has_copy else None
-        if new != old and new.source == source.name:
-            change = partial(replace, source=new.source, sign_as_vendor=new.sign_as_vendor)
-            await _store(ctx).update(source.tenant, endpoint.id, change, rotation=rotation)
-    await share_secret(ctx, source, 0.0)
-
-
-async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) -> None:
-    """Copy the vendor's secret to the endpoints that follow it. Repeating this changes nothing."""
-    vendor = _vendor_secret(source)
-    if vendor is None or vendor.secret is None:
-        return
+async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
+    """Connect a new source to the endpoints that already name it, and return warnings."""
+    vendor, warnings = await _load_vendor(ctx, source), []
     async for endpoint in _related(ctx, source):
         config = endpoint.config
-        current = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id)
-        if isinstance(current, Destination) and current.secret == vendor.secret:
-            # A script for 0.4.0 may give the endpoint the secret first.
-            linked = with_requested_link(config, current.secret, {source.name: vendor})
-            if linked.sign_as_vendor and linked.source == source.name and not config.sign_as_vendor:
-                change = partial(replace, source=source.name, sign_as_vendor=True)
-                await _store(ctx).update(source.tenant, endpoint.id, change)
-        elif config.source == source.name and follows_secret(config, vendor):
+        if config.source is None and vendor is not None and controls_secret(ctx):
+            warnings += await _link(ctx, endpoint, with_requested_link(config, None, {source.name: vendor}), source)
+        elif _signs_for(config, source) and (
+            vendor is None or follows_secret(config, None) != follows_secret(config, vendor)
+        ):
+            warnings.append(await _stop_signing(ctx, endpoint, "the new source has another provider"))
+    return warnings + await share_secret(ctx, source, 0.0)
+
+
+async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) -> list[str]:
+    """Copy the vendor's secret to the endpoints that follow it, and return warnings. Repeating this changes nothing."""
+    vendor, warnings = await _load_vendor(ctx, source), []
+    if vendor is None:
+        return []
+    async for endpoint in _related(ctx, source):
+        config = endpoint.config
+        current, _ = await ctx.endpoints.copies.read(endpoint, {})
+        if not _signs_for(config, source):
+            if vendor.secret is not None and current.value == vendor.secret and not config.sign_as_vendor:
+                # A script for 0.4.0 may give the endpoint the secret first.
+                linked = with_requested_link(config, vendor.secret, {source.name: vendor})
+                warnings += await _link(ctx, endpoint, linked, source)
+        elif not vendor.may_sign_at(config):
+            warnings.append(await _stop_signing(ctx, endpoint, "the customer directs it, and the secret is yours"))
+        elif follows_secret(config, vendor) and vendor.secret is not None and current.value != vendor.secret:
             await _store(ctx).rotate_secret(
                 source.tenant,
                 endpoint.id,
@@ -120,6 +130,27 @@ async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) 
                 overlap_seconds=overlap_seconds,
                 profile=config.signature,
             )
+    return warnings
+
+
+def _signs_for(config: EndpointConfig, source: SourceRow) -> bool:
+    return config.sign_as_vendor and config.source == source.name
+
+
+async def _link(ctx: Context, endpoint: Endpoint, linked: EndpointConfig, source: SourceRow) -> list[str]:
+    if linked == endpoint.config or linked.source != source.name:
+        return []
+    change = partial(replace, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+    await _store(ctx).update(endpoint.tenant, endpoint.id, change)
+    return [f"{linked.name}: {text}" for text in describe_link_change(endpoint.config, linked)]
+
+
+async def _stop_signing(ctx: Context, endpoint: Endpoint, cause: str) -> str:
+    """Turn off `sign_as_vendor`, replace any copy of the vendor's secret, and return a warning."""
+    has_copy = follows_secret(endpoint.config, None)
+    rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False), 0.0) if has_copy else None
+    await _store(ctx).update(endpoint.tenant, endpoint.id, partial(replace, sign_as_vendor=False), rotation=rotation)
+    return f"{endpoint.config.name}: Relay turned off `sign_as_vendor`, because {cause}. Add a new handler."
 
 
 async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> None:
@@ -142,10 +173,8 @@ async def _related(ctx: Context, source: SourceRow) -> AsyncIterator[Endpoint]:
             yield endpoint
 
 
-def _vendor_secret(source: SourceRow) -> VendorSecret | None:
-    if (vendor := source.vendor) is None:
-        return None
-    return VendorSecret(source.name, vendor.provider, vendor.secret, vendor.url_token, vendor.by_customer)
+async def _load_vendor(ctx: Context, source: SourceRow) -> VendorSecret | None:
+    return (await ctx.credentials.vendor_secrets(source.tenant)).get(source.name) if source.vendor else None
 
 
 def _store(ctx: Context) -> EndpointStore:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
@@ -54,9 +54,9 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
             source, secret = await _create(ctx, tenant, new)
         else:
             source, secret = await vendors.create(ctx, tenant, new.provider, new), None
-    await forwarding.adopt_endpoints(ctx, source)
+    warnings = await forwarding.adopt_endpoints(ctx, source)
     return await _with_endpoints(
-        ctx, source, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret)
+        ctx, source, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret), warnings
     )
 
 
@@ -85,6 +85,7 @@ async def get_source(ctx: Context, source_id: UUID, base_url: str) -> SourceShow
 async def change_source(
     ctx: Context, source_id: UUID, change: SourceChange, base_url: str, secret_version: str | None = None
 ) -> SourceChanged:
+    warnings = []
     with source_errors():
         vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
         if change.forward_to is not None:
@@ -98,19 +99,20 @@ async def change_source(
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
             await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
-                await forwarding.share_secret(ctx, source, 0.0)
+                warnings = await forwarding.share_secret(ctx, source, 0.0)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
     if change.forward_to is not None:
         changed.endpoint = await forwarding.add_endpoint(ctx, source, change.forward_to)
-    return await _with_endpoints(ctx, source, changed, replace(source, vendor=vendor))
+    return await _with_endpoints(ctx, source, changed, warnings, replace(source, vendor=vendor))
 
 
 @command()
 async def rotate_source(
     ctx: Context, source_id: UUID, rotation: SourceRotation, base_url: str, secret_version: str | None = None
 ) -> SourceRotated:
+    warnings = []
     with source_errors():
         vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
         if vendor is None:
@@ -121,19 +123,22 @@ async def rotate_source(
                 await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
                 None,
             )
-            await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds)
+            warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds)
     shown = _shown(ctx, source, base_url)
     return SourceRotated(
         id=shown.id,
         secret="" if secret is None else secret.expose(),
         ingest_url=shown.ingest_url,
         previous_secret_expires_at=shown.previous_secret_expires_at,
+        warnings=warnings,
     )
 
 
 @command()
 async def remove_source(ctx: Context, source_id: UUID) -> None:
     with source_errors():
+        if (await ctx.credentials.source(ctx.tenant, source_id)).vendor is not None:
+            await forwarding.check_links(ctx)
         await apply_change(
             ctx, lambda seen: ctx.credentials.remove_source(ctx.tenant, source_id, credentials_version=seen)
         )
@@ -149,7 +154,7 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     with source_errors():
         source = await vendors.create(ctx, tenant, new.provider, new)
     try:
-        await forwarding.adopt_endpoints(ctx, source)
+        warnings = await forwarding.adopt_endpoints(ctx, source)
         endpoint = await forwarding.create_first_endpoint(ctx, source, url)
     except Exception:
         await remove_source(ctx.client, source.id)
@@ -157,11 +162,13 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     created = SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True).model_copy(
         update={"endpoint": endpoint}
     )
-    return await _with_endpoints(ctx, source, created)
+    return await _with_endpoints(ctx, source, created, warnings)
 
 
-async def _with_endpoints(ctx: Context, source: SourceRow, shown: S, before: SourceRow | None = None) -> S:
-    shown.warnings = await check_source(ctx, source, before)
+async def _with_endpoints(
+    ctx: Context, source: SourceRow, shown: S, warnings: Sequence[str] = (), before: SourceRow | None = None
+) -> S:
+    shown.warnings = [*warnings, *await check_source(ctx, source, before)]
     return shown.with_links(await ctx.endpoints.links(shown.tenant, [shown.name]))
 
 

@@ -9,17 +9,16 @@ from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint
-from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.options import VendorOptions
 from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
-from relay.services.endpoints.source_rules import may_set_secret
+from relay.services.endpoints.source_rules import controls_secret
 from relay.web.problems import ErrorCode, reject
 
 
 @dataclass(frozen=True, slots=True)
 class Vendor:
-    """A vendor source as a caller can use it. `is_controlled` means that the caller may set its secret."""
+    """A vendor source as a caller can use it. `is_controlled` means that the caller may sign with its secret."""
 
     id: UUID
     name: str
@@ -38,7 +37,7 @@ class Vendor:
 
     def require_control(self) -> None:
         if not self.is_controlled:
-            detail = f"Only a key that may set the secret of {self.name} can act as its vendor."
+            detail = f"Only an admin of the tenant that set the secret of {self.name} can act as its vendor."
             raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN))
 
     async def audit(self, ctx: Context, action: AuditAction, **details: str) -> None:
@@ -52,8 +51,11 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
     source = credentials.vendor_by_id(source_id) if source_id else None
     if source is None or source.options is None:
         return None
-    is_controlled = may_set_secret(ctx, VendorSecret(name, source.provider, None, by_customer=source.by_customer))
-    return Vendor(source.id, name, source.options, source.secrets(ctx.deps.runtime.monotonic()), is_controlled)
+    secrets, is_controlled = source.secrets(ctx.deps.runtime.monotonic()), controls_secret(ctx)
+    if not is_controlled and (stored := (await ctx.credentials.vendor_secrets(ctx.tenant)).get(name)):
+        # The cached secrets may be older than the owner.
+        is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
+    return Vendor(source.id, name, source.options, secrets, is_controlled)
 
 
 async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:

@@ -440,7 +440,10 @@ class SecretRotated(ResponseModel):
     secret: str = Field(description=SECRET_HELP, examples=["whsec_C2FVsBQI..."])
     public_key: str | None = Field(description=PUBLIC_KEY_HELP)
     previous_secret_expires_at: Timestamp | None = Field(examples=["2026-12-01T09:05:00.120Z"])
-    warnings: list[str] = Field(description="Which secret signs, if `hmac` has one signature.", examples=[[]])
+    warnings: list[str] = Field(
+        description="Which secret signs, if `hmac` has one signature, and any change to `source` or `sign_as_vendor`.",
+        examples=[[]],
+    )
 
 
 class EndpointPage(ResponseModel):

@@ -25,6 +25,7 @@ from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, 
 from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
+from relay.domain.endpoints.source_link import describe_link_change
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import access, flow, handlers, portal, source_rules, transformation_rules, validation
@@ -117,6 +118,7 @@ class DeliveryQuery(PageQuery):
 async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0) -> Versioned[EndpointCreated]:
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
     created = created_endpoint(endpoint, ctx.deps, secret.expose())
+    created.warnings += source_rules.implied_changes(new, None, endpoint.config)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
@@ -241,7 +243,10 @@ async def change_endpoint(
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
     except CredentialsUnreadable as error:
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
-    return await _versioned(ctx, changed, before)
+    shown = await _versioned(ctx, changed, before)
+    if before and changed:
+        shown.value.warnings += source_rules.change_warnings(change, before, changed)
+    return shown
 
 
 async def _change(
@@ -329,6 +334,7 @@ async def rotate_secret(
     if given.overlap_seconds is not None:
         overlap_seconds = given.overlap_seconds
     overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
+    before = await load_endpoint(ctx, endpoint_id)
     rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
     endpoint, secret = await _retry_if_changed(rotate, revisions)
     if endpoint is None:
@@ -340,7 +346,7 @@ async def rotate_secret(
         secret=endpoint.public_key or secret.expose(),
         public_key=endpoint.public_key,
         previous_secret_expires_at=expires_at,
-        warnings=[warning] if warning else [],
+        warnings=[*filter(None, [warning]), *describe_link_change(before.config, endpoint.config)],
     )
     return Versioned(rotated, endpoint.revision)
 

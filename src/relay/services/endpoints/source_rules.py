@@ -1,7 +1,7 @@
 """Apply the rules of `relay.domain.endpoints.source_link` to requests. The functions here raise `ProblemError`.
 
-An endpoint can forge a vendor if it has `sign_as_vendor`, or holds a source's secret as its own. Only a caller who may
-set that secret decides what such an endpoint sends, and where.
+An endpoint can forge a vendor if it has `sign_as_vendor`, or holds a source's secret as its own. Only a caller who
+controls that secret decides what such an endpoint sends, and where.
 """
 
 from __future__ import annotations
@@ -10,19 +10,26 @@ from dataclasses import dataclass, replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import Vendors, held_sources, with_requested_link, without_implied_link
-from relay.domain.endpoints.source_link import VendorSecret, follows_secret, has_vendor_profile
+from relay.domain.endpoints.source_link import (
+    PROTECTED_FIELDS,
+    SecretOrigin,
+    VendorSecret,
+    describe_link_change,
+    follows_secret,
+    has_vendor_profile,
+)
 from relay.services.context import Context
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
 from relay.services.parsing import invalid_field
 from relay.store.db.errors import EndpointChanged
 from relay.store.endpoints.config import ConfigChange, Rotation
+from relay.store.endpoints.secret_copies import SigningSecret
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 _LINK = frozenset({"source", "sign_as_vendor"})
-_PROTECTED = ("source", "sign_as_vendor", "url", "transformation", "signature", "hmac")
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,33 +37,30 @@ class _Secrets:
     """An endpoint's signing secrets, and its tenant's vendor sources."""
 
     vendors: Vendors
-    current: Secret | None
-    previous: Secret | None
+    current: SigningSecret
+    previous: SigningSecret
+
+    @property
+    def origins(self) -> tuple[SecretOrigin, ...]:
+        return (*self.current.origins, *self.previous.origins)
 
     def vendor(self, config: EndpointConfig) -> VendorSecret | None:
         return self.vendors.get(config.source or "")
 
-    def held(self, config: EndpointConfig) -> set[str]:
-        return {name for each in (self.current, self.previous) for name in held_sources(config, each, self.vendors)}
-
-    def forged(self, config: EndpointConfig) -> list[VendorSecret | None]:
-        """Return the sources that the endpoint can sign for. None stands for one that was deleted."""
-        held: list[VendorSecret | None] = [self.vendors[name] for name in self.held(config)]
-        return [*held, self.vendor(config)] if config.sign_as_vendor else held
+    def are_controlled(self, ctx: Context, config: EndpointConfig) -> bool:
+        """Return whether the caller controls every vendor's secret that the endpoint signs with."""
+        if config.sign_as_vendor and not _controls_source(ctx, self.vendor(config)):
+            return False
+        return all(controls_secret(ctx, is_customers=each.is_customers) for each in self.origins)
 
 
-def may_set_secret(ctx: Context, vendor: VendorSecret | None) -> bool:
-    """Return whether the caller controls a source. A restricted key does not control its organization's."""
-    if ctx.is_portal or Scope.ADMIN not in ctx.caller.scopes:
-        return False
-    return not ctx.is_restricted or (vendor is not None and vendor.by_customer)
+def controls_secret(ctx: Context, *, is_customers: bool = False) -> bool:
+    """Return whether the caller may sign with a vendor's secret. A restricted key may use only its customer's own."""
+    return not ctx.is_portal and Scope.ADMIN in ctx.caller.scopes and (is_customers or not ctx.is_restricted)
 
 
 async def has_control(ctx: Context, endpoint: Endpoint) -> bool:
-    """Return whether the caller controls every source that the endpoint can sign for."""
-    if may_set_secret(ctx, None):
-        return True
-    return all(may_set_secret(ctx, each) for each in (await _load_secrets(ctx, endpoint)).forged(endpoint.config))
+    return controls_secret(ctx) or (await _load_secrets(ctx, endpoint)).are_controlled(ctx, endpoint.config)
 
 
 async def require_control(ctx: Context, endpoint: Endpoint, action: str) -> None:
@@ -65,10 +69,12 @@ async def require_control(ctx: Context, endpoint: Endpoint, action: str) -> None
 
 
 async def require_readable_secret(ctx: Context, endpoint: Endpoint) -> None:
-    """Keep a copy of a vendor's secret from portal sessions and restricted keys."""
+    """Keep a copy of a vendor's secret from the customers who do not control it."""
     if ctx.is_restricted:
         secrets, config = await _load_secrets(ctx, endpoint), endpoint.config
-        if held_sources(config, secrets.current, secrets.vendors) or follows_secret(config, secrets.vendor(config)):
+        is_copy = secrets.current.origins or follows_secret(config, secrets.vendor(config))
+        # Any other endpoint could get the organization's secret right after this check.
+        if is_copy and not (config.public_only and secrets.are_controlled(ctx, config)):
             raise reject(
                 ErrorCode.SCOPE_MISSING, "The endpoint signs with its vendor's secret. Get it from the vendor."
             )
@@ -82,7 +88,7 @@ async def read_new(
         return config, None
     vendors = await ctx.credentials.vendor_secrets(ctx.tenant)
     await _check_link(ctx, config, vendors)
-    if _LINK.isdisjoint(body.model_fields_set) and may_set_secret(ctx, None):
+    if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx):
         config = with_requested_link(config, supplied, vendors)
     vendor = vendors.get(config.source or "")
     if vendor is None or vendor.secret is None or not follows_secret(config, vendor):
@@ -97,23 +103,23 @@ async def read_change(
     ctx: Context, endpoint: Endpoint, body: EndpointChange, change: ConfigChange
 ) -> tuple[ConfigChange, Rotation | None]:
     """Return `change` with its effect on the link, and the rotation that gives or takes away the source's secret."""
-    if body.model_fields_set.isdisjoint((*_PROTECTED, "filter", "metadata")):
+    if body.model_fields_set.isdisjoint((*PROTECTED_FIELDS, "filter", "metadata")):
         return change, None
     old, secrets = endpoint.config, await _load_secrets(ctx, endpoint)
     new = change(old)
     if (new.source, new.sign_as_vendor) not in ((old.source, old.sign_as_vendor), (old.source, False)):
         await _check_link(ctx, new, secrets.vendors)
-    if _LINK.isdisjoint(body.model_fields_set) and may_set_secret(ctx, None) and not old.sign_as_vendor:
-        before, after = (with_requested_link(each, secrets.current, secrets.vendors) for each in (old, new))
+    if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx) and not old.sign_as_vendor:
+        before, after = (with_requested_link(each, secrets.current.value, secrets.vendors) for each in (old, new))
         new = after if after.sign_as_vendor and not before.sign_as_vendor else new
 
     def apply(latest: EndpointConfig) -> EndpointConfig:
         if any(getattr(latest, name) != getattr(old, name) for name in (*_LINK, "signature")):
             raise EndpointChanged
         changed = replace(change(latest), source=new.source, sign_as_vendor=new.sign_as_vendor)
-        for name in _PROTECTED:
-            if getattr(changed, name) != getattr(latest, name):
-                _require(ctx, secrets.forged(latest), f"change its {name}")
+        for name in PROTECTED_FIELDS:
+            if getattr(changed, name) != getattr(latest, name) and not secrets.are_controlled(ctx, latest):
+                raise _denied(f"change its {name}")
         if old.source and new.source not in (None, old.source) and not ctx.client.is_planned:  # An apply plans this.
             return without_implied_link(changed, old.source)
         return changed
@@ -126,13 +132,29 @@ async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> End
     """Return the endpoint as it is with a new secret. One header cannot carry both that and the vendor's signature."""
     config, secrets = endpoint.config, await _load_secrets(ctx, endpoint)
     vendor = secrets.vendor(config)
-    if follows_secret(config, vendor) or secrets.held(config):
-        _require(ctx, secrets.forged(config), "rotate its secret")
+    if (follows_secret(config, vendor) or secrets.origins) and not secrets.are_controlled(ctx, config):
+        raise _denied("rotate its secret")
     if not config.sign_as_vendor:
-        is_handler = may_set_secret(ctx, None) and held_sources(config, secret, secrets.vendors)
+        is_handler = controls_secret(ctx) and held_sources(config.url, secret, secrets.vendors)
         return with_requested_link(config, secret, secrets.vendors) if is_handler else config
     is_own = vendor is not None and vendor.secret not in (None, secret)
     return replace(config, sign_as_vendor=False) if is_own and follows_secret(config, vendor) else config
+
+
+def implied_changes(body: EndpointNew | EndpointChange, old: EndpointConfig | None, new: EndpointConfig) -> list[str]:
+    """Report the link that Relay inferred from a request without the link's fields."""
+    if not _LINK.isdisjoint(body.model_fields_set):
+        return []
+    return [*describe_link_change(old or replace(new, source=None, sign_as_vendor=False), new)]
+
+
+def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[str]:
+    warnings = implied_changes(body, old.config, new.config)
+    is_relinked = any(getattr(old.config, name) != getattr(new.config, name) for name in _LINK)
+    is_rotated = old.previous_secret_expires_at != new.previous_secret_expires_at
+    if is_relinked and is_rotated and not follows_secret(new.config, None):
+        warnings.append("The endpoint no longer signs with the vendor's secret. Rotate its secret to get a new one.")
+    return warnings
 
 
 def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secrets: _Secrets) -> Secret | None:
@@ -143,18 +165,21 @@ def _secret_after(ctx: Context, old: EndpointConfig, new: EndpointConfig, secret
         return after.secret if has_moved or not followed else None
     if followed and (has_moved or not new.sign_as_vendor):
         return generate_secret(ctx, ed25519=False, hmac=new.hmac)
-    if has_moved and (held := secrets.held(old)) and new.source not in held:
-        is_own = not held_sources(old, secrets.current, secrets.vendors)
-        return secrets.current if is_own else generate_secret(ctx, ed25519=False, hmac=new.hmac)
+    if has_moved and secrets.origins and all(each.source != new.source for each in secrets.origins):
+        return generate_secret(ctx, ed25519=False, hmac=new.hmac) if secrets.current.origins else secrets.current.value
     return None
 
 
 async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) -> None:
     if config.source is None:
         return
-    if config.sign_as_vendor:
-        _require(ctx, [vendors.get(config.source)], "set it up")
-    if config.source in vendors:
+    vendor = vendors.get(config.source)
+    if config.sign_as_vendor and not _controls_source(ctx, vendor):
+        raise _denied("set it up")
+    if vendor is not None:
+        if config.sign_as_vendor and not vendor.may_sign_at(config):
+            detail = "A customer has directed this endpoint, so it cannot sign with your secret. Create another one."
+            raise invalid_field("sign_as_vendor", detail)
         return
     if not await ctx.credentials.has_source(ctx.tenant, config.source):
         raise invalid_field("source", f"No source is named {config.source}. Create it first.")
@@ -162,19 +187,15 @@ async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) ->
         raise invalid_field("sign_as_vendor", f"The source {config.source} has no provider. Turn this option off.")
 
 
-def _require(ctx: Context, vendors: list[VendorSecret | None], action: str) -> None:
-    if not all(may_set_secret(ctx, each) for each in vendors):
-        raise _denied(action)
+def _controls_source(ctx: Context, vendor: VendorSecret | None) -> bool:
+    return controls_secret(ctx, is_customers=vendor is not None and vendor.is_customers)
 
 
 def _denied(action: str) -> ProblemError:
-    detail = f"This endpoint signs as a vendor. Only an admin of its source can {action}."
+    detail = f"This endpoint signs as a vendor. Only an admin of the tenant that set its secret can {action}."
     return reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN))
 
 
 async def _load_secrets(ctx: Context, endpoint: Endpoint) -> _Secrets:
     vendors = await ctx.credentials.vendor_secrets(ctx.tenant)
-    found = (await ctx.deps.destinations.read([endpoint.id])).get(endpoint.id) if vendors else None
-    if isinstance(found, Destination):
-        return _Secrets(vendors, found.secret, found.previous_secret)
-    return _Secrets(vendors, None, None)
+    return _Secrets(vendors, *await ctx.endpoints.copies.read(endpoint, vendors))

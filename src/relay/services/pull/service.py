@@ -69,7 +69,7 @@ async def _lease(ctx: Context, endpoint: Endpoint, options: ReceiveOptions, toke
     )
     await _dead_letter(ctx, missing, DeadReason.EVENT_MISSING, "the event is not in the journal")
     others = {each.id for each in pulled if not may_receive(endpoint.config.source, each.source)}
-    await _dead_letter(ctx, [Lease(each, token) for each in others], DeadReason.ENDPOINT_REMOVED, OTHER_SOURCE)
+    await _dead_letter(ctx, [Lease(each, token) for each in others], DeadReason.SOURCE_CHANGED, OTHER_SOURCE)
     pulled = [each for each in pulled if each.id not in others]
     if not pulled or not deps.barrier.standbys_needed:
         return pulled

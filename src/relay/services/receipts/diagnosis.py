@@ -41,11 +41,17 @@ _DEAD_LETTER_CAUSES = {
     DeadReason.EVENT_MISSING: "the event was missing from the journal",
     DeadReason.ENDPOINT_DISABLED: "the endpoint was disabled",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed",
+    DeadReason.SOURCE_CHANGED: OTHER_SOURCE,
 }
 
 _GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
 
-_REPLACE_LAST_ERROR = (DeadReason.TOO_OLD, DeadReason.ENDPOINT_DISABLED, DeadReason.ENDPOINT_REMOVED)
+_REPLACE_LAST_ERROR = (
+    DeadReason.TOO_OLD,
+    DeadReason.ENDPOINT_DISABLED,
+    DeadReason.ENDPOINT_REMOVED,
+    DeadReason.SOURCE_CHANGED,
+)
 
 
 class _Finding(NamedTuple):
@@ -228,15 +234,13 @@ def _erased(delivery: DeliveryView, last: LastAttempt | None) -> _Finding:
 
 
 def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReason) -> _Finding:
-    # This has no reason of its own, because 0.4.0 could not list one after a rollback.
-    is_other_source = reason is DeadReason.ENDPOINT_REMOVED and not delivery.endpoint_removed
-    cause = OTHER_SOURCE if is_other_source else _DEAD_LETTER_CAUSES[reason]
+    cause = _DEAD_LETTER_CAUSES[reason]
     if delivery.discarded_at:
         return _given_up(receipt, cause)
     if delivery.endpoint_removed:
         remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
-    elif is_other_source:
-        remedy = "Discard it, or change the endpoint's source back and resend it."
+    elif reason is DeadReason.SOURCE_CHANGED:
+        remedy = "Resend the event to another endpoint if you need it, then discard it."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
         is_script = reason is DeadReason.TRANSFORMATION_FAILED
         remedy = "Fix the script, then resend it." if is_script else "Resend it to try again."

@@ -79,7 +79,15 @@ def read_source(row: asyncpg.Record, vault: Vault) -> SourceRow:
 
 
 def read_vendor_secrets(rows: Iterable[asyncpg.Record], vault: Vault) -> dict[str, VendorSecret]:
-    return {row["name"]: read_row(row, VendorSecret, secret=readable_secret(vault, row["ciphertext"])) for row in rows}
+    return {
+        row["name"]: read_row(
+            row,
+            VendorSecret,
+            secret=readable_secret(vault, row["ciphertext"]),
+            previous_secret=readable_secret(vault, row["previous_ciphertext"]),
+        )
+        for row in rows
+    }
 
 
 def readable_secret(vault: Vault, ciphertext: bytes | None) -> Secret | None:

@@ -16,10 +16,11 @@ from relay.domain.auth.audit import AuditAction, FieldChange
 from relay.domain.auth.credentials import hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
+from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
 from relay.domain.vendors.options import VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
-from relay.store.auth.source_rows import SourceRow, VendorRow
+from relay.store.auth.source_rows import SourceRow, VendorRow, readable_secret
 from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.errors import NameTaken
@@ -121,6 +122,13 @@ class VendorStore:
             await on(connection).execute("require_feature", "a public key as a source secret")
         return await store_secret(connection, self._credentials.vault, None, secret)
 
+    async def _continue_removed(self, connection: Connection, vendor: VendorSecret) -> None:
+        """Let a source sign the events of the deleted sources that had its name and secret."""
+        removed = await on(connection).fetch("list_removed_namesakes", self._tenant, vendor.name)
+        vault = self._credentials.vault
+        if same := [each["id"] for each in removed if vendor.matches(readable_secret(vault, each["ciphertext"]))]:
+            await on(connection).execute("continue_sources", same)
+
     async def _audited(
         self,
         connection: Connection,
@@ -130,7 +138,8 @@ class VendorStore:
         *changes: FieldChange,
     ) -> SourceRow:
         """Record a change in the audit log, and return the changed source."""
-        source, _ = await self._get(connection, source_id)
+        source, vendor = await self._get(connection, source_id)
+        await self._continue_removed(connection, VendorSecret(source.name, vendor.provider, vendor.secret))
         subject = ids.write(ids.SOURCE, source_id)
         await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
         # The entry's trigger may have set `by_customer`.

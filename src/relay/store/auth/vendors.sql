@@ -28,6 +28,18 @@ set options = $3::text::jsonb - 'keep_rejected', keep_rejected = ($3::text::json
     previous_secret_expires_at = case when $4 is null then s.previous_secret_expires_at end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null;
 
+-- name: list_removed_namesakes
+-- parameters: tenant, name
+-- index: sources_removed
+select s.id, (select c.ciphertext from secrets c where c.id = s.secret_id)
+from sources s where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is not null
+order by s.removed_at desc limit 10;
+
+-- name: continue_sources
+-- parameters: ids uuid[]
+-- index: sources_pkey
+update sources s set is_continued = true where s.id = any ($1::uuid[]) and not s.is_continued;
+
 -- name: record_source_activity
 -- parameters: id[], event[], duplicate[], rejection[], not kept[], days double precision
 -- index: sources_pkey

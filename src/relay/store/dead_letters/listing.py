@@ -262,7 +262,7 @@ def _routable(tenant: str, rules: RuleSet | None) -> dict[str, Any]:
 def _pick_statement(
     tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
 ) -> tuple[str, dict[str, Any]]:
-    # A re-drive skips deliveries to removed endpoints and events that still match no routing rule.
+    # A re-drive skips removed endpoints, events from outside an endpoint's source, and events that still have no route.
     common = {"skip_removed": redrivable is not None}
     if endpoints is not None:
         return "pick_dead_letters_of_consumer", {**common, "endpoints": endpoints, "reason": filters.reason}

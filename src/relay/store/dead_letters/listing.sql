@@ -42,12 +42,12 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $window::bi
 -- parameters: tenant, before_at, before_id, since, window, limit, exact_type, type_like, reason
 -- index: deliveries_dead_reason, receipts_pkey
 with seen as materialized (
-    select d.dead_at as at, d.id, r.type
+    select d.dead_at as at, d.id, d.endpoint_id, d.dead_reason, r.type
     from (
-        select d0.dead_at, d0.id, d0.receipt_id from deliveries d0
+        select d0.dead_at, d0.id, d0.receipt_id, d0.endpoint_id, d0.dead_reason from deliveries d0
         where (d0.tenant, d0.dead_reason, d0.dead_at, d0.id)
-                  < ($tenant, $reason::text::dead_reason, $before_at::timestamptz, $before_id::uuid)
-          and (d0.tenant, d0.dead_reason, d0.dead_at) >= ($tenant, $reason::text::dead_reason, $since::timestamptz)
+                  < ($tenant, stored_reason($reason::text), $before_at::timestamptz, $before_id::uuid)
+          and (d0.tenant, d0.dead_reason, d0.dead_at) >= ($tenant, stored_reason($reason::text), $since::timestamptz)
           and d0.status = 'dead' and d0.discarded_at is null
         order by d0.tenant desc, d0.dead_reason desc, d0.dead_at desc, d0.id desc limit $window
     ) d
@@ -55,6 +55,7 @@ with seen as materialized (
 ), found as materialized (
     select s.at, s.id from seen s
     where ($exact_type::text is null or s.type = $exact_type) and ($type_like::text is null or s.type like $type_like)
+      and shown_reason(s.dead_reason::text, s.endpoint_id) = $reason
     order by s.at desc, s.id desc limit $limit
 )
 select (select s.at from seen s order by s.at desc, s.id desc offset $window::bigint - 1 limit 1) as floor_at,
@@ -67,7 +68,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $window::bi
 -- parameters: tenant, before_at, before_id, since, window, limit, exact_type, type_like, endpoints, reason
 -- index: deliveries_dead_endpoint, receipts_pkey
 with seen as materialized (
-    select d.dead_at as at, d.id, d.dead_reason, r.type
+    select d.dead_at as at, d.id, e.id as endpoint_id, d.dead_reason, r.type
     from unnest($endpoints::uuid[]) as e (id)
     cross join lateral (
         select d0.dead_at, d0.id, d0.receipt_id, d0.dead_reason from deliveries d0
@@ -82,7 +83,7 @@ with seen as materialized (
 ), found as materialized (
     select s.at, s.id from seen s
     where ($exact_type::text is null or s.type = $exact_type) and ($type_like::text is null or s.type like $type_like)
-      and ($reason::text is null or s.dead_reason = $reason::text::dead_reason)
+      and ($reason::text is null or shown_reason(s.dead_reason::text, s.endpoint_id) = $reason)
     order by s.at desc, s.id desc limit $limit
 )
 select (select s.at from seen s order by s.at desc, s.id desc offset $window::bigint - 1 limit 1) as floor_at,
@@ -135,7 +136,8 @@ with dead as (
     select * from dead union all select * from unrouted order by at desc, id desc limit $window
 ), found as materialized (
     select s.at, s.id, s.tenant, s.endpoint_id is not null as delivery from seen s
-    where ($reason::text is null or s.reason = $reason) and ($receipt::uuid is null or s.receipt_id = $receipt)
+    where ($reason::text is null or shown_reason(s.reason, s.endpoint_id) = $reason)
+      and ($receipt::uuid is null or s.receipt_id = $receipt)
       and ($consumer::text is null or (select e.name from endpoints e where e.id = s.endpoint_id) = $consumer)
       and (($exact_type::text is null and $type_like::text is null)
            or (select coalesce(r.type = $exact_type, r.type like $type_like) from receipts r where r.id = s.receipt_id))
@@ -155,7 +157,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $window::bi
 -- timestamp in an id comes from the gateway's clock, and an attempt's time partly from the dispatcher's.
 select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type,
        event_id_of(r.id, r.event_id) as event_id,
-       d.dead_reason::text as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
+       shown_reason(d.dead_reason::text, d.endpoint_id) as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
        d.received_at is not null as was_received
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d
@@ -197,13 +199,14 @@ with dead as (
     union all
     select u.at, u.id, null, null, u.type from unrouted u
     order by at, id limit $window
-), removed as materialized (
-    select e.id from (select distinct s.endpoint_id from seen s) w
-    cross join lateral (select e0.id, e0.removed_at from endpoints e0 where e0.id = w.endpoint_id offset 0) e
-    where $skip_removed::boolean and e.removed_at is not null
+), checked as materialized (
+    select e.* from (select distinct s.endpoint_id from seen s) w
+    cross join lateral (select e0.id, e0.removed_at, e0.source from endpoints e0 where e0.id = w.endpoint_id offset 0) e
+    where $skip_removed::boolean
 ), found as materialized (
     (select s.at, s.id, true as delivery from (select * from seen s0 order by s0.at, s0.id offset 0) s
-    where s.receipt_id is not null and s.endpoint_id not in (select e.id from removed e)
+    where s.receipt_id is not null and s.endpoint_id not in (select e.id from checked e where e.removed_at is not null)
+      and (s.endpoint_id not in (select e.id from checked e where e.source is not null) or may_receive(s.endpoint_id, s.receipt_id))
       and (($exact_type::text is null and $type_like::text is null)
            or (select coalesce(r.type = $exact_type, r.type like $type_like) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $limit)
@@ -225,19 +228,21 @@ select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 l
 -- parameters: tenant, after_at, after_id, window, limit, exact_type, type_like, skip_removed, reason
 -- index: deliveries_dead_reason or deliveries_dead, receipts_pkey, endpoints_pkey
 with seen as materialized (
-    select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id from deliveries d
+    select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id, d.dead_reason from deliveries d
     where (d.tenant, d.dead_reason, d.dead_at, d.id)
-              > ($tenant, $reason::text::dead_reason, $after_at::timestamptz, $after_id::uuid)
-      and (d.tenant, d.dead_reason) <= ($tenant, $reason::text::dead_reason)
+              > ($tenant, stored_reason($reason::text), $after_at::timestamptz, $after_id::uuid)
+      and (d.tenant, d.dead_reason) <= ($tenant, stored_reason($reason::text))
       and d.status = 'dead' and d.discarded_at is null
     order by d.tenant, d.dead_reason, d.dead_at, d.id limit $window
-), removed as materialized (
-    select e.id from (select distinct s.endpoint_id from seen s) w
-    cross join lateral (select e0.id, e0.removed_at from endpoints e0 where e0.id = w.endpoint_id offset 0) e
-    where $skip_removed::boolean and e.removed_at is not null
+), checked as materialized (
+    select e.* from (select distinct s.endpoint_id from seen s) w
+    cross join lateral (select e0.id, e0.removed_at, e0.source from endpoints e0 where e0.id = w.endpoint_id offset 0) e
+    where $skip_removed::boolean
 ), found as materialized (
     select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
-    where s.endpoint_id not in (select e.id from removed e)
+    where shown_reason(s.dead_reason::text, s.endpoint_id) = $reason
+      and s.endpoint_id not in (select e.id from checked e where e.removed_at is not null)
+      and (s.endpoint_id not in (select e.id from checked e where e.source is not null) or may_receive(s.endpoint_id, s.receipt_id))
       and (($exact_type::text is null and $type_like::text is null)
            or (select coalesce(r.type = $exact_type, r.type like $type_like) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $limit
@@ -252,9 +257,9 @@ select (select s.at from seen s order by s.at, s.id offset $window::bigint - 1 l
 -- parameters: tenant, after_at, after_id, window, limit, exact_type, type_like, skip_removed, endpoints, reason
 -- index: deliveries_dead_endpoint or deliveries_to_dead, receipts_pkey
 with seen as materialized (
-    select d.at, d.id, d.receipt_id, d.endpoint_id, d.dead_reason
+    select d.at, d.id, d.receipt_id, d.endpoint_id, d.dead_reason, e.source
     from unnest($endpoints::uuid[]) as w (id)
-    cross join lateral (select e0.tenant, e0.removed_at from endpoints e0 where e0.id = w.id offset 0) e
+    cross join lateral (select e0.tenant, e0.removed_at, e0.source from endpoints e0 where e0.id = w.id offset 0) e
     cross join lateral (
         select d0.dead_at as at, d0.id, d0.receipt_id, d0.endpoint_id, d0.dead_reason from deliveries d0
         where (d0.endpoint_id, d0.dead_at, d0.id) > (w.id, $after_at::timestamptz, $after_id::uuid)
@@ -266,7 +271,8 @@ with seen as materialized (
     order by d.at, d.id limit $window
 ), found as materialized (
     select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
-    where ($reason::text is null or s.dead_reason = $reason::text::dead_reason)
+    where ($reason::text is null or shown_reason(s.dead_reason::text, s.endpoint_id) = $reason)
+      and (not $skip_removed or s.source is null or may_receive(s.endpoint_id, s.receipt_id))
       and (($exact_type::text is null and $type_like::text is null)
            or (select coalesce(r.type = $exact_type, r.type like $type_like) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $limit
@@ -317,8 +323,8 @@ with of_receipt as materialized (
     cross join lateral (select e0.removed_at from endpoints e0 where e0.id = d.endpoint_id offset 0) e
     where d.status = 'dead' and d.discarded_at is null
       and ($endpoints::uuid[] is null or d.endpoint_id = any ($endpoints))
-      and ($reason::text is null or d.dead_reason = $reason::text::dead_reason)
-      and (not $skip_removed::boolean or e.removed_at is null)
+      and ($reason::text is null or shown_reason(d.dead_reason::text, d.endpoint_id) = $reason)
+      and (not $skip_removed::boolean or e.removed_at is null and may_receive(d.endpoint_id, r.id))
     union all
     select r.unrouted_at, r.id, false from of_receipt r
     where r.unrouted_at is not null and $endpoints::uuid[] is null and ($reason::text is null or $reason = 'no_route')
@@ -331,7 +337,9 @@ select f.at, f.id, f.delivery from found f order by f.at, f.id;
 -- parameters: tenant, after endpoint, after reason, groups, max counted, max counted per group
 -- index: deliveries_dead_group, endpoints_pkey
 -- See functions/group_dead_letters.sql.
-select * from group_dead_letters($1, $2, $3::text::dead_reason, $4, $5, $6);
+select g.endpoint_id, g.consumer, g.is_removed, shown_reason(g.reason, g.endpoint_id) as reason, g.count, g.more,
+       g.oldest_at, g.newest_at
+from group_dead_letters($1, $2, stored_reason($3::text), $4, $5, $6) g;
 
 -- name: group_unrouted
 -- parameters: tenant, max counted

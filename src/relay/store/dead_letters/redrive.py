@@ -16,7 +16,7 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
-from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
+from relay.domain.endpoints.source_link import OTHER_SOURCE
 from relay.domain.events.routing import RuleSet
 from relay.store.auth import audit
 from relay.store.auth.versions import exclude_applies
@@ -159,7 +159,8 @@ class RedriveTransaction:
             "deliveries_of_receipt", tenant, receipt, *ids.delivery_range(receipt), [endpoint]
         )
         # Another endpoint's test is no event of this source.
-        if not (may_receive(source, event["source"]) if delivery else source in (None, event["source"])):
+        is_foreign = delivery is None and source not in (None, event["source"])
+        if is_foreign or not await on(connection).fetch_value("may_receive", tenant, endpoint, receipt):
             raise OtherSource
         if delivery is not None:
             await self._redrive([delivery], "any")

@@ -26,14 +26,19 @@ where d.tenant = $1 and d.receipt_id = $2 and d.id between $3 and $4
   and ($5::uuid[] is null or d.endpoint_id = any ($5))
 order by d.id;
 
+-- name: may_receive
+-- parameters: tenant, endpoint, receipt
+-- index: endpoints_pkey or endpoints_every_name
+select may_receive(e.id, $3::uuid) from endpoints e where e.tenant = $1 and e.id = $2;
+
 -- name: lock_delivery
 -- parameters: tenant, delivery
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
 select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed, j.has_event,
-       j.erased, may_receive(e.source, j.source)
+       j.erased, may_receive(e.id, d.receipt_id)
 from deliveries d join endpoints e on e.id = d.endpoint_id
 cross join lateral (
-    select count(*) > 0 as has_event, count(j0.erased_at) > 0 as erased, min(j0.source) as source
+    select count(*) > 0 as has_event, count(j0.erased_at) > 0 as erased
     from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id
 ) j
 where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.dead_reason = 'event_missing')
@@ -56,8 +61,8 @@ with held as materialized (
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.lease_token is null and d.status <> 'void'
       and e.removed_at is null
       and exists (select from journal j
-                  where j.day = d.journal_day and j.receipt_id = d.receipt_id and j.erased_at is null
-                    and may_receive(e.source, j.source))
+                  where j.day = d.journal_day and j.receipt_id = d.receipt_id and j.erased_at is null)
+      and (e.source is null or may_receive(e.id, d.receipt_id))
       -- Unlike the journal, this is read again after waiting for a concurrent erasure.
       and d.dead_reason is distinct from 'erased'
       and case $3::text when 'any' then true

@@ -59,6 +59,7 @@ from relay.store.endpoints.rows import (
     read_transport,
     store_credentials,
 )
+from relay.store.endpoints.secret_copies import SecretCopies
 from relay.store.endpoints.transformations import (
     delete_exposed_revisions,
     delete_replaced_secrets,
@@ -105,6 +106,7 @@ class EndpointStore:
         self._vault = vault
         self._author = author
         self.flows = FlowReader(database)
+        self.copies = SecretCopies(database, vault)
 
     def with_author(self, author: AuditActor) -> EndpointStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
@@ -220,6 +222,9 @@ class EndpointStore:
     async def check_link(self, tenant: str, endpoint_id: UUID) -> None:
         """Give an endpoint that an earlier release wrote the source that its settings imply."""
         await older_links.check_endpoint(self._database, self._vault, tenant, endpoint_id)
+
+    async def check_links(self, tenant: str) -> None:
+        await older_links.check_tenant(self._database, self._vault, tenant)
 
     async def find(self, tenant: str, reference: str, endpoint_id: UUID | None) -> Endpoint | None:
         """Return the endpoint with `endpoint_id`, or the one whose imported ID or uid is `reference`."""

@@ -76,6 +76,7 @@ class Destinations:
                 self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
                 row["created_at"],
                 row["is_removed"],
+                replaced_at=row["replaced_at"],
             )
             for row in rows
         }

@@ -6,15 +6,19 @@ an unchecked endpoint, because an earlier release keeps writing during a rolling
 
 from __future__ import annotations
 
+import json
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from uuid import UUID
+
+import asyncpg
 
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.implied_links import SECRET_SOURCE, Vendors, filtered_source, held_sources, with_stored_link
+from relay.domain.filters.pattern import InvalidFilter, check_filter
 from relay.store.auth.source_rows import read_vendor_secrets, readable_secret
 from relay.store.db.calls import on
 from relay.store.db.database import Database
@@ -22,11 +26,11 @@ from relay.store.db.shared_transaction import bump_version
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.reading import read_endpoints
 from relay.store.endpoints.rows import fits_older_releases
+from relay.store.endpoints.secret_copies import SecretCopies
 
 logger = logging.getLogger(__name__)
 
-_PAGE_SIZE = 100
-_UNREADABLE = "was not checked for a source, because a secret cannot be decrypted. Migrate again with all secret keys."
+_UNREADABLE = "was not checked for links, because a secret cannot be decrypted. Migrate again with all secret keys."
 _TOO_COMPLEX = "got no source, because its filter has too many conditions. Set its source yourself."
 
 
@@ -36,11 +40,28 @@ def _log(detail: str) -> None:
 
 async def check_endpoints(database: Database, vault: Vault, warn: Callable[[str], None]) -> None:
     """Check every endpoint that may be a handler. `warn` names each one that its owner must review."""
-    after = UUID(int=0)
-    while after is not None:
-        ((after, tenants, endpoints),) = await database.fetch("list_unchecked_links", after, _PAGE_SIZE)
-        for tenant, endpoint_id in zip(tenants, endpoints, strict=True):
-            await check_endpoint(database, vault, tenant, endpoint_id, warn)
+    async for tenant in SecretCopies(database, vault).tenants(unchecked=True):
+        await check_tenant(database, vault, tenant, warn)
+
+
+async def check_tenant(database: Database, vault: Vault, tenant: str, warn: Callable[[str], None] = _log) -> None:
+    """Check a tenant's endpoints. Those that neither name a source nor hold its secret take one write per page."""
+    copies = SecretCopies(database, vault)
+    vendors = _readable(await database.fetch("list_vendor_secrets", tenant), vault)
+    if vendors is None:
+        warn(f"The tenant {tenant} {_UNREADABLE}")
+        return
+    async for page in copies.pages(tenant):
+        unchecked, unrelated = [row for row in page if not row["is_link_checked"]], {}
+        await copies.mark_page(unchecked, vendors)
+        for row in unchecked:
+            secret = readable_secret(vault, row["ciphertext"])
+            if row["names_source"] or secret is None or held_sources(row["url"], secret, vendors):
+                await check_endpoint(database, vault, tenant, row["id"], warn)
+            else:
+                unrelated[row["id"]] = row["revision"]
+        if unrelated:
+            await database.execute("mark_links_checked", list(unrelated), list(unrelated.values()))
 
 
 async def check_endpoint(
@@ -51,23 +72,36 @@ async def check_endpoint(
         if row is None or row["is_link_checked"]:
             return
         label = f"The endpoint {row['name']} ({ids.write(ids.ENDPOINT, endpoint_id)} in {tenant})"
-        sources = await on(connection).fetch("list_vendor_secrets", tenant)
-        vendors = read_vendor_secrets(sources, vault)
+        vendors = _readable(await on(connection).fetch("list_vendor_secrets", tenant), vault)
         (stored,) = await on(connection).fetch("get_secrets", [row["secret_id"]])
         secret = readable_secret(vault, stored["ciphertext"])
-        if secret is None or any(each["ciphertext"] and not vendors[each["name"]].secret for each in sources):
+        if secret is None or vendors is None:
             warn(f"{label} {_UNREADABLE}")
             return
         old = (await read_endpoints(connection, vault, [row]))[0].config
         new = _relinked(old, secret, vendors)
-        if new != old and not fits_older_releases(new):
+        if new != old and not _has_valid_filter(new):
             warn(f"{label} {_TOO_COMPLEX}")
             return
-        await on(connection).execute("set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor)
-        if new.source != old.source:
+        narrowed = None if new.filter == old.filter else json.dumps(new.filter)
+        await on(connection).execute("set_checked_link", tenant, endpoint_id, new.source, new.sign_as_vendor, narrowed)
+        if new != old:
             await bump_version(lambda: on(connection).execute("bump_rules", endpoint_id))
-    if warning := _describe(old, new, held_sources(old, secret, vendors)):
+    if warning := _describe(old, new, held_sources(old.url, secret, vendors)):
         warn(f"{label} {warning}")
+
+
+def _readable(sources: Sequence[asyncpg.Record], vault: Vault) -> Vendors | None:
+    vendors = read_vendor_secrets(sources, vault)
+    return None if any(each["ciphertext"] and not vendors[each["name"]].secret for each in sources) else vendors
+
+
+def _has_valid_filter(config: EndpointConfig) -> bool:
+    try:
+        check_filter(config.filter or {})
+    except InvalidFilter:
+        return False
+    return fits_older_releases(config)
 
 
 def _relinked(old: EndpointConfig, secret: Secret, vendors: Vendors) -> EndpointConfig:
@@ -84,8 +118,11 @@ def _describe(old: EndpointConfig, new: EndpointConfig, held: list[str]) -> str 
             f"signs with the secret of the source {new.source}, so it now gets only that source's events. "
             "Add another endpoint for any other events that it needs."
         )
-    if new.source is None and held:
-        return f"signs every event with the secret that {' and '.join(sorted(held))} share. Set its source."
+    if new.filter != old.filter:
+        return (
+            f"signs with the secret that {' and '.join(sorted(held))} share, so a new filter limits it to them. "
+            "An edit can remove a filter, so give each source its own endpoint."
+        )
     if not new.sign_as_vendor and (name := old.metadata.get(SECRET_SOURCE)):
         return f"will not follow the secret of the source {name}. If it should, set its source and sign_as_vendor."
     return None

@@ -1,5 +1,17 @@
 -- Return whether an endpoint's source allows an event to reach it. See relay.domain.endpoints.source_link.
-create or replace function may_receive(p_endpoint_source text, p_event_source text) returns boolean
-language sql immutable as $$
-    select p_endpoint_source is null or p_endpoint_source = p_event_source or is_test_event(p_event_source)
-$$;
+create or replace function may_receive(p_endpoint uuid, p_receipt uuid) returns boolean language plpgsql stable as $$
+declare
+    endpoint record;
+    event record;
+begin
+    select e.tenant, e.source, e.sign_as_vendor into endpoint from endpoints e where e.id = p_endpoint;
+    if endpoint.source is null then
+        return true;
+    end if;
+    select j.source, j.received_at into event from journal j
+    where j.day = (select r.journal_day from receipts r where r.id = p_receipt) and j.receipt_id = p_receipt;
+    if event.source is distinct from endpoint.source then
+        return is_test_event(event.source) is true;
+    end if;
+    return (endpoint.sign_as_vendor and event.received_at < source_replaced_at(endpoint.tenant, endpoint.source)) is not true;
+end $$;

@@ -256,7 +256,11 @@ def delivery_views(rows: Sequence[asyncpg.Record]) -> tuple[DeliveryView, ...]:
 
 def _computed_fields(row: asyncpg.Record) -> dict[str, object]:
     awaited = row["awaited"]
+    # The SQL function `shown_reason` has the same rule.
+    has_other_source = row["dead_reason"] == DeadReason.ENDPOINT_REMOVED and not row["endpoint_removed"]
+    reason = DeadReason.SOURCE_CHANGED if has_other_source else row["dead_reason"]
     return {
+        "dead_reason": reason and DeadReason(reason),
         "awaits_ack": row["received_at"] is not None and row["status"] == DeliveryStatus.IN_FLIGHT,
         "was_received": row["received_at"] is not None,
         "endpoint_state": row["endpoint_status"],

@@ -63,8 +63,11 @@ def read_rule(
     source: str | None,
 ) -> Rule:
     """Build a routing rule from an endpoint's columns."""
+    filters_source = False
     if source is not None and filter_text is not None:
-        own = own_filter(json.loads(filter_text), source)
+        stored = json.loads(filter_text)
+        own = own_filter(stored, source)
+        filters_source = own == stored  # Only such a filter is stored without an added condition.
         filter_text = json.dumps(own) if own else None
     return Rule(
         endpoint,
@@ -74,6 +77,7 @@ def read_rule(
         None if filter_text is None else Filter(filter_text),
         frozenset(channels) or None,
         source,
+        filters_source,
     )
 
 

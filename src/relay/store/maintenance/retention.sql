@@ -109,7 +109,7 @@ returning e.id;
 -- parameters: batch integer, grace seconds
 -- index:
 -- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.
--- A removed source keeps them until its handlers have finished their deliveries.
+-- A removed source keeps them for its handlers, until a new source of its name has a secret to compare them with.
 with obsolete as materialized (
     select s.id from sources s
     where (s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
@@ -118,8 +118,9 @@ with obsolete as materialized (
       and (s.removed_at is null or not exists (
           select from endpoints e
           where e.tenant = s.tenant and e.removed_at is null and e.sign_as_vendor and e.source = source_name(s.name)
-            and (exists (select from deliveries d where d.endpoint_id = e.id and d.status = 'pending' offset 0)
-                 or exists (select from deliveries d where d.endpoint_id = e.id and d.status = 'in_flight' offset 0))
+            and not exists (select from sources n
+                            where n.tenant = s.tenant and n.name in (e.source, e.source || ':' || s.tenant)
+                              and n.removed_at is null and n.secret_id is not null)
           offset 0))
     limit $1
     for no key update skip locked

@@ -59,7 +59,7 @@ with postponed as materialized (
 update deliveries d
 set status = case when $5::text is null then 'pending' else 'dead' end::delivery_status,
     lease_token = null, lease_until = null,
-    dead_reason = $5::text::dead_reason, dead_at = case when $5::text is not null then now() end,
+    dead_reason = stored_reason($5::text), dead_at = case when $5::text is not null then now() end,
     last_error = coalesce($4::text, d.last_error),
     internal_failures = nullif(coalesce(d.internal_failures, 0) + ($4::text is not null)::integer, 0),
     cut_short_tries = nullif(coalesce(d.cut_short_tries, 0) + $6::boolean::integer, 0),

@@ -106,7 +106,7 @@ left join lateral (
     limit 1
 ) d on true
 where (d.id is not null or not (starts_with(j.source, $5) or is_source_test(j.forwarded)))
-  and may_receive((select e.source from endpoints e where e.id = $2), j.source);
+  and ((select e.source is null from endpoints e where e.id = $2) or may_receive($2, w.receipt));
 
 -- name: expect_replayed
 -- parameters: tenant, receipts uuid[]

@@ -105,7 +105,12 @@ def is_cancellation(attempt: Json) -> bool:
 
 def _caused_dead_letter(attempt: Step, step: Step, delivery: Json) -> bool:
     """Return whether `step` is a dead letter caused by the failed `attempt`, rather than one that ended a wait."""
-    was_waiting = delivery["reason"] in (DeadReason.ENDPOINT_REMOVED, DeadReason.ENDPOINT_DISABLED, DeadReason.TOO_OLD)
+    was_waiting = delivery["reason"] in (
+        DeadReason.ENDPOINT_REMOVED,
+        DeadReason.SOURCE_CHANGED,
+        DeadReason.ENDPOINT_DISABLED,
+        DeadReason.TOO_OLD,
+    )
     return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not was_waiting
 
 

@@ -104,11 +104,15 @@ async def set_secret(visit: PageVisit) -> Response:
     seen = visit.form.text("seen")
     try:
         if body and visit.form.has("revoke"):
-            await sources.change_source(visit.client, source_id, parse_body(SourceChange, body), base, seen)
+            change = parse_body(SourceChange, body)
+            warnings = (await sources.change_source(visit.client, source_id, change, base, seen)).warnings
         else:
-            await sources.rotate_source(visit.client, source_id, parse_body(SourceRotation, body), base, seen)
+            rotation = parse_body(SourceRotation, body)
+            warnings = (await sources.rotate_source(visit.client, source_id, rotation, base, seen)).warnings
     except ProblemError as rejection:
         return await show_source(visit, form_errors(rejection, ("secret",)))
+    if set(warnings) - set(source.warnings):
+        return visit.page("saved.html", title="Source updated", warnings=warnings, back=f"{SOURCES}/{source.id}")
     return visit.redirect_with_notice(f"{SOURCES}/{source.id}", "source_changed")
 
 

@@ -1,0 +1,13 @@
+-- Mark the vendor sources whose current secret the audit log shows a customer's own key to have set.
+with batch as (
+    select s.id, s.by_customer from sources s
+    where s.id > coalesce($1::text::uuid, '00000000-0000-0000-0000-000000000000') order by s.id limit 500
+), updated as (
+    update sources s set customer_owns_from = coalesce(s.previous_secret_expires_at, now())
+    from batch b
+    where s.id = b.id and b.by_customer and s.customer_owns_from is null
+      and (select is_own_source_change(a) from audit a
+           where a.tenant = s.tenant and a.subject = 'src_' || replace(s.id::text, '-', '') and sets_source_secret(a)
+           order by a.at desc limit 1)
+)
+select (select id::text from batch order by batch.id desc limit 1) as cursor, count(*) as rows from batch;
