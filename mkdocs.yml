@@ -54,6 +54,7 @@ nav:
       - guides/customers.md
       - guides/portal.md
       - guides/tenant-settings.md
+      - guides/replace-your-sender.md
       - guides/migrating-from-svix.md
   - Administration:
       - guides/authentication.md

@@ -24,6 +24,7 @@ from relay.domain.events import lazy_json
 from relay.domain.events.idempotency import check_key
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
+from relay.domain.files.http_request import decode_request
 from relay.domain.files.json_text import decode_batch, decode_json, looks_like_json
 from relay.domain.files.text import InvalidFile, decode_lines, decode_pem, decode_secret
 from relay.domain.url_authority import parse_authority
@@ -123,7 +124,7 @@ def source_type(data):
 
 def input_file(data):
     looks_like_json(data)
-    for decode in (decode_lines, decode_pem, decode_secret):
+    for decode in (decode_lines, decode_pem, decode_request, decode_secret):
         with suppress(InvalidFile):
             decode(data)
     with suppress(InvalidFile):

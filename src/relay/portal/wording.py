@@ -27,7 +27,7 @@ NOTICES = {
     "paused": "Endpoint paused.",
     "resumed": "The endpoint is active again.",
     "key_rotated": "Key rotated. Copy the new public key to your server.",
-    "rotated": "Secret rotated. Copy the new secret to your server.",
+    "rotated": "Secret rotated. Add the new secret to your server.",
 }
 
 _PROBLEMS = {

@@ -16,6 +16,7 @@ from relay.ui import payloads, wording
 from relay.ui.assets import Assets
 from relay.ui.bidi import reveal_bidi_controls
 from relay.ui.highlighting import highlight_json
+from relay.ui.own_format import format_facts
 from relay.web.wording.signals import format_count
 
 _SHORT_ID_LENGTH = 20
@@ -37,7 +38,12 @@ class Renderer:
             lstrip_blocks=True,
             auto_reload=False,
         )
-        self._environment.globals |= {"asset": assets.url, "wording": wording, **constants}
+        self._environment.globals |= {
+            "asset": assets.url,
+            "wording": wording,
+            "format_facts": format_facts,
+            **constants,
+        }
         self._environment.filters |= {
             "timestamp": instant,
             "thousands": format_count,

@@ -10,13 +10,15 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache
 from importlib.resources import files
-from typing import Protocol
+from typing import Any, Protocol
 
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.transports.registry import DRIVERS
+from relay.ui.own_format import node_code, python_code
 
 SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
+OWN_SECRET_PLACEHOLDER = "YOUR_SECRET"  # noqa: S105 - an imported secret has no prefix
 
 FILES: Mapping[str, tuple[str, str]] = {
     "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
@@ -79,6 +81,8 @@ class _Endpoint(Protocol):
     signed_endpoint_id: str | None
 
     @property
+    def hmac(self) -> Mapping[str, Any] | None: ...
+    @property
     def transport(self) -> str: ...
     @property
     def signature(self) -> str: ...
@@ -93,6 +97,13 @@ def endpoint_snippets(endpoint: _Endpoint, secret: str = SECRET_PLACEHOLDER) -> 
     """Return code samples that verify an endpoint's requests, with its public key if it has one."""
     if not DRIVERS[endpoint.transport].is_webhook:
         return []
+    if endpoint.hmac:
+        # The profile's libraries can reject an imported secret, so only the endpoint's own format has samples.
+        secret = OWN_SECRET_PLACEHOLDER if secret == SECRET_PLACEHOLDER else secret
+        return [
+            Snippet("Python", python_code(endpoint.hmac, secret)),
+            Snippet("Node", node_code(endpoint.hmac, secret)),
+        ]
     key, endpoint_id = endpoint.public_key, endpoint.signed_endpoint_id
     if key is None or endpoint_id is None:
         return snippets(endpoint.signature, secret)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from datetime import datetime
 from itertools import pairwise
 from typing import NamedTuple, Protocol
 
@@ -230,3 +231,9 @@ def endpoint_caption(endpoint: Named) -> str:
 def main_headers(headers: Mapping[str, str]) -> dict[str, str]:
     """Return a request's headers without those that only describe Relay's own processing."""
     return {name: value for name, value in headers.items() if name not in _INTERNAL_HEADERS}
+
+
+def overlap_end(endpoint: EndpointShown, now: datetime) -> str | None:
+    """Return the time when the previous secret expires, unless it has passed."""
+    until = endpoint.previous_secret_expires_at
+    return until if until and datetime.fromisoformat(until) > now else None

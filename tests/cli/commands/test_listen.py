@@ -45,8 +45,8 @@ def add_endpoint(relay, event_type):
     with httpx.Client(base_url=relay.url) as client, ScriptedServer(responding(OK)) as server:
         added = []
 
-        def add(profile):
-            fields = {"url": server.url(), "signature": profile, "event_types": [event_type]}
+        def add(profile, **options):
+            fields = {"url": server.url(), "signature": profile, "event_types": [event_type], **options}
             added.append(client.post("/v1/endpoints", json=fields).raise_for_status().json()["id"])
 
         yield add
@@ -256,3 +256,14 @@ async def test_key_repeats_the_last_event_and_job_control_keeps_the_terminal_usa
         terminal.expect("code=143")
         assert terminal.echoes
     assert len(handler.requests) == 4
+
+
+def test_own_format_says_which_option_it_needs(shell, send, handler, add_endpoint):
+    hmac = {"header": "X-Sig", "key_encoding": "hex", "signed_text": "{header:X-Team}{body}"}
+    add_endpoint("none", hmac=hmac, headers={"X-Team": "a"})
+    receipt, options = send(), ("--secret", "abcd", "--header", "X-Team:a")
+    assert b"--secret-file" in listen(shell, handler, receipt).stderr
+    assert b"--header" in listen(shell, handler, receipt, *options[:2]).stderr
+    listen(shell, handler, receipt, *options)
+    listen(shell, handler, receipt, *options, "--signature", "stripe")
+    assert [len(each.values("x-sig")) for each in handler.requests] == [0, 0, 1, 0]

@@ -309,6 +309,7 @@ READ_ONLY = {
         "endpoints secret",
         "endpoints blocked-keys",
         "endpoints test-filter",
+        "endpoints test-format",
         "endpoints test-transformation",
         "export",
         "admin export-attempts",

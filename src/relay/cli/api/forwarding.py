@@ -7,6 +7,7 @@ import os
 import time
 from base64 import b64decode
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from itertools import product
@@ -25,11 +26,12 @@ from relay.domain.delivery import backoff
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, AckMode, Destination, SignatureProfile
+from relay.domain.endpoints.own_format import FORMAT_FIELDS, headers_from_script, parse_format
 from relay.domain.endpoints.signing import create_signer, signed_endpoint_id
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.domain.vendors.header_names import usual_spelling
-from relay.transports.http.request import HttpDestination, prepare
+from relay.transports.http.request import prepare
 
 PATH = "/v1/listen"
 WAIT_SECONDS = 20
@@ -146,11 +148,33 @@ class Forwarder:
         own = (each for each in self._destinations if each == event.get("signature"))
         return next(own, next(iter(self._destinations)))
 
-    def post(self, event: Mapping[str, Any], vendor: VendorParts | None) -> Response:
+    def format_problem(self, event: Mapping[str, Any]) -> str | None:
+        """Return the reason why this run cannot sign in the format of the event's `hmac`, if there is one."""
+        if not event.get("hmac"):
+            return None
+        destination, start = self._with_format(event), f"Cannot send {event['hmac']['header']}"
+        if not parse_format(event["hmac"]).can_sign(destination.secret.expose()):
+            return f"{start}, which needs a secret in {event['hmac']['key_encoding']}. Pass one with --secret-file."
+        if missing := headers_from_script(destination):
+            return f"{start}, which signs {', '.join(sorted(missing))}. Pass each with --header."
+        return None
+
+    def _with_format(self, event: Mapping[str, Any]) -> Destination:
+        destination = self._destinations[self.profile_for(event)]
+        if event.get("hmac"):
+            # The format needs the secret as it was given, and can sign the extra headers.
+            secret = self._destinations[SignatureProfile.RELAY].secret
+            destination = replace(destination, secret=secret, headers=tuple(self._headers.items()))
+        fields: dict[str, Any] = {name: event.get(name) for name in FORMAT_FIELDS}
+        return replace(destination, **fields)
+
+    def post(self, event: Mapping[str, Any], vendor: VendorParts | None, *, in_own_format: bool) -> Response:
         """Post an event once. Raise `httpx.HTTPError` if there is no response."""
         payload = vendor.body if vendor else b64decode(event["payload_base64"])
         profile, delivery, now = self.profile_for(event), _as_delivery(event, payload), int(time.time())
-        request = self._destinations[profile].request(delivery, timestamp=now, entropy=os.urandom(TRACE_ENTROPY_BYTES))
+        destination = self._with_format(event) if in_own_format else self._destinations[profile]
+        prepared = prepare(destination, user_agent=f"Relay/{__version__}", timeout_seconds=TIMEOUT_SECONDS)
+        request = prepared.request(delivery, timestamp=now, entropy=os.urandom(TRACE_ENTROPY_BYTES))
         headers = request.headers
         if self._relay_signer and profile is not SignatureProfile.RELAY:
             headers += self._relay_signer.headers(now, delivery.id, delivery.type, request.body)
@@ -183,8 +207,8 @@ def _read_failure(response: httpx.Response) -> Response:
     return Response(response.status_code, body[:MAX_BODY_BYTES].decode(errors="replace"), is_truncated)
 
 
-def _destination(url: str, signature: SignatureProfile, secret: Secret) -> HttpDestination:
-    destination = Destination(
+def _destination(url: str, signature: SignatureProfile, secret: Secret) -> Destination:
+    return Destination(
         endpoint_id=_NO_ID,
         tenant="",
         revision=0,
@@ -199,7 +223,6 @@ def _destination(url: str, signature: SignatureProfile, secret: Secret) -> HttpD
         retry=backoff.DEFAULT,
         timeout_seconds=None,
     )
-    return prepare(destination, user_agent=f"Relay/{__version__}", timeout_seconds=TIMEOUT_SECONDS)
 
 
 def _as_delivery(event: Mapping[str, Any], payload: bytes) -> ClaimedDelivery:

@@ -17,6 +17,7 @@ from relay.cli.api.command import api_command, remove
 from relay.cli.api.customers import note_omitted_customers, tenant_columns, with_customers
 from relay.cli.api.lookup import ENDPOINTS, endpoint_path
 from relay.cli.api.rotation import check_overlap, check_single_signature
+from relay.cli.commands import format_test
 from relay.cli.groups import Group
 from relay.cli.input.durations import SECONDS
 from relay.cli.input.endpoint_options import (
@@ -404,3 +405,6 @@ def delete(relay: ApiClient, streams: Streams, endpoint: str, yes: bool) -> None
         yes, f"Remove {endpoint}? Its pending deliveries will go to the dead-letter queue.", "Nothing was removed."
     )
     remove(relay, streams, path, "the endpoint was removed", id=path.rsplit("/", 1)[-1])
+
+
+command.add_command(format_test.command)

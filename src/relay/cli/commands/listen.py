@@ -283,11 +283,15 @@ class _Session:
             self._reported_profiles.add(wanted)
             self._streams.note(
                 f"Real deliveries use the signature profile {wanted}, but this run has no valid secret for it. "
-                f"Sending only Relay-Signature. To change that, restart with --signature {wanted}."
+                f"Sending Relay-Signature instead. To change that, restart with --signature {wanted}."
             )
+        in_own_format = self._signer is not None and not vendor
+        if in_own_format and (problem := self._forwarder.format_problem(event)):
+            self._streams.note(problem)
+            in_own_format = False
         started, response, error = time.monotonic(), None, None
         try:
-            response = self._forwarder.post(event, vendor)
+            response = self._forwarder.post(event, vendor, in_own_format=in_own_format)
         except httpx.HTTPError as failure:
             error = str(failure) or type(failure).__name__
         duration_ms = round((time.monotonic() - started) * 1000)

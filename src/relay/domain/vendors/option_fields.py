@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from relay.domain.vendors.keys import KEY_ENCODINGS
-from relay.domain.vendors.schemes import ALGORITHMS, ENCODINGS, TOLERANCES
+from relay.domain.vendors.schemes import ALGORITHMS, ED25519, ENCODINGS, TOLERANCES
 from relay.domain.vendors.timestamps import FORMATS
 
 
@@ -28,6 +28,11 @@ class OptionField:
         if self.kind is bool:
             return [("", "Default"), ("true", "Yes"), ("false", "No")]
         return [(each if index else "", each) for index, each in enumerate(self.choices)]
+
+    @property
+    def explicit_menu(self) -> list[tuple[str, str]]:
+        """A menu that tells an unset option from each choice, for defaults that depend on other options."""
+        return [("", "Default"), *zip(self.choices, self.choices, strict=True)]
 
     def parse(self, text: str) -> object:
         """Return the value for a request, or None for the default. Invalid text is left for the API to reject."""
@@ -115,4 +120,15 @@ SENDING_FIELDS = (
 )
 """The parts of a format that only its sender must know."""
 
-ENDPOINT_HMAC_FIELDS = (*HMAC_FIELDS, *SENDING_FIELDS)
+HASHES = tuple(each for each in ALGORITHMS if each != ED25519)
+
+
+def _for_sender(field: OptionField) -> OptionField:
+    if field.name == "algorithm":
+        return replace(field, help="The hash function. Default: sha256.", choices=HASHES)
+    if field.name == "separator":
+        return replace(field, help="The text between the header's items. Default: a comma.")
+    return field
+
+
+ENDPOINT_HMAC_FIELDS = (*map(_for_sender, HMAC_FIELDS), *SENDING_FIELDS)

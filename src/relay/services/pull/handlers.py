@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import Field
 
-from relay.domain.endpoints.config import Endpoint, SignatureProfile
+from relay.domain.endpoints.config import Endpoint
 from relay.domain.events.routing import Rule, subscribes
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import check_filter
@@ -57,8 +57,8 @@ class Handlers:
             vendor is not None and self.can_sign and vendor.options.provider.needs_secret and not vendor.has_public_key
         )
 
-    def profile(self, event: FeedEvent) -> SignatureProfile | None:
-        return next((each.config.signature for each in self._subscribed(event) or self.endpoints), None)
+    def endpoint_for(self, event: FeedEvent) -> Endpoint | None:
+        return next(iter(self._subscribed(event) or self.endpoints), None)
 
     async def skip(self, event: FeedEvent) -> bool:
         """Return whether there are handlers, but their types and filters all reject the event."""

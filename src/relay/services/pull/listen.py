@@ -7,7 +7,8 @@ cannot affect a receipt or a signal, and it leaves nothing to clean up.
 from __future__ import annotations
 
 from base64 import b64encode
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import Any
 from uuid import UUID
 
 from pydantic import Field
@@ -15,6 +16,7 @@ from pydantic import Field
 from relay.domain import ids
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.endpoints.own_format import FORMAT_FIELDS
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import subscribes
 from relay.services.context import Context, query
@@ -68,6 +70,9 @@ class ListenedEvent(ResponseModel):
             "or of a new endpoint."
         )
     )
+    hmac: dict[str, Any] | None = Field(description="That endpoint's own signature format.", examples=[None])
+    event_id_header: str | None = Field(description="That endpoint's header for the event's ID.", examples=[None])
+    event_type_header: str | None = Field(description="That endpoint's header for the event's type.", examples=[None])
     vendor: ListenedVendor | None = Field(description="Set if the source's handler gets the vendor's own request.")
     is_skipped: bool = Field(
         description="With `sources`: whether the types and filters of the source's handlers all reject the event.",
@@ -76,7 +81,7 @@ class ListenedEvent(ResponseModel):
 
     @classmethod
     def of(
-        cls, event: FeedEvent, signature: SignatureProfile, vendor: ListenedVendor | None, *, is_skipped: bool
+        cls, event: FeedEvent, options: Mapping[str, Any], vendor: ListenedVendor | None, *, is_skipped: bool
     ) -> ListenedEvent:
         return cls(
             receipt_id=ids.write(ids.RECEIPT, event.receipt_id),
@@ -88,7 +93,8 @@ class ListenedEvent(ResponseModel):
             content_type=event.content_type,
             headers=[list(each) for each in event.forwarded],
             hops=event.hops,
-            signature=signature,
+            signature=SignatureProfile(options.get("signature", SignatureProfile.RELAY)),
+            **{name: options.get(name) for name in FORMAT_FIELDS},
             vendor=vendor,
             is_skipped=is_skipped,
         )
@@ -148,17 +154,22 @@ async def _confirmed(ctx: Context, receipts: Sequence[UUID], timeline: int) -> l
 
 
 async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent], after: int) -> ListenedEvents:
-    """Build a response that gives each event the signature profile of its real deliveries."""
+    """Build a response that gives each event the signature profile and format of its real deliveries."""
     webhooks = [each for each in await ctx.endpoints.subscriptions(ctx.tenant) if DRIVERS[each.transport].is_webhook]
-    default = SignatureProfile((await inherited_defaults(ctx)).get("signature", SignatureProfile.RELAY))
+    defaults = await inherited_defaults(ctx)
+    default = SignatureProfile(defaults.get("signature", SignatureProfile.RELAY))
     linked = {event.source for event in events}.intersection(each.source for each in webhooks)
     handlers = {name: await Handlers.load(ctx, name, is_selected=name in sources) for name in linked.union(sources)}
+    subscribers = [_newest_subscriber(event, webhooks) for event in events]
+    wanted = set(filter(None, subscribers))
+    endpoints = {each.id: each for each in await ctx.endpoints.get_many(ctx.tenant, wanted)} if wanted else {}
     data = []
-    for event in events:
+    for event, subscriber in zip(events, subscribers, strict=True):
         own = handlers.get(event.source, Handlers([], None))
-        profile = own.profile(event) or _profile(event, webhooks, default)
+        model = own.endpoint_for(event) or (endpoints.get(subscriber) if subscriber else None)
+        options = {name: getattr(model.config, name) for name in ("signature", *FORMAT_FIELDS)} if model else defaults
         is_skipped = bool(sources) and await own.skip(event)
-        data.append(ListenedEvent.of(event, profile, own.show_vendor(event), is_skipped=is_skipped))
+        data.append(ListenedEvent.of(event, options, own.show_vendor(event), is_skipped=is_skipped))
     selected = [each.config for name in sources for each in handlers[name].endpoints]
     return ListenedEvents(
         data=data,
@@ -169,10 +180,10 @@ async def _page(ctx: Context, sources: Sequence[str], events: Sequence[FeedEvent
     )
 
 
-def _profile(event: FeedEvent, endpoints: Sequence[Subscription], default: SignatureProfile) -> SignatureProfile:
+def _newest_subscriber(event: FeedEvent, endpoints: Sequence[Subscription]) -> UUID | None:
     unlinked = (each for each in endpoints if each.source is None)
-    subscribed = (each.signature for each in unlinked if subscribes(each.event_types, event.type, event.source))
-    return next(subscribed, default)
+    subscribed = (each.newest_endpoint for each in unlinked if subscribes(each.event_types, event.type, event.source))
+    return next(subscribed, None)
 
 
 async def _select(ctx: Context, options: ListenOptions, after: int, head: JournalPosition) -> tuple[list[UUID], int]:

@@ -88,7 +88,7 @@ where e.tenant = $1 and e.id = $2 and e.removed_at is null for no key update;
 -- parameters: tenant
 -- index: endpoints_page or endpoints_name
 -- Return each distinct subscription once, in the order of its newest endpoint.
-select d.event_types, d.signature, d.transport, d.other_transport, d.source from (
+select d.id, d.event_types, d.signature, d.transport, d.other_transport, d.source from (
     select distinct on (e.event_types, e.signature, e.transport, e.other_transport, e.source)
            e.id, e.event_types, e.signature, e.transport, e.other_transport, e.source
     from endpoints e where e.tenant = $1 and e.removed_at is null

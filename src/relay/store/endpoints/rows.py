@@ -49,10 +49,13 @@ class Subscription(NamedTuple):
     transport: str
     signature: SignatureProfile
     source: str | None
+    newest_endpoint: UUID
 
 
 def read_subscription(row: asyncpg.Record) -> Subscription:
-    return Subscription(row["event_types"], read_transport(row), SignatureProfile(row["signature"]), row["source"])
+    return Subscription(
+        row["event_types"], read_transport(row), SignatureProfile(row["signature"]), row["source"], row["id"]
+    )
 
 
 class SourceLink(NamedTuple):

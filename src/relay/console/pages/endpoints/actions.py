@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from urllib.parse import urlencode
 
 from starlette.responses import RedirectResponse, Response
@@ -41,6 +42,7 @@ from relay.transports.registry import DRIVERS
 from relay.ui import wording
 from relay.ui.rendering import format_capped
 from relay.ui.snippets import endpoint_snippets, has_vendors_secret
+from relay.ui.wording import overlap_end
 from relay.web.auth.caller import require_scope
 from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError, reject
@@ -145,12 +147,13 @@ async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) ->
     current = await current_endpoint(visit)
     endpoint = current.value
     confirmation = Confirmation(
-        "Change token" if has_token(endpoint) else "Rotate secret", tuple(_rotation_effects(endpoint))
+        "Change token" if has_token(endpoint) else "Rotate secret",
+        tuple(_rotation_effects(endpoint, visit.client.deps.runtime.now())),
     )
     return _confirm(visit, endpoint, "rotate", confirmation, errors, seen=etag(current))
 
 
-def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
+def _rotation_effects(endpoint: EndpointShown, now: datetime) -> Iterator[str]:
     if has_token(endpoint):
         yield "The new token replaces the old one, starting with the next message."
         return
@@ -161,13 +164,15 @@ def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
     else:
         yield "Unless you enter your own, Relay generates a new secret. It is shown once, on the next page."
     if endpoint.signature == "github":
-        yield (
-            "The old secret stops working immediately, because the github signature format allows only one "
-            "signature per request."
-        )
-    else:
+        yield "The old secret stops signing the github format immediately, because it allows only one signature."
+    if endpoint.rotation_warning:
+        yield endpoint.rotation_warning
+        return
+    if endpoint.hmac:
+        yield f"Until the old secret expires, {endpoint.hmac['header']} lists the signatures of both secrets."
+    elif endpoint.signature != "github":
         yield "Until the old secret expires, requests are signed with both secrets, so you can switch at any time."
-    if endpoint.previous_secret_expires_at:
+    if overlap_end(endpoint, now):
         yield "The secret from before the last rotation is still valid. Rotating again invalidates it."
 
 
@@ -177,7 +182,8 @@ async def rotate(visit: PageVisit) -> Response:
         return await show_rotate(visit, {"": _STALE_FORM})
     await visit.reject_duplicate()
     try:
-        given = parse_body(SecretGiven, visit.form.filled("secret"))
+        overlap = {"overlap_seconds": 0} if visit.form.has("switch_now") else {}
+        given = parse_body(SecretGiven, {**visit.form.filled("secret"), **overlap})
         rotated = (
             await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given, frozenset({current.revision}))
         ).value
@@ -188,7 +194,7 @@ async def rotate(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
     if has_token(endpoint):
         return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
-    until = rotated.previous_secret_expires_at
+    until = overlap_end(endpoint, visit.client.deps.runtime.now())
     title = f"New {'key' if rotated.public_key else 'secret'}"
     return show_secret(visit, endpoint, title, rotated.secret, until=until)
 
@@ -204,7 +210,7 @@ def show_secret(
         back=endpoint_url(endpoint.id),
         secret=secret,
         snippets=[] if endpoint.sign_as_vendor else endpoint_snippets(endpoint, secret),
-        until=None if endpoint.signature == "github" else until,
+        until=None if endpoint.signature == "github" and not endpoint.hmac else until,
     )
 
 

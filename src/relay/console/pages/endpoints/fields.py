@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+from relay.console import hmac_fields
 from relay.console.pages.endpoints import advanced_fields, settings
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
@@ -46,6 +47,7 @@ FIELDS = (
     "headers",
     "secret",
     *advanced_fields.FIELDS,
+    *hmac_fields.ENDPOINT_FIELDS,
     *credential_fields.FIELDS,
 )
 
@@ -121,6 +123,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
         # An input holds one line, so a description's line breaks appear as spaces.
         **{name: " ".join(settings.input_text(name, endpoint[name]).split()) for name in _OPTION_NAMES},
         **advanced_fields.form_values(endpoint),
+        **hmac_fields.form_values(endpoint["hmac"]),
         **credential_fields.form_values(endpoint),
         "event_types": "\n".join(endpoint["event_types"]),
         "source": endpoint["source"] or "",
@@ -135,6 +138,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
 def submitted_values(form: Form, deps: ServiceDeps) -> dict[str, str]:
     """Return the submitted values for redisplay, without credentials."""
     values = {name: form.text(name) for name in FIELDS} | advanced_fields.cleared_secrets(form)
+    values |= {name: form.raw(name) for name in hmac_fields.ENDPOINT_FIELDS}
     values["token_url"] = _redact_url(values["token_url"])
     values |= credential_fields.cleared_secrets(values)
     driver = DRIVERS[transport_for_url(values["url"])]
@@ -189,7 +193,7 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     if retry is not None:
         body["retry"] = retry
     advanced, advanced_errors = advanced_fields.edited_body(form, {}, {})
-    body |= advanced | _credentials(form, {}) | _link(form, {})
+    body |= advanced | _credentials(form, {}) | _link(form, {}) | hmac_fields.edited_body(form, None)
     chat, chat_errors = _chat(form)
     errors |= retry_errors | advanced_errors | url_error(form) | _duration_errors(form) | chat_errors
     return body | chat, errors
@@ -233,6 +237,7 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
         errors |= url_error(form)
     advanced, advanced_errors = advanced_fields.edited_body(form, before, endpoint)
     errors |= retry_errors | advanced_errors | _duration_errors(form)
+    body |= hmac_fields.edited_body(form, endpoint["hmac"])
     return body | advanced | _credentials(form, before) | _link(form, before), errors
 
 

@@ -34,6 +34,7 @@ from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.events.routing import InvalidPattern, check_pattern
+from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.fan_out import list_sent_types, producer_of
 from relay.services.endpoints.models import EndpointChange, EndpointShown
@@ -166,6 +167,8 @@ async def _form(
         may_become_handler=endpoint
         and driver.is_webhook
         and not settings.is_handler(driver, sources.get(endpoint.source or "")),
+        hmac_options=ENDPOINT_HMAC_FIELDS,
+        default_hmac=None if endpoint else defaults.values.get("hmac"),
         retry_labels=settings.RETRY_LABELS,
         sections=settings.SECTIONS,
         changed_settings=[each for each in saved if not each.is_default],

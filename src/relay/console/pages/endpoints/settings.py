@@ -40,7 +40,7 @@ RETRY_LABELS = {
 _CHOICES: Mapping[str, Mapping[str, str]] = {
     "adaptive_concurrency": {"true": "On", "false": "Off"},
     "ack": {"response": "A 2xx response", "explicit": "A later API call"},
-    "signature": {"standard": "Standard Webhooks", "github": "GitHub", "none": "Unsigned"},
+    "signature": {"standard": "Standard Webhooks", "github": "GitHub", "none": "No built-in signature"},
     "retry_on": {"transient": "Temporary failures", "any": "Any failure except 410", "all": "Any failure"},
     "when_disabled": {"hold": "Keep new events", "skip": "Skip new events"},
     "breaker_holds": {"all": "All deliveries", "retries": "Only retries"},
@@ -172,6 +172,7 @@ def _settings(endpoint: Mapping[str, Any], defaults: Defaults) -> Iterator[tuple
         ("filter", "events", "Filter", endpoint["filter"] and json.dumps(endpoint["filter"], ensure_ascii=False)),
         ("channels", "events", "Channels", ", ".join(endpoint["channels"])),
         ("success_statuses", "retries", "Success besides 2xx", ", ".join(map(str, endpoint["success_statuses"]))),
+        ("hmac", "requests", "Own signature", endpoint["hmac"] and endpoint["hmac"]["header"]),
         ("headers", "requests", "Headers", "; ".join(map(": ".join, endpoint["headers"].items()))),
         ("tls", "security", "Private CA", tls.get("ca") and "Set"),
         ("tls", "security", "Client certificate", tls.get("client_certificate") and "Set"),

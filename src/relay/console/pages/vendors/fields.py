@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from relay.console import hmac_fields
 from relay.console.requests import Form
 from relay.domain.vendors.option_fields import FIELDS
 from relay.domain.vendors.options import HMAC_NAMES
@@ -17,7 +18,7 @@ def submitted_options(form: Form, provider: Provider) -> dict[str, object]:
     headers = form.text("forward_headers").replace(",", " ").split()
     options["forward_headers"] = None if tuple(headers) == provider.forward_headers else headers
     if provider.name == "hmac":
-        options["hmac"] = {name: _unescape(text) for name in HMAC_NAMES if (text := form.raw(f"hmac_{name}"))}
+        options["hmac"] = hmac_fields.submitted(form, HMAC_NAMES)
     return options
 
 
@@ -39,15 +40,4 @@ def saved_values(source: Document) -> dict[str, str]:
             values[each.name] = str(value).lower() if each.kind is bool else str(value)
     headers = source.get("forward_headers")
     values["forward_headers"] = "\n".join(PROVIDERS[source["provider"]].forward_headers if headers is None else headers)
-    for name, text in (source.get("hmac") or {}).items():
-        values[f"hmac_{name}"] = _escape(text)
-    return values
-
-
-def _escape(text: str) -> str:
-    """Spell out line breaks, which some vendors sign and a text input would drop."""
-    return text.replace("\r", r"\r").replace("\n", r"\n")
-
-
-def _unescape(text: str) -> str:
-    return text.replace(r"\r", "\r").replace(r"\n", "\n")
+    return values | hmac_fields.form_values(source.get("hmac"))

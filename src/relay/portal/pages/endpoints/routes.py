@@ -20,7 +20,7 @@ from relay.services.endpoints.secret import get_secret
 from relay.services.endpoints.transformations import may_transform
 from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
-from relay.services.parsing import parse_filter
+from relay.services.parsing import parse_body, parse_filter
 from relay.services.portal.outage import is_outage
 from relay.services.receipts.service import ReceiptQuery, list_receipts
 from relay.services.recoveries.service import get_manual_disabling, recent_recoveries
@@ -28,6 +28,7 @@ from relay.services.replays.service import list_replays
 from relay.transports.registry import DRIVERS
 from relay.ui import credential_fields
 from relay.ui.snippets import endpoint_snippets, has_vendors_secret
+from relay.ui.wording import overlap_end
 
 _RECENT = 10
 
@@ -72,6 +73,7 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
         examples=[(each.type, each.type) for each in await current_event_types(visit) if each.example is not None],
         filter_text=filter_text(endpoint),
         secret=secret,
+        until=overlap_end(endpoint, visit.client.deps.runtime.now()),
         driver=DRIVERS[endpoint.transport],
         may_transform=await may_transform(visit.client, visit.path_id(ids.ENDPOINT)),
         credentials=credential_fields.facts(endpoint.model_dump()),
@@ -82,7 +84,10 @@ async def show(visit: Visit, *, reveal: bool = False) -> Response:
 
 async def confirm(action: str, visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     current = await service.get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.render("endpoints/confirm.html", errors, action=action, endpoint=current.value, seen=current.revision)
+    until = overlap_end(current.value, visit.client.deps.runtime.now())
+    return visit.render(
+        "endpoints/confirm.html", errors, action=action, endpoint=current.value, seen=current.revision, until=until
+    )
 
 
 async def rotate_secret(visit: Visit) -> Response:
@@ -92,9 +97,8 @@ async def rotate_secret(visit: Visit) -> Response:
     # A form that an earlier release rendered has no `seen`.
     if visit.form.get("seen", str(revision)) != str(revision):
         return await confirm("rotate-secret", visit, {"": _STALE_FORM})
-    rotated = await service.rotate_secret(
-        visit.client, endpoint_id, SecretGiven.model_construct(), frozenset({revision})
-    )
+    given = parse_body(SecretGiven, {"overlap_seconds": 0} if visit.form.get("switch_now") else {})
+    rotated = await service.rotate_secret(visit.client, endpoint_id, given, frozenset({revision}))
     return visit.redirect(f"/endpoints/{rotated.value.id}", "key_rotated" if rotated.value.public_key else "rotated")
 
 

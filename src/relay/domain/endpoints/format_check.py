@@ -1,0 +1,141 @@
+"""Compare a signature format with a request from the sender that Relay is to replace.
+
+The signature must verify, whatever its age. Relay must also spell the headers in the same way, because a receiver can
+be stricter than Relay's verifier.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import product
+from typing import Any, NamedTuple
+
+from relay.domain.endpoints.own_format import parse_format
+from relay.domain.files.http_request import CapturedRequest
+from relay.domain.vendors.keys import KEY_ENCODINGS
+from relay.domain.vendors.option_fields import HASHES
+from relay.domain.vendors.request import VendorRequest
+from relay.domain.vendors.schemes import ENCODINGS, MAX_SIGNATURE_HEADER_BYTES, Hmac
+from relay.domain.vendors.timestamps import FORMATS
+
+_MAX_TIMES = 3
+_TIME = re.compile(r"\b(?:\d{13}|\d{10}|\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+))\b")
+_CONNECTION_HEADERS = ("host", "connection", "content-length", "transfer-encoding", "accept", "accept-encoding")
+
+
+class Difference(NamedTuple):
+    """A reason why a receiver could reject Relay's requests. `suggestion` holds the `hmac` fields that would match."""
+
+    code: str
+    message: str
+    suggestion: Mapping[str, str] | None = None
+
+
+def compare_format(
+    hmac: Mapping[str, Any], named: Sequence[str], captured: CapturedRequest, secret: str, url: str
+) -> list[Difference]:
+    """Return the differences. `named` holds the lowercase names of the event's ID and type headers."""
+    scheme = parse_format(hmac)
+    missing = [name for name in _format_headers(scheme, named) if name not in captured.headers]
+    if missing:
+        message = f"The request lacks {', '.join(missing)}. Its headers are {', '.join(captured.headers)}."
+        return [Difference("header_missing", message)]
+    # Without Content-Length, a final line break can be the sender's or an editor's.
+    trimmed = captured.body if "content-length" in captured.headers else captured.body.rstrip(b"\r\n")
+    copies = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
+    prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
+    verifiers = [replace(scheme, prefix=each, tolerance_seconds=math.inf) for each in prefixes]
+    if any(verifier.verify(_request(each, url), secret, 0) is None for verifier, each in product(verifiers, copies)):
+        return list(_spellings(hmac, captured, secret, url))
+    for change, variant in _variants(scheme, named):
+        if any(_has_signature(variant, each, secret, url) for each in copies):
+            if change:
+                message = f"The signature does not match. It would with these hmac fields: {json.dumps(change)}"
+                return [Difference("signature_mismatch", message, change)]
+            message = "The secret and signed_text are right. Check the prefix, and which timestamp is signed."
+            return list(_spellings(hmac, captured, secret, url)) or [Difference("header_differs", message)]
+    message = (
+        "The signature does not match, and no common variant does. Check that the secret was this customer's at the "
+        "time, that the body has its original bytes, and that signed_text is the text that your sender signs."
+    )
+    return [Difference("signature_mismatch", message)]
+
+
+def other_headers(scheme: Hmac, named: Sequence[str], captured: CapturedRequest) -> list[str]:
+    """List the captured headers that the format does not produce."""
+    produced = {scheme.header, scheme.timestamp_header, *named, *_CONNECTION_HEADERS}
+    return [name for name in captured.headers if name not in produced]
+
+
+def _format_headers(scheme: Hmac, named: Sequence[str]) -> list[str]:
+    return list(dict.fromkeys((scheme.header, *scheme.signed_headers, *named)))
+
+
+def _request(captured: CapturedRequest, url: str) -> VendorRequest:
+    headers = [(name.encode(), value.encode("latin-1")) for name, value in captured.headers.items()]
+    return VendorRequest("POST", url, headers, captured.body)
+
+
+def _spellings(hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, url: str) -> Iterator[Difference]:
+    """Compare the headers, apart from the values of signatures and times. A rotation may have been in progress."""
+    scheme = parse_format(hmac)
+    signature = _signature_pattern(scheme)
+
+    def shape(value: str) -> str:
+        return _TIME.sub(lambda time: re.sub(r"\d", "0", time[0]), signature.sub("<signature>", value))
+
+    secrets = [secret] * (2 if len(signature.findall(captured.headers[scheme.header])) > 1 else 1)
+    sent = dict(scheme.sign(_request(captured, url), secrets, 1_700_000_000))
+    if scheme.timestamp_header and (unit := hmac.get("timestamp_header_format")):
+        sent[scheme.timestamp_header] = FORMATS[unit]
+    for name, value in sent.items():
+        theirs, ours = shape(captured.headers[name]), shape(value)
+        if theirs != ours:
+            fields = "prefix, separator, rotation and timestamp" if name == scheme.header else "timestamp"
+            message = f"{name} has the form {theirs}, but Relay would send {ours}. Check the {fields} fields."
+            yield Difference("header_differs", message)
+
+
+def _signature_pattern(scheme: Hmac) -> re.Pattern[str]:
+    size = hashlib.new(scheme.algorithm).digest_size
+    if scheme.encoding == "hex":
+        return re.compile(rf"[0-9a-f]{{{2 * size}}}(?![0-9a-f])")
+    return re.compile(rf"[A-Za-z0-9+/]{{{math.ceil(4 * size / 3)}}}={{{-size % 3}}}")
+
+
+def _variants(scheme: Hmac, named: Sequence[str]) -> Iterator[tuple[dict[str, str], Hmac]]:
+    """Yield the scheme and its common variants, each with the fields that it changes."""
+    orders = [("{body}",), ("{timestamp}", "{body}"), ("{body}", "{timestamp}"), ("v0", "{timestamp}", "{body}")]
+    orders += [("{header:" + name + "}", "{timestamp}", "{body}") for name in named]
+    texts = [joiner.join(order) for order in orders for joiner in (".", ",", ":", "\n", "")]
+    own_key = next(name for name, decode in KEY_ENCODINGS.items() if decode is scheme.key)
+    choices = {
+        "signed_text": (scheme.signed_text, *texts),
+        "algorithm": (scheme.algorithm, *HASHES),
+        "encoding": (scheme.encoding, *ENCODINGS),
+        "key_encoding": (own_key, *KEY_ENCODINGS),
+    }
+    for values in product(*map(dict.fromkeys, choices.values())):
+        text, algorithm, encoding, key = values
+        change = {name: value for name, value in zip(choices, values, strict=True) if value != choices[name][0]}
+        yield change, Hmac(scheme.header, text, algorithm, encoding, tolerance_seconds=math.inf, key=KEY_ENCODINGS[key])
+
+
+def _has_signature(variant: Hmac, captured: CapturedRequest, secret: str, url: str) -> bool:
+    """Return whether the signature is anywhere in its header, for a time that is in any header."""
+    value = captured.headers[variant.header][:MAX_SIGNATURE_HEADER_BYTES]
+    signatures = _signature_pattern(variant).findall(value.lower() if variant.encoding == "hex" else value)
+    if not signatures:
+        return False
+    times = list(dict.fromkeys(_TIME.findall(" ".join((value, *captured.headers.values())))))
+    for time in times[:_MAX_TIMES] or [""]:
+        headers = captured.headers | {variant.header: ",".join((f"t={time}", *signatures))}
+        request = _request(captured._replace(headers=headers), url)
+        if replace(variant, timestamp_prefix="t=").verify(request, secret, 0) is None:
+            return True
+    return False

@@ -1,0 +1,141 @@
+"""Describe an endpoint's own signature format, and write code that verifies it."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from relay.domain.endpoints.own_format import parse_format
+from relay.domain.vendors.schemes import HEADER_PLACEHOLDER, PLACEHOLDER, Hmac
+
+_TIME_NAMES = {"seconds": "Unix seconds", "milliseconds": "Unix milliseconds", "iso8601": "ISO 8601"}
+_PYTHON = {
+    "text": "secret.encode()",
+    "hex": "bytes.fromhex(secret)",
+    "base64": 'base64.b64decode(secret.removeprefix("whsec_") + "==")',
+    "seconds": "int(stamp)",
+    "milliseconds": "int(stamp) / 1000",
+    "iso8601": 'datetime.datetime.fromisoformat(stamp.replace("Z", "+00:00")).timestamp()',
+}
+_NODE = {
+    "text": "secret",
+    "hex": 'Buffer.from(secret.replaceAll(" ", ""), "hex")',
+    "base64": 'Buffer.from(secret.replace(/^whsec_/, ""), "base64")',
+    "seconds": "Number(stamp)",
+    "milliseconds": "Number(stamp) / 1000",
+    "iso8601": "Date.parse(stamp) / 1000",
+}
+"""The expressions that decode each key encoding and timestamp format."""
+
+_USAGE = "Pass the raw request body, before you parse it as JSON."
+_ROTATION = "During a rotation, accept a request if either secret verifies it."
+
+
+def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
+    """Yield the label, the literal text and the explanation of each part of a format."""
+    scheme, key = parse_format(hmac), _key_encoding(hmac)
+    joiner = scheme.separator or scheme.joiner
+    value = (f"{scheme.timestamp_prefix}{{timestamp}}{joiner}" if scheme.timestamp_prefix else "") + scheme.prefix
+    yield "Header", f"{hmac['header']}: {value}{{signature}}", ""
+    secret = "the secret's text" if key == "text" else f"the secret, decoded from {key}"
+    yield "Signature", "", f"HMAC-{scheme.algorithm.upper()} in {scheme.encoding}. The key is {secret}."
+    yield "Signed text", json.dumps(scheme.signed_text)[1:-1], ""
+    if scheme.timestamp_prefix:
+        yield "Timestamp", "", _TIME_NAMES[_time_format(hmac)]
+    if scheme.timestamp_header:
+        unit = hmac.get("timestamp_header_format") or _time_format(hmac)
+        yield "Timestamp header", hmac["timestamp_header"], f"in {_TIME_NAMES[unit]}"
+    if scheme.lists_signatures:
+        yield "During a rotation", f"{value}{{new}}{joiner}{'' if scheme.shares_prefix else scheme.prefix}{{old}}", ""
+
+
+def python_code(hmac: Mapping[str, Any], secret: str) -> str:
+    scheme = parse_format(hmac)
+
+    def header(name: str) -> str:
+        return f'headers.get({json.dumps(name.lower())}, "")'
+
+    def part(text: str) -> str:
+        if text.startswith(HEADER_PLACEHOLDER):
+            return f'{header(text[len(HEADER_PLACEHOLDER) : -1])}.encode("latin-1")'
+        known = {"{body}": "body", "{timestamp}": "stamp.encode()", "{url}": "url.encode()"}
+        return known.get(text, f"b{json.dumps(text)}")
+
+    value, result = header(scheme.header), "is_signed"
+    value += f".removeprefix({json.dumps(scheme.timestamp_prefix)})" if scheme.timestamp_prefix else ""
+    items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
+    lines = ["headers = {name.lower(): value for name, value in headers.items()}", f"items = {items}"]
+    if "{timestamp}" in scheme.signed_text:
+        lines.append(f"stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')}")
+        result += f" and abs(time.time() - {_PYTHON[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+    lines += [
+        f"message = {' + '.join(map(part, _parts(scheme)))}",
+        f'digest = hmac.digest({_PYTHON[_key_encoding(hmac)]}, message, "{scheme.algorithm}")',
+        f"expected = {'digest.hex().encode()' if scheme.encoding == 'hex' else 'base64.b64encode(digest)'}",
+        "is_signed = any(hmac.compare_digest(expected, each.encode()[-len(expected):]) for each in items)",
+        f"return {result}",
+    ]
+    body = "".join(f"    {line}\n" for line in lines)
+    modules = ", ".join(each for each in ("base64", "datetime", "hmac", "time") if f"{each}." in body)
+    start = f"import {modules}\n\nSECRET = {json.dumps(secret, ensure_ascii=False)}"
+    start += f"\n\n\n# {_USAGE}\n# {_ROTATION}\n"
+    return f"{start}def verify({_parameters(scheme)}, secret=SECRET):\n{body}"
+
+
+def node_code(hmac: Mapping[str, Any], secret: str) -> str:
+    scheme = parse_format(hmac)
+
+    def header(name: str) -> str:
+        return f'headers[{json.dumps(name.lower())}] ?? ""'
+
+    def part(text: str) -> str:
+        if text.startswith(HEADER_PLACEHOLDER):
+            return f'{header(text[len(HEADER_PLACEHOLDER) : -1])}, "latin1"'
+        return {"{body}": "body", "{timestamp}": "stamp", "{url}": "url"}.get(text, json.dumps(text))
+
+    value, result = f"({header(scheme.header)})", "isSigned"
+    value += f'.replace({json.dumps(scheme.timestamp_prefix)}, "")' if scheme.timestamp_prefix else ""
+    items = f"{value}.split({_joiner(scheme)})" if _is_list(scheme) else f"[{value}]"
+    lines = [f"const items = {items};"]
+    if "{timestamp}" in scheme.signed_text:
+        lines.append(
+            f"const stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')};"
+        )
+        result += f" && Math.abs(Date.now() / 1000 - {_NODE[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+    updates = "".join(f".update({part(each)})" for each in _parts(scheme))
+    lines += [
+        f'const hmac = createHmac("{scheme.algorithm}", {_NODE[_key_encoding(hmac)]}){updates};',
+        f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"));',
+        "const given = items.map((each) => Buffer.from(each.slice(-expected.length)));",
+        "const isSigned = given.some((each) => each.length === expected.length && timingSafeEqual(each, expected));",
+        f"return {result};",
+    ]
+    body = "".join(f"  {line}\n" for line in lines)
+    start = f'const {{ createHmac, timingSafeEqual }} = require("node:crypto");\n\nconst SECRET = {json.dumps(secret)};'
+    start += f"\n\n// {_USAGE}\n// {_ROTATION}\n"
+    return f"{start}function verify({_parameters(scheme)}, secret = SECRET) {{\n{body}}}\n"
+
+
+def _key_encoding(hmac: Mapping[str, Any]) -> str:
+    return hmac.get("key_encoding") or "text"
+
+
+def _time_format(hmac: Mapping[str, Any]) -> str:
+    return hmac.get("timestamp_format") or "seconds"
+
+
+def _is_list(scheme: Hmac) -> bool:
+    return scheme.lists_signatures or bool(scheme.timestamp_prefix)
+
+
+def _joiner(scheme: Hmac) -> str:
+    return json.dumps(scheme.separator or scheme.joiner)
+
+
+def _parts(scheme: Hmac) -> list[str]:
+    return [part for part in PLACEHOLDER.split(scheme.signed_text) if part]
+
+
+def _parameters(scheme: Hmac) -> str:
+    return "headers, body, url" if scheme.signs_url else "headers, body"
