@@ -273,6 +273,8 @@ async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness
     new = await create_source(harness, "code", provider="gitlab", **({} if is_set_later else {"secret": secret}))
     if is_set_later:
         await rotate(harness, new, secret=secret)
+    else:
+        assert (new["warnings"] == []) is is_same
     await post(harness, new, ("x-gitlab-token", secret))
     assert ((await destination(harness, old["endpoint"])).vendor.replaced_at is None) is is_same
     delivery = (await pending(harness, old["endpoint"]))[receipt]

@@ -14,6 +14,7 @@ class Source:
     prefix: str
     id: str = ""
     url: str = ""
+    first_event: int = 0
 
 
 @dataclass(frozen=True)
@@ -66,6 +67,11 @@ class Model:
                 endpoint.event_types = [
                     "*" if each == f"{old}*" else each.replace(old, f"{prefix}.") for each in endpoint.event_types
                 ]
+
+    def can_resend(self, endpoint, event):
+        """A source that was created again has another secret, which never signs the earlier events."""
+        is_earlier = endpoint.sign_as_vendor and event.number < self.sources[endpoint.source].first_event
+        return endpoint.wants(event) and not is_earlier
 
     def disconnected(self):
         """Return the handlers that get none of their source's events, and the sources that nothing receives."""

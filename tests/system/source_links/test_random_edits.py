@@ -110,6 +110,7 @@ class Editor:
         for name in sorted(PROVIDERS.keys() - self.model.sources.keys()):
             provider, forwarding = PROVIDERS[name], {}
             source = self.model.sources[name] = Source(name, vendor_secret(provider, next(self.numbers)), provider)
+            source.first_event = len(self.model.events)
             if name not in self.model.endpoints:
                 self.model.endpoints[name] = Endpoint(name, self._url(), name, sign_as_vendor=True)
                 forwarding = {"forward_to": self.model.endpoints[name].url}
@@ -200,7 +201,7 @@ class Traffic:
         for each in deliveries:
             self.tenant.call("POST", f"/v1/deliveries/{each['id']}/redrive", may_return=(409,))
         had_it = [each for each in self.model.endpoints.values() if each.id in {d["endpoint_id"] for d in deliveries}]
-        assert await self._arrivals() >= {(each.name, event) for each in had_it if each.wants(event)}
+        assert await self._arrivals() >= {(each.name, event) for each in had_it if self.model.can_resend(each, event)}
 
     async def replay(self):
         endpoint = self.editor.endpoint()
@@ -210,7 +211,9 @@ class Traffic:
             return self.tenant.call("GET", f"/v1/replays/{job.json()['id']}").json()["status"] == "done"
 
         await eventually(is_done, DEADLINE, "the replay ends")
-        assert await self._arrivals() == {(endpoint.name, each) for each in self.model.events if endpoint.wants(each)}
+        assert await self._arrivals() == {
+            (endpoint.name, each) for each in self.model.events if self.model.can_resend(endpoint, each)
+        }
 
     def _send(self, source):
         kind, number = self.rng.choice(KINDS), len(self.model.events)
@@ -242,6 +245,7 @@ class Traffic:
             assert endpoint.source in (None, event.source), f"{endpoint.name} got another source's event."
             signers = [name for name, each in self.model.sources.items() if verifies(request, each)]
             assert signers == ([endpoint.source] if endpoint.sign_as_vendor else []), endpoint
+            assert all(event.number >= self.model.sources[name].first_event for name in signers), endpoint
             found.add((endpoint.name, event))
         return found
 

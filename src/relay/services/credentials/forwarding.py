@@ -26,6 +26,8 @@ from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import EndpointStore, Rotation
 from relay.web.problems import ErrorCode, ProblemError
 
+_EARLIER_EVENTS = "An earlier source of this name had another secret, so the endpoint no longer gets its events."
+
 
 def check_url(ctx: Context, url: str) -> str:
     """Return the URL as an endpoint stores it."""
@@ -103,6 +105,9 @@ async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
             vendor is None or follows_secret(config, None) != follows_secret(config, vendor)
         ):
             warnings.append(await _stop_signing(ctx, endpoint, "the new source has another provider"))
+        elif _signs_for(config, source):
+            signing = await ctx.deps.destinations.signing_sources({endpoint.id: source.name})
+            warnings += [f"{config.name}: {_EARLIER_EVENTS}" for each in signing.values() if each.replaced_at]
     return warnings + await share_secret(ctx, source, 0.0)
 
 
