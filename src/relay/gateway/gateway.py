@@ -20,6 +20,7 @@ from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.single import EventHandler
 from relay.gateway.validation import PayloadValidator
 from relay.gateway.vendors.activity import ActivityRecorder
+from relay.gateway.vendors.challenges import Challenges
 from relay.gateway.vendors.events import VendorEvents
 from relay.gateway.vendors.rejections import RejectionKeeper
 from relay.gateway.vendors.retrier import RejectionRetrier
@@ -84,6 +85,7 @@ class Gateway:
     keeper: RejectionKeeper
     retrier: RejectionRetrier
     vendor_events: VendorEvents
+    challenges: Challenges
 
     def app(self, fallback: ASGIApp) -> ASGIApp:
         """Return an app that serves the ingest routes, and passes other requests to `fallback`."""
@@ -102,6 +104,7 @@ class Gateway:
         deadline = self.runtime.monotonic() + timeout
         abandoned = await self.appender.drain(timeout)
         await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
+        await self.challenges.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.keeper.finish(max(0.0, deadline - self.runtime.monotonic()))
         await self.activity.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned
@@ -150,8 +153,21 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     activity = ActivityRecorder(rules.sources, runtime)
     events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
     keeper = RejectionKeeper(rules.rejections, activity, runtime)
-    vendors, cache = VendorHandler(deps, events, keeper, activity), senders.credential_cache
+    challenges = Challenges(rules.rejections, runtime)
+    vendors, cache = VendorHandler(deps, events, keeper, activity, challenges), senders.credential_cache
     retrier = RejectionRetrier(events, cache, runtime)
     return Gateway(
-        routes, publisher, route_cache, cache, appender, notifier, runtime, vendors, activity, keeper, retrier, events
+        routes,
+        publisher,
+        route_cache,
+        cache,
+        appender,
+        notifier,
+        runtime,
+        vendors,
+        activity,
+        keeper,
+        retrier,
+        events,
+        challenges,
     )

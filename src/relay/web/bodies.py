@@ -48,6 +48,9 @@ HALF_CLOSED = "relay.half_closed"
 LatestLimit = Callable[[], Awaitable[int]]
 """A function that loads a size limit again, because a body exceeds the cached one."""
 
+Pace = Callable[[int, bool], Awaitable[None]]
+"""A function that can delay a read. It gets the body's size so far, and whether that is all."""
+
 
 class Disconnected(Exception):
     """The client disconnected before sending the whole request."""
@@ -89,7 +92,7 @@ class RequestBody:
     `arrived` is the whole body, if the server already has it. `account` is that of the request's connection.
     """
 
-    __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "tenant")
+    __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "pace", "tenant")
 
     def __init__(
         self,
@@ -104,6 +107,7 @@ class RequestBody:
         self._receive = receive
         self.arrived = arrived
         self.tenant = ""
+        self.pace: Pace | None = None
         self.content_length = int(content_length) if content_length is not None and content_length.isdigit() else 0
         # If Content-Length is invalid, assume that there is a body and let the server report its end.
         self.ended = not chunked and (content_length is None or (content_length.isdigit() and not self.content_length))
@@ -149,6 +153,8 @@ class RequestBody:
                     budget.reserve(reserved, len(chunk), self.tenant)
                     reserved += len(chunk)
                 body.write(chunk)
+                if self.pace is not None:
+                    await self.pace(body.tell(), self.ended)
             return body.getvalue()
         finally:
             if reserved:

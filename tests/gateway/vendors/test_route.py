@@ -147,7 +147,6 @@ WRONG_ED25519 = {"x-signature-ed25519": "00" * 64, "x-signature-timestamp": "1"}
 @pytest.mark.parametrize(
     ("provider", "headers", "body", "is_shown", "counted"),
     [
-        ("basic", {}, b"{}", True, 0),
         ("basic", {"authorization": "Basic YTpj"}, b"{}", True, 1),
         ("discord", WRONG_ED25519, b'{"type": 0}', False, 0),
         ("discord", WRONG_ED25519, b'{"type": 1}', True, 1),

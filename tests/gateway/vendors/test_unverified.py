@@ -29,3 +29,12 @@ async def test_stalled_uploads_displace_only_each_other(harness):
         assert (await sender.read_response()).status == 202
         assert (await flood[-1].exchange(BODY[-1:])).status == 401
         assert (await slow.exchange(BODY[-1:])).status == 200
+
+
+async def test_a_shed_upload_is_recorded(harness):
+    vendor = await Vendor.create(harness)
+    async with limited(vendor.app, connections=1) as connect:
+        first = await stall(connect, vendor)
+        await connect()
+        await assert_shed(first)
+        assert (await vendor.last("rejection"))["cause"] == "body_timeout"

@@ -18,6 +18,10 @@ EXPIRED_URL = Problem(
     "A rotation replaced this ingest URL. Paste the new one at the vendor.",
     {"cause": "url_expired"},
 )
+INCOMPLETE = Problem(
+    ErrorCode.BODY_TIMEOUT,
+    "The connection closed before Relay had the whole request. The sender gave up, or too many requests were waiting.",
+)
 UNSUPPORTED_SOURCE = Problem(
     ErrorCode.SOURCE_NOT_READY, "This gateway does not support the source's provider or options. Upgrade it."
 )

@@ -9,6 +9,7 @@ Anonymous requests therefore hold one expanded body at most, beyond the bytes th
 
 from __future__ import annotations
 
+import asyncio
 from datetime import timedelta
 from functools import partial
 
@@ -33,11 +34,13 @@ from relay.gateway.routes.handler import IngestDeps, IngestHandler
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.vendors import responses
 from relay.gateway.vendors.activity import ActivityRecorder
+from relay.gateway.vendors.challenges import Challenges
 from relay.gateway.vendors.events import MAX_TRIES, Arrival, VendorEvents
+from relay.gateway.vendors.large_bodies import LARGE_BYTES, Expansions, Uploads, expands_to_large
 from relay.gateway.vendors.rejections import RejectionKeeper
 from relay.store.db.errors import StoreUnavailable
 from relay.web.anonymous import mark_authenticated
-from relay.web.bodies import RequestBody
+from relay.web.bodies import Disconnected, RequestBody
 from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.public_url import base_url
@@ -63,13 +66,21 @@ class VendorHandler(IngestHandler):
     masked_path = INGEST_PATH + "{token}"
 
     def __init__(
-        self, deps: IngestDeps, events: VendorEvents, keeper: RejectionKeeper, activity: ActivityRecorder
+        self,
+        deps: IngestDeps,
+        events: VendorEvents,
+        keeper: RejectionKeeper,
+        activity: ActivityRecorder,
+        challenges: Challenges,
     ) -> None:
         super().__init__(deps, deps.max_payload_bytes)
         self._cache = deps.senders.credential_cache
         self._events = events
         self._keeper = keeper
         self._activity = activity
+        self._challenges = challenges
+        self._uploads = Uploads(deps.runtime)
+        self._expansions = Expansions(deps.runtime)
 
     async def accept(
         self,
@@ -86,20 +97,32 @@ class VendorHandler(IngestHandler):
             source = request.source or self._find_source(request, await self._cache.latest_paced())
             if request_body.account is not None:
                 request_body.account.assign(source.id)
-            limit = self._events.size_limit(source)
-            body = await self._body_reader.read(request_body, limit, partial(self._latest_limit, request))
-            sent = VendorRequest(scope["method"], _url(scope, source), scope["headers"], body)
-            return await self._respond(scope, request, source, sent)
+            with self._uploads.pacing(source.id, request_body.content_length) as request_body.pace:
+                body = await self._read(request, source, request_body)
+                sent = VendorRequest(scope["method"], _url(scope, source), scope["headers"], body)
+                return await self._respond(scope, request, source, sent)
         except StoreUnavailable as error:
             problem = outage_problem(error, "Send the event again in a moment.")
         except ProblemError as error:
             problem = error.problem
-        if request is not None and request.source is not None and request.is_shown and not _is_visit(scope):
+        if request is not None and not _is_visit(scope):
+            self._record(request, problem)
+        raise ProblemError(problem)
+
+    async def _read(self, request: _Request, source: VendorSource, body: RequestBody) -> bytes:
+        limit = self._events.size_limit(source)
+        try:
+            return await self._body_reader.read(body, limit, partial(self._latest_limit, request))
+        except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it sheds.
+            self._record(request, responses.INCOMPLETE)
+            raise
+
+    def _record(self, request: _Request, problem: Problem) -> None:
+        if request.source is not None and request.is_shown:
             rejection = responses.last_rejection(problem, request.source, self._runtime.now())
             self._activity.record(request.source.id, rejection)
             if request.is_counted and request.source.provider in PROVIDERS:
                 self._emit(VendorRequestRejected(request.source.provider))
-        raise ProblemError(problem)
 
     def _find_source(self, request: _Request, latest: CredentialSet) -> VendorSource:
         request.credentials = latest
@@ -115,10 +138,13 @@ class VendorHandler(IngestHandler):
     ) -> HttpResponse:
         for _ in range(MAX_TRIES):
             source, outcome = await self._verify(request, source, sent)
+            provider = PROVIDERS[source.provider]
+            if provider.uses_basic_authentication and sent.header("authorization"):
+                self._challenges.answer(source.id, sent.body)
             if isinstance(outcome, Rejection):
-                provider = PROVIDERS[source.provider]
                 request.is_shown = not is_verification_test(provider, sent, outcome)
-                request.is_counted = request.is_shown and not awaits_challenge(provider, outcome)
+                is_held = awaits_challenge(provider, outcome) and self._hold(scope, request, source, sent.body)
+                request.is_counted = request.is_shown and not is_held
                 if request.is_counted:
                     await self._keep(scope, request, source, sent.body, outcome)
                 raise ProblemError(responses.rejection_problem(outcome, provider))
@@ -136,11 +162,22 @@ class VendorHandler(IngestHandler):
             source = self._find_source(request, await self._cache.latest())
         raise ProblemError(STALE)
 
+    def _hold(self, scope: Scope, request: _Request, source: VendorSource, body: bytes) -> bool:
+        async def reject() -> None:
+            self._emit(VendorRequestRejected(source.provider))
+            await self._keep(scope, request, source, body, Rejection.SIGNATURE_MISSING)
+
+        return self._challenges.hold(source, body, KeptRequest("", _target(scope), scope["headers"], body).size, reject)
+
     async def _verify(
         self, request: _Request, cached: VendorSource, sent: VendorRequest
     ) -> tuple[VendorSource, Outcome]:
+        if is_costly := self._events.size_limit(cached) > LARGE_BYTES and expands_to_large(sent):
+            await self._expansions.wait(cached.id)
         source, outcome = cached, self._receive(cached, sent)
         if not isinstance(outcome, VendorEvent):
+            if is_costly:
+                self._expansions.rest()
             source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
                 outcome = self._receive(source, sent)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
@@ -24,6 +24,8 @@ from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
+
+_CLOCK_SKEW = timedelta(seconds=2)
 
 _NONCE = bytes(12)
 """A constant nonce is safe, because each key encrypts one request. Its repeats get random nonces."""
@@ -59,6 +61,11 @@ class RejectionStore:
     def __init__(self, database: Database, vault: Vault) -> None:
         self._database = database
         self._vault = vault
+
+    async def find_accepted(self, tenant: str, source_id: UUID, since: datetime, digests: list[bytes]) -> set[bytes]:
+        """Return the SHA-256 digests that belong to a source's recent events, or to its last duplicate."""
+        first = ids.first_at(since - _CLOCK_SKEW)
+        return {row[0] for row in await self._database.fetch("find_accepted_bodies", tenant, source_id, first, digests)}
 
     async def keep(self, tenant: str, source_id: UUID, rejections: Sequence[NewRejection]) -> tuple[set[UUID], Usage]:
         """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""

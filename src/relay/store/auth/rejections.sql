@@ -88,3 +88,18 @@ update sources s set not_kept = null where s.id = $1;
 -- parameters: days double precision, batch integer
 -- index:
 select prune_rejections($1, $2);
+
+-- name: find_accepted_bodies
+-- parameters: tenant, source id, first receipt id, digests bytea[]
+-- index: sources_pkey or sources_page, receipts_page, journal_pkey
+select j.payload_sha256
+from sources s
+cross join lateral (
+    (select r0.id, r0.journal_day from receipts r0 where r0.tenant = $1 and r0.id >= $3 order by r0.id limit 20000)
+    union all
+    select r0.id, r0.journal_day from receipts r0 where r0.tenant = $1 and r0.id = (s.last_duplicate ->> 'receipt_id')::uuid
+) r
+cross join lateral (
+    select j0.source, j0.payload_sha256 from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
+) j
+where s.id = $2 and s.tenant = $1 and j.source = source_name(s.name) and j.payload_sha256 = any ($4::bytea[]);
