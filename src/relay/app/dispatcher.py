@@ -149,8 +149,7 @@ async def _apply_settings(pools: _Pools, installation: Installation, settings: S
     endpoints whose request timeout is longer than RELAY_LEASE_SECS allows.
     """
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
-    defaults = HandlerDefaults(settings.retry, settings.total_timeout_secs, _max_timeout(settings), inherited={})
-    await HandlerStore(pools.records).upgrade(defaults)
+    await HandlerStore(pools.records).upgrade(_handler_defaults(settings))
     capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
     if capped:
         detail = (
@@ -167,7 +166,12 @@ def _destinations(pools: _Pools, installation: Installation, settings: Settings)
         installation.vault(),
         default_retry=settings.retry,
         max_timeout_seconds=_max_timeout(settings),
+        handler_defaults=_handler_defaults(settings),
     )
+
+
+def _handler_defaults(settings: Settings) -> HandlerDefaults:
+    return HandlerDefaults(settings.retry, settings.total_timeout_secs, _max_timeout(settings), inherited={})
 
 
 def _max_timeout(settings: Settings) -> float:

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from relay.domain.delivery.backoff import DEFAULT, PATIENT
+from relay.domain.delivery.backoff import DEFAULT, PATIENT, planned_retries
 from relay.domain.delivery.vendor_retries import endpoint_policy
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.endpoints.handlers import PLAIN_RULES, HandlerDefaults, lacks_rules
+from relay.domain.endpoints.handlers import PLAIN_RULES, HandlerDefaults, lacks_rules, retry_warnings
 
 DEFAULTS = HandlerDefaults(DEFAULT, 10, 55, {})
 RETRY = {"max_attempts": 120, "base_seconds": 2, "max_seconds": 3_600, "window_seconds": 263_520}
@@ -52,5 +52,22 @@ def test_upgrade_keeps_an_opt_out():
 def test_only_a_handler_has_no_other_policy_for_vendors():
     handler = EndpointConfig(name="", url="", source="shop", retry=RETRY)
     assert endpoint_policy(DEFAULT, handler).for_vendors is None
-    for change in ({"source": None}, {"retry": None}, {"transport": "pull"}):
+    for change in ({"source": None}, {"retry": None}, {"retry": {"max_attempts": 120}}):
         assert endpoint_policy(DEFAULT, replace(handler, **change)).for_vendors.numbers() == RETRY
+
+
+@pytest.mark.parametrize("numbers", [{"window_seconds": 604_800}, {"window_seconds": 2_592_000}, {"max_seconds": 600}])
+def test_attempts_that_nobody_chose_fill_the_window(numbers):
+    changed = DEFAULTS.changed(RULES, {"retry": numbers})
+    other = endpoint_policy(DEFAULT, EndpointConfig(name="", url="", retry=numbers)).for_vendors
+    for policy in (DEFAULT.with_overrides(changed["retry"]), other):
+        assert planned_retries(policy, 0)[1] > policy.window_seconds - policy.max_seconds
+        assert not retry_warnings(policy)
+    assert DEFAULTS.changed(changed, {"retry": {name: RETRY[name] for name in numbers}}) == RULES
+    limited = DEFAULTS.changed(RULES, {"retry": {"max_attempts": 50}})
+    assert DEFAULTS.changed(limited, {"retry": numbers})["retry"]["max_attempts"] == 50
+
+
+@pytest.mark.parametrize("numbers", [{"max_attempts": 50}, {"max_attempts": 1}, {"max_seconds": 60}])
+def test_attempts_that_end_before_the_window_get_a_warning(numbers):
+    assert retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": numbers})["retry"]))

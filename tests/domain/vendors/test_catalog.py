@@ -3,6 +3,7 @@
 import hmac
 import json
 from base64 import b64encode
+from dataclasses import replace
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
@@ -11,9 +12,10 @@ from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.options import check_key, check_secret, parse_options
 from relay.domain.vendors.outcomes import Rejection, Reply
 from relay.domain.vendors.providers import PROVIDERS
-from relay.domain.vendors.receive import receive
+from relay.domain.vendors.receive import read_event, receive
 from relay.domain.vendors.rejections import awaits_challenge, is_verification_test
 from relay.domain.vendors.request import VendorRequest
+from tests.domain.auth.test_vendor_sources import SOURCE
 from tests.domain.vendors.sending import NOW, URL
 from tests.support.vendor_requests import FORM, SAMPLE_TYPES
 
@@ -290,3 +292,15 @@ def test_a_pattern_with_brackets_is_rejected_with_the_events_spelling():
     event = send("token", {}, json.dumps({"type": name}), secret="")
     with pytest.raises(InvalidPattern, match=f"{event.type}$"):
         check_pattern(f"token.{name}")
+
+
+@pytest.mark.parametrize("provider", ["postmark", "x"])
+@pytest.mark.parametrize("is_new", [False, True])
+def test_a_source_from_an_earlier_release_keeps_its_types(provider, is_new):
+    source = replace(SOURCE, provider=provider, allows_large_events=is_new)
+    event = read_event(source.options, VendorRequest("POST", URL, [], b'{"data": {"event_type": "post.create"}}'))
+    assert event.type.endswith(".unknown") != is_new
+
+
+def test_postmark_still_prefers_an_idempotency_key():
+    assert send("postmark", basic("") | {"x-pm-webhook-trace-id": "1", "idempotency-key": "2"}, "{}").id == "2"

@@ -120,3 +120,21 @@ def test_a_request_that_cannot_be_signed_is_not_built(arguments, is_temporary):
     with pytest.raises(CannotSign) as error:
         build(Stored("slack"), **arguments)
     assert error.value.is_temporary == is_temporary
+
+
+def test_headers_of_proxies_and_frameworks_reach_no_handler():
+    names = """x-real-ip x-forwarded-user x-original-uri cf-ray cf-access-jwt-assertion cf-access-client-id cdn-loop
+    ngrok-auth-user-email x-amzn-oidc-identity x-amzn-mtls-clientcert tailscale-user-login x-auth-request-email gap-auth
+    gap-signature x-user x-email x-goog-authenticated-user-email x-serverless-authorization x-envoy-internal client-cert
+    authorization x-http-method-override x-method remote_user x.user.id x-middleware-subrequest x-hasura-role
+    x-amz-invocation-type x-cloudtasks-taskname oidc_claim_sub"""
+    own = {"x-amz-sns-message-type", "x-gitlab-instance", "x-user-agent"}
+    sent = dict.fromkeys([*names.split(), *own], "a")
+    request = build(Stored("slack", vendor_request("slack", INGEST, NOW, headers=sent)))
+    assert sent.keys() & headers_of(request).keys() == own
+
+
+def test_the_query_changes_neither_the_method_nor_the_urls_parameters():
+    stored = Stored("github", vendor_request("github", INGEST.partition("?")[0] + "?_method=PUT&a.b=2&c=3", NOW))
+    url = "https://example.com/?a_b=1"
+    assert (build(stored, url=url).url, build(stored, url=url, gets_vendor_query=False).url) == (url + "&c=3", url)

@@ -133,7 +133,7 @@ class VendorSource:
 
     @cached_property
     def options(self) -> VendorOptions | None:
-        return stored_options(self.provider, self.revision.overrides)
+        return stored_options(self.provider, self.revision.overrides, has_former_types=not self.allows_large_events)
 
     def secrets(self, now: float) -> list[Secret]:
         """Return the active secrets that can be decrypted, newest first. `now` is monotonic time."""
@@ -144,9 +144,11 @@ class VendorSource:
         return [(self.decrypt(each.ciphertext), each.until) for each in self.credentials if each.ciphertext]
 
 
-def stored_options(provider: str, overrides: Mapping[str, Any]) -> VendorOptions | None:
+def stored_options(
+    provider: str, overrides: Mapping[str, Any], *, has_former_types: bool = False
+) -> VendorOptions | None:
     """Parse stored options. Return None if this version cannot use them, as when a newer version wrote them."""
     try:
-        return parse_options(provider, overrides)
+        return parse_options(provider, overrides, has_former_types=has_former_types)
     except InvalidOption:
         return None

@@ -8,9 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 
 _MAX_DOUBLINGS = 1023
 """The largest exponent for which `2.0 ** n` fits in a float. A larger one would raise `OverflowError`."""
+
+MAX_OWN_ATTEMPTS = 1_000
+"""The highest `max_attempts` that an endpoint can have."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,6 +120,15 @@ def next_retry_delay(
     # `DEFAULT`, an endpoint that responds to the first attempt with `Retry-After: 3600` gets one last attempt an hour
     # later.
     return max(planned, retry_after * (1 + policy.jitter * draw))
+
+
+@lru_cache(maxsize=256)
+def planned_retries(policy: RetryPolicy, draw: float = 0.5) -> tuple[int, float]:
+    """Return the number of attempts and the seconds until the last one, if each fails at once."""
+    attempts, age = 1, 0.0
+    while wait := next_retry_delay(policy, failed_attempt=attempts, age=age, draw=draw):
+        attempts, age = attempts + 1, age + wait
+    return attempts, age
 
 
 def exponential_delay(seconds: float, times: int, maximum: float) -> float:

@@ -13,8 +13,8 @@ from functools import lru_cache
 from math import inf
 from typing import Any
 
-from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, RetryPolicy
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig, RetryOn
+from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, RetryPolicy, planned_retries
+from relay.domain.endpoints.config import EndpointConfig, RetryOn
 
 VENDOR_MARK = ("relay-vendor", "")
 """The stored header that marks a vendor's event. Its name is reserved, so it is neither accepted nor sent."""
@@ -23,7 +23,7 @@ MIN_RETRY_SECONDS = 3 * 86_400.0
 MAX_DELAY_SECONDS = 3_600.0
 
 MAX_ATTEMPTS = 120
-"""More attempts than fit in the window. This ends only a delivery whose attempts are lost again and again."""
+"""More attempts than fit in three days. This ends only a delivery whose attempts are lost again and again."""
 
 
 def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
@@ -31,13 +31,23 @@ def vendor_policy(default: RetryPolicy, own: Mapping[str, Any]) -> RetryPolicy:
     # A shorter window gets shorter delays, so that it still holds its attempts.
     share = min(1.0, own.get("window_seconds", inf) / MIN_RETRY_SECONDS)
     max_seconds = max(default.max_seconds, MAX_DELAY_SECONDS * share)
-    return replace(
+    policy = replace(
         default,
         max_attempts=max(default.max_attempts, MAX_ATTEMPTS),
         max_seconds=max_seconds,
         # The extra delay puts the last attempt after the three days, instead of just before their end.
         window_seconds=max(default.window_seconds, MIN_RETRY_SECONDS + max_seconds * (1 + default.jitter)),
     ).with_overrides(own)
+    if policy.schedule or "max_attempts" in own:
+        return policy
+    # Unless the endpoint limits them, the attempts fill the window, even if jitter shortens every delay.
+    needed, _ = planned_retries(replace(policy, max_attempts=MAX_OWN_ATTEMPTS), 0.0)
+    return replace(policy, max_attempts=max(policy.max_attempts, needed))
+
+
+def is_complete(own: Mapping[str, Any]) -> bool:
+    """Return whether an endpoint's `retry` leaves no number to a default."""
+    return "preset" in own or own.keys() == DEFAULT.numbers().keys()
 
 
 def opts_out(own: Mapping[str, Any]) -> bool:
@@ -59,8 +69,8 @@ def _shared_policy(default: RetryPolicy, items: tuple[tuple[str, Any], ...]) -> 
 
 
 def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy:
-    """Return an endpoint's policy. A handler follows only its stored options."""
-    if config.retry and config.source is not None and config.transport == DEFAULT_TRANSPORT:
+    """Return an endpoint's policy. One with a source and a complete `retry`, such as a handler, has no other."""
+    if config.retry and config.source is not None and is_complete(config.retry):
         return default.with_overrides(config.retry)
     return with_vendor_policy(default, config.retry)
 

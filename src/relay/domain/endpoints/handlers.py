@@ -2,16 +2,17 @@
 
 Relay's 200 ends the vendor's own retries, so a handler starts with three days of retries after any failure, and 30
 seconds to respond. These are ordinary stored options. Changing one, or one number of `retry`, leaves the others.
+Only a `max_attempts` that nobody chose follows the other numbers, so that it never ends the retries early.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
-from relay.domain.delivery.backoff import DEFAULT, PRESETS, RetryPolicy
-from relay.domain.delivery.vendor_retries import opts_out, vendor_policy
+from relay.domain.delivery.backoff import MAX_OWN_ATTEMPTS, PRESETS, RetryPolicy, planned_retries
+from relay.domain.delivery.vendor_retries import is_complete, opts_out, vendor_policy
 from relay.domain.endpoints.config import BreakerHolds, EndpointConfig, RetryOn
 
 Rules = Mapping[str, Any]
@@ -26,8 +27,17 @@ def rules_of(config: EndpointConfig) -> dict[str, Any]:
 
 def lacks_rules(current: Rules) -> bool:
     """Return whether a handler leaves a rule to the installation, as those of earlier releases do."""
-    retry = current["retry"] or {}
-    return current["timeout_seconds"] is None or not ("preset" in retry or retry.keys() == DEFAULT.numbers().keys())
+    return current["timeout_seconds"] is None or not is_complete(current["retry"] or {})
+
+
+def retry_warnings(policy: RetryPolicy) -> list[str]:
+    """Warn if the attempts run out before the window ends."""
+    attempts, seconds = planned_retries(policy)
+    if policy.schedule or planned_retries(replace(policy, max_attempts=attempts + 1))[0] == attempts:
+        return []
+    time = f"{seconds / 3_600:.0f} hours" if seconds >= 7_200 else f"{seconds:.0f} seconds"
+    remedy = "max_attempts" if attempts < MAX_OWN_ATTEMPTS else "max_seconds"
+    return [f"Retries end at attempt {attempts}, after about {time}. To use all of window_seconds, raise {remedy}."]
 
 
 PLAIN_RULES: Rules = rules_of(EndpointConfig(name="", url=""))
@@ -63,7 +73,7 @@ class HandlerDefaults:
         defaults = self.rules
         rules = {name: given.get(name, current[name]) or defaults[name] for name in FIELDS}
         if (numbers := given.get("retry")) and "preset" not in numbers:
-            rules["retry"] = self._as_numbers(current["retry"] or defaults["retry"]).with_overrides(numbers).numbers()
+            rules["retry"] = self._merged(self._as_numbers(current["retry"] or defaults["retry"]), numbers).numbers()
         return rules
 
     def adopted(self, current: Rules) -> dict[str, Any]:
@@ -81,11 +91,20 @@ class HandlerDefaults:
             return {**current, "retry": self.retry.with_overrides(own).numbers(), "timeout_seconds": timeout}
         return self.adopted({name: None if current[name] == PLAIN_RULES[name] else current[name] for name in FIELDS})
 
+    def _merged(self, old: RetryPolicy, numbers: Rules) -> RetryPolicy:
+        new = old.with_overrides(numbers)
+        is_chosen = self.is_restricted or "max_attempts" in numbers or old != self._with_default_attempts(old)
+        return new if is_chosen else self._with_default_attempts(new)
+
+    def _with_default_attempts(self, policy: RetryPolicy) -> RetryPolicy:
+        numbers = policy.numbers()
+        del numbers["max_attempts"]
+        return vendor_policy(self.retry, numbers)
+
     def _as_numbers(self, retry: Rules | None) -> RetryPolicy:
         if self.is_restricted:
             return self.retry.with_overrides(retry or {})
         if retry and "preset" in retry:
             # Doubling delays need more attempts than a preset's to fill its window.
-            retry = PRESETS[retry["preset"]].numbers()
-            del retry["max_attempts"]
+            return self._with_default_attempts(PRESETS[retry["preset"]])
         return vendor_policy(self.retry, retry or {})

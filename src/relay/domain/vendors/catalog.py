@@ -176,7 +176,8 @@ CATALOG = (
         checked="Documentation",
         retries="Inbound email: 10 times in about 10 hours",
         types=("body:RecordType", "inbound"),
-        ids=("header:x-pm-webhook-trace-id",),
+        former_types=("body:RecordType",),
+        ids=(*BASIC.ids, "header:x-pm-webhook-trace-id"),
     ),
     _vendor(
         "Razorpay",
@@ -276,6 +277,7 @@ CATALOG = (
         checked="Sample code for the handshake, third parties for the signature",
         # `event_uuid` is not known to differ between the events about one post.
         types=("body:data.event_type",),
+        former_types=(),
         unsigned_handshake=handshakes.x_challenge,
     ),
 )

@@ -22,6 +22,14 @@ _FROM_A_PROXY = re.compile(
     r"|request-(id|start|uri)|scheme|script-name|sendfile|ssl|tls|url-scheme|varnish|vercel-(id|ip|oidc)|waws|webauth)"
     r")(-|$)"
 )
+# Vendors sign few of their headers, so whoever repeats a request could add these.
+_TRUSTED_BY_RECEIVERS = re.compile(
+    r"(client-cert|gap|grpc|impersonate|iv|mellon|next|oidc|sec|shib|sm"
+    r"|x-(amz-(client-context|invocation|log|target)|aws-sqsd|cloudscheduler|cloudtasks|hasura|inertia|invoke"
+    r"|matched-path|middleware|nextjs|now|originating|ot|sso|vouch))(-|$)"
+    r"|(content-profile|origin|prefer|x-(admin|email|groups?|internal|method|requested-with|roles?|userinfo)"
+    r"|x-(preferred-)?user(-?(email|groups|id|name|roles?))?)$"
+)
 _SECRET = re.compile(r"auth(?!or\b)|credential|jwt|key|pass|secret|session|token")
 _DESCRIPTION = re.compile(
     r"(idempotency-(key|token)|event-key|key-?(id|identifier)|authorization-digest"
@@ -39,7 +47,7 @@ class HeaderKind(Enum):
     SECRET = auto()
     """A possible password, which is valid for any request."""
     PROXY = auto()
-    """A header that proxies add, but that a source's options can claim for the vendor."""
+    """A header that proxies add or frameworks trust, but that a source's options can claim for the vendor."""
     CONNECTION = auto()
     """A header that describes the request to Relay, and that no handler gets."""
 
@@ -48,7 +56,7 @@ class HeaderKind(Enum):
 def _classify(name: str) -> HeaderKind:
     if _NEVER_PASSED.search(name) or (is_reserved(name) and not name.startswith("ce-")):
         return HeaderKind.CONNECTION
-    if _FROM_A_PROXY.match(name):
+    if _FROM_A_PROXY.match(name) or _TRUSTED_BY_RECEIVERS.match(name):
         return HeaderKind.PROXY
     if _DESCRIPTION.search(name):
         return HeaderKind.ORDINARY

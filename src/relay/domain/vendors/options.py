@@ -102,13 +102,14 @@ def find_provider(name: str) -> Provider:
     return PROVIDERS[check_choice("provider", name, tuple(PROVIDERS))]
 
 
-def parse_options(provider_name: str, options: Mapping[str, Any]) -> VendorOptions:
+def parse_options(provider_name: str, options: Mapping[str, Any], *, has_former_types: bool = False) -> VendorOptions:
     """Validate a source's options, or raise `InvalidOption`. An absent or null option takes the provider's default."""
     provider = find_provider(provider_name)
     given = _given(options, OPTION_NAMES, "")
     schemes = _parse_schemes(provider, given)
     signature_headers = [scheme.header for scheme in schemes]
-    types = tuple(tuple(map(_type_part, entry.split())) for entry in provider.types)
+    entries = provider.former_types if has_former_types and provider.former_types is not None else provider.types
+    types = tuple(tuple(map(_type_part, entry.split())) for entry in entries)
     if "type_from" in given:
         types = ((_parse_place("type_from", given["type_from"], signature_headers),),)
     ids = tuple(map(parse_type_from, provider.ids))

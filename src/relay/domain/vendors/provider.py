@@ -36,6 +36,8 @@ class Provider:
     also_signs: tuple[Scheme, ...] = ()
     # The first entry whose parts are all present is the type. A part is a `type_from` setting or a literal word.
     types: tuple[str, ...] = ()
+    # The types in 0.4.0, if they differ. Its sources keep them, because their endpoints may subscribe to `unknown`.
+    former_types: tuple[str, ...] | None = None
     # The first of these that is present identifies the event.
     ids: tuple[str, ...] = ()
     # The header that names the sending webhook, if several webhooks can use one ID for different events.

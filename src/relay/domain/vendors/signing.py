@@ -26,6 +26,7 @@ from relay.domain.vendors.schemes import USUAL_LAYOUT, Hmac, PlainSecret, Scheme
 
 HEADERS_OMITTED = ("relay-headers-omitted", "true")
 
+_METHOD_OVERRIDE = "_method"
 _NOT_IN_A_QUERY = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 
 
@@ -187,7 +188,7 @@ def _passed_on(options: VendorOptions, original: Original, proofs: dict[str, str
 def _with_query(url: str, query: str) -> str:
     """Add the vendor's parameters. Most vendors do not sign them, so they cannot replace the URL's own."""
     base, _, own = url.partition("?")
-    taken = {_parameter_name(each) for each in own.split("&") if each}
+    taken = {_parameter_name(each) for each in own.split("&") if each} | {_METHOD_OVERRIDE}
     added = "&".join(each for each in query.split("&") if _parameter_name(each) not in taken)
     # The sender would escape these characters after the URL is signed.
     added = _NOT_IN_A_QUERY.sub(lambda match: quote(match[0]), added)
@@ -196,4 +197,5 @@ def _with_query(url: str, query: str) -> str:
 
 
 def _parameter_name(field: str) -> str:
-    return unquote_plus(field.partition("=")[0]).partition("[")[0].lower()
+    """Return the name as the most lenient receivers compare it. PHP reads a dot or a space as an underscore."""
+    return re.sub(r"[. ]", "_", unquote_plus(field.partition("=")[0]).partition("[")[0].lstrip().lower())

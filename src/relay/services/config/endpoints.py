@@ -189,7 +189,7 @@ async def _plan_creation(
     access.check_operator_fields(ctx, config)
     secret = validation.read_secret(new)
     implied = links.implied_link(plan, config, secret) if links.LINK_FIELDS.isdisjoint(fields) else {}
-    if config.transport == DEFAULT_TRANSPORT and implied.get("source", config.source) in plan.vendors:
+    if DRIVERS[config.transport].is_webhook and implied.get("source", config.source) in plan.vendors:
         implied |= handlers.new_rules(_handler_defaults(ctx, tenant), fields)
     if implied:
         fields = fields | implied
@@ -282,7 +282,7 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
         current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
     if entry.get("source") is None:
         defaults = {name: each for name, each in defaults.items() if name not in links.LINK_FIELDS}
-    if is_vendors and old.transport == DEFAULT_TRANSPORT:
+    if is_vendors and DRIVERS[old.transport].is_webhook:
         was_handler = _is_linked_to_vendor(endpoint) or source == old.source
         starting = _handler_defaults(ctx, tenant)
         rules = handlers.changed_rules(starting, entry, old, was_handler=was_handler, resets=plan.resets_omitted)
@@ -302,7 +302,7 @@ def _default_fields(
     values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
     adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
     in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
-    if has_vendor and old.transport == DEFAULT_TRANSPORT:
+    if has_vendor and DRIVERS[old.transport].is_webhook:
         values |= _handler_defaults(ctx, tenant).rules
     if fields.get("sign_as_vendor", old.sign_as_vendor):
         values |= dict.fromkeys(FORMAT_FIELDS)

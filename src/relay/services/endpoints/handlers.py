@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar
 
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, lacks_rules, rules_of
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, RetryRule
 from relay.services.parsing import parse_body
+from relay.transports.registry import DRIVERS
 
 B = TypeVar("B", EndpointNew, EndpointChange)
 
@@ -58,7 +59,7 @@ async def complete_implied(ctx: Context, config: EndpointConfig) -> EndpointConf
 
 
 async def _is_handler(ctx: Context, transport: str, source: str | None) -> bool:
-    if source is None or transport != DEFAULT_TRANSPORT:
+    if source is None or not DRIVERS[transport].is_webhook:
         return False
     return await ctx.deps.endpoints.handlers.is_vendor_source(ctx.tenant, source)
 

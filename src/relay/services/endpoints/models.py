@@ -22,7 +22,7 @@ from pydantic import (
 )
 from pydantic_core import PydanticKnownError
 
-from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.backoff import MAX_OWN_ATTEMPTS, RetryPolicy, planned_retries
 from relay.domain.delivery.headers import MAX_BYTES, check_custom_headers, mask_headers
 from relay.domain.delivery.vendor_retries import endpoint_policy, vendor_retry_on
 from relay.domain.endpoints.config import (
@@ -201,7 +201,7 @@ class RetryRule(RequestModel):
     model_config = request_config({"preset": "patient"})
 
     preset: Literal["patient", "svix"] | None = None
-    max_attempts: Annotated[int, Field(strict=True, ge=1, le=1000)] | None = None
+    max_attempts: Annotated[int, Field(strict=True, ge=1, le=MAX_OWN_ATTEMPTS)] | None = None
     base_seconds: Annotated[float, Field(strict=True, ge=0.001, le=_DAY)] | None = None
     max_seconds: Annotated[float, Field(strict=True, ge=0.001, le=7 * _DAY)] | None = None
     window_seconds: Annotated[float, Field(strict=True, ge=0.001, le=90 * _DAY)] | None = None
@@ -372,6 +372,9 @@ class EndpointShown(ResponseModel, _OptionTypes):
     channels: list[str]  # type: ignore[assignment]  # JSON has no tuples
     uid: str | None
     retry: dict[str, Any] | None
+    retry_duration_seconds: int = Field(
+        description="About how long `retry` lasts, from the first attempt to the last.", examples=[1410]
+    )
     vendor_rules: VendorRules | None = Field(
         description="Null if all events follow the endpoint's own options, as at a vendor source's handler."
     )
@@ -506,6 +509,7 @@ def _fields(endpoint: Endpoint, deps: ServiceDeps, *, full_url: bool) -> dict[st
         "id": write(ENDPOINT, endpoint.id),
         "tenant": endpoint.tenant,
         **config_fields(endpoint.config, full_url=full_url),
+        "retry_duration_seconds": round(planned_retries(endpoint_policy(deps.limits.retry, endpoint.config))[1]),
         "vendor_rules": _vendor_rules(endpoint.config, deps.limits.retry) if endpoint.has_vendor_source else None,
         "rotation_warning": describe_rotation(deps, endpoint),
         "state": endpoint.state,

@@ -23,12 +23,15 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.credentials import (
     restore_credentials,
 )
+from relay.domain.endpoints.handlers import HandlerDefaults
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script
 from relay.domain.vendors.options import VendorOptions
 from relay.domain.vendors.signing import SigningSource
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
+from relay.store.endpoints.handlers import HandlerStore
 from relay.store.endpoints.rows import decrypt_credentials, read_config
 from relay.store.endpoints.tokens import SharedToken
 from relay.store.endpoints.transformations import read_script
@@ -51,7 +54,9 @@ class Destinations:
         *,
         default_retry: RetryPolicy,
         max_timeout_seconds: float = math.inf,
+        handler_defaults: HandlerDefaults | None = None,
     ) -> None:
+        self._handler_defaults = handler_defaults
         self._database = database
         self._vault = vault
         self._default_retry = default_retry
@@ -61,9 +66,17 @@ class Destinations:
     async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | Exception]:
         """Load endpoints, including removed ones. An unreadable one maps to its error, such as `DecryptionFailed`."""
         rows = await self._database.fetch("destinations", list(endpoint_ids))
+        if self._handler_defaults and await self._complete_handlers(self._handler_defaults, rows):
+            rows = await self._database.fetch("destinations", list(endpoint_ids))
         handlers = {row["id"]: row["source"] for row in rows if row["sign_as_vendor"]}
         sources = await self.signing_sources(handlers) if handlers else {}
         return {row["id"]: self._destination_or_error(row, sources.get(row["id"])) for row in rows}
+
+    async def _complete_handlers(self, defaults: HandlerDefaults, rows: Sequence[asyncpg.Record]) -> bool:
+        """Store the rules of the handlers that were linked since this process started. Return whether there are any."""
+        store = HandlerStore(self._database)
+        candidates = [row["id"] for row in rows if row["source"] and None in (row["timeout_seconds"], row["retry"])]
+        return any([await store.upgrade(defaults, each) for each in candidates])
 
     async def signing_sources(self, handlers: Mapping[UUID, str]) -> dict[UUID, SigningSource]:
         """Load the current options and secrets of each endpoint's named source."""
@@ -132,6 +145,7 @@ class Destinations:
             secret=self._decrypt(row["secret_id"], row["ciphertext"]),
             previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
             vendor=vendor,
+            gets_vendor_query=SECRET_SOURCE not in config.metadata,
             headers=tuple(config.headers.items()),
             retry=endpoint_policy(self._default_retry, config),
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),

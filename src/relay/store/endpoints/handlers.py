@@ -8,6 +8,9 @@ from uuid import UUID
 
 from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults
 from relay.store.db.database import Database
+from relay.transports.registry import DRIVERS
+
+_WEBHOOKS = [name for name, driver in DRIVERS.items() if driver.is_webhook]
 
 
 class HandlerStore:
@@ -19,17 +22,18 @@ class HandlerStore:
     async def is_vendor_source(self, tenant: str, name: str) -> bool:
         return bool(await self._database.fetch_value("is_vendor_source", tenant, name))
 
-    async def upgrade(self, installation: HandlerDefaults) -> None:
+    async def upgrade(self, installation: HandlerDefaults, only: UUID | None = None) -> bool:
         """Store the rules of every handler that lacks them. A migration cannot, because it does not know the settings.
 
-        Remove this with the support for upgrades from 0.4.0.
+        Return whether there was one. Remove this with the support for upgrades from 0.4.0.
         """
-        after = UUID(int=0)
-        while rows := await self._database.fetch("handlers_without_rules", after):
+        first, last, found = only or UUID(int=0), only or UUID(int=2**128 - 1), False
+        while rows := await self._database.fetch("handlers_without_rules", first, last, _WEBHOOKS):
             changes = []
             for row in rows:
                 defaults = replace(installation, inherited=json.loads(row["inherited"] or "{}"))
                 current = {name: row[name] for name in FIELDS} | {"retry": json.loads(row["retry"] or "null")}
                 changes.append({"id": str(row["id"]), "revision": row["revision"], **defaults.upgraded(current)})
             await self._database.execute("store_handler_rules", json.dumps(changes))
-            after = rows[-1]["id"]
+            first, found = UUID(int=rows[-1]["id"].int + 1), True
+        return found

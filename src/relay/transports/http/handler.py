@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, field
 
-from relay.domain.delivery.headers import SIGNATURE_HEADERS
+from relay.domain.delivery.headers import QUERY_HEADER, SIGNATURE_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
@@ -60,6 +60,7 @@ class Handler:
     source: SigningSource
     has_oauth2: bool
     default_user_agent: str
+    gets_query: bool
 
     @classmethod
     def of(cls, destination: Destination, user_agent: str) -> Handler | None:
@@ -68,7 +69,7 @@ class Handler:
             return None
         if source.is_removed and not source.secret and destination.signature in _PROFILES_WITH_SOURCE_SECRET:
             return None
-        return cls(source, destination.oauth2 is not None, user_agent)
+        return cls(source, destination.oauth2 is not None, user_agent, destination.gets_vendor_query)
 
     def sign(self, claimed: ClaimedDelivery, url: str, headers: Headers, timestamp: int) -> SignedRequest | None:
         """Return the vendor's request, or None for an endpoint's own test event. Raise `CannotSign`."""
@@ -91,7 +92,7 @@ class Handler:
         signed = sign_as_vendor(
             options,
             source.secrets,
-            claimed.forwarded,
+            tuple(each for each in claimed.forwarded if self.gets_query or each[0] != QUERY_HEADER),
             event_id=claimed.event_id,
             url=url,
             body=claimed.payload,
