@@ -37,6 +37,8 @@ DRIVERS: Mapping[str, TransportDriver] = {
 
 CREDENTIALS: Mapping[str, Credential[Any]] = {each.name: each for driver in _REGISTERED for each in driver.credentials}
 
+WEBHOOKS = tuple(name for name, driver in DRIVERS.items() if driver.is_webhook)
+
 PULL_HAS_NO_SCRIPT = "A pull endpoint cannot have a transformation. Reshape events in your consumer."
 
 PORTAL_TRANSPORTS = tuple(

@@ -206,3 +206,12 @@ async def test_error_leaves_neither_source_nor_endpoint(harness, fields, error):
     reply = await harness.send("POST", SOURCES, {"name": "a", "forward_to": URL, **fields})
     assert error_summary(reply)[1:] == error
     assert (await listed(harness), [*await listed(harness, "/v1/endpoints")]) == ({}, ["taken"])
+
+
+@pytest.mark.parametrize("link", [{}, {"source": "bank", "sign_as_vendor": True}])
+async def test_a_conflicting_profile_ends_the_vendors_signature_unless_the_file_names_it(harness, link):
+    await create_all(harness, {"sources": {"bank": {"provider": "gocardless", "secret": "hunter", "forward_to": URL}}})
+    config = {"endpoints": {"bank": {"url": URL, "signature": "standard", **link}}}
+    plan = (await harness.send("POST", "/v1/config/apply", {"config": config})).json()
+    assert any("webhook-signature" in each for each in plan["warnings"])
+    assert (await listed(harness, "/v1/endpoints"))["bank"]["sign_as_vendor"] == bool(link)

@@ -83,6 +83,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "adaptive_concurrency": False,
         "breaker_holds": "all",
         "vendor_rules": None,
+        "retry_duration_seconds": 1410,
         "success_statuses": [],
         "method": "POST",
         "description": None,
@@ -218,6 +219,8 @@ async def test_patch_changes_only_given_field(harness: Harness, field: str, valu
     after = reply.json()
     assert reply.status == 200
     assert after.pop("updated_at") > before.pop("updated_at")
+    if field == "retry":
+        assert after.pop("retry_duration_seconds") != before.pop("retry_duration_seconds")
     assert after == {**before, field: value}
 
 

@@ -5,6 +5,7 @@ import pytest
 from tests.api.harness import ENDPOINTS
 from tests.api.v1.test_chat_endpoints import TELEGRAM
 from tests.api.v1.test_customer_keys import restrict, use_own_key
+from tests.api.v1.test_source_changes import authenticate
 from tests.api.v1.test_vendor_retries import send
 from tests.domain.endpoints.test_handlers import DEFAULTS, INHERITED, RETRY, RULES
 from tests.support.harness_vendor import create_vendor
@@ -80,3 +81,18 @@ async def test_upgrade_stores_the_missing_rules_once(harness):
         shown.append((await harness.get(f"{ENDPOINTS}/{handler['id']}")).json())
     assert (rules(shown[0]), shown[1]) == (RULES | {"retry_on": "any"}, shown[0])
     assert (await harness.get(f"{ENDPOINTS}/{other['id']}")).json()["retry"] is None
+
+
+@pytest.mark.usefixtures("send")
+async def test_handler_shows_how_long_its_retries_last(harness):
+    handler = await harness.create(source="shop")
+    for retry, days, warnings in (({"window_seconds": 604_800}, 7, 0), ({"max_attempts": 50}, 1.6, 1)):
+        shown = await change(harness, handler, retry=retry)
+        assert (round(shown["retry_duration_seconds"] / 86_400, 1), len(shown["warnings"])) == (days, warnings)
+
+
+async def test_endpoint_that_a_new_source_adopts_gets_the_rules(harness):
+    await authenticate(harness)
+    endpoint = await harness.create(name="shop", filter={"metadata": {"source": "shop"}})
+    await create_vendor(harness)
+    assert rules((await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()) == RULES

@@ -70,3 +70,10 @@ def test_a_change_warns_only_about_what_it_disconnects():
 def test_a_partly_read_tenant_gets_no_false_warning():
     sources = {str(each): Producer(str(each)) for each in range(MAX_CHECKED + 1)}
     assert Flow(sources, {"app": handler()}).with_source("0", None).warnings() == []
+
+
+@pytest.mark.parametrize("source", ["mail", None])
+@pytest.mark.parametrize("is_new", [True, False])
+def test_a_former_type_gets_a_warning_at_a_new_source(source, is_new):
+    endpoints = {"a": Subscriber("a", source, ["postmark.unknown"])}
+    assert len(Flow({"mail": Producer("mail", "postmark", "postmark", is_new)}, endpoints).warnings()) == is_new

@@ -74,7 +74,8 @@ def asking(name):
 )
 def test_implied_link(fields, secret, stored, requested):
     found = [
-        link(replace(PLAIN, **fields), Secret(secret), VENDORS) for link in (with_stored_link, with_requested_link)
+        link(replace(PLAIN, **fields), Secret(secret), VENDORS, ["http"])
+        for link in (with_stored_link, with_requested_link)
     ]
     assert [(each.source, each.sign_as_vendor) for each in found] == [stored, requested]
 
@@ -111,10 +112,10 @@ def test_source_binds_routing_and_existing_deliveries():
 @pytest.mark.parametrize("own", [None, {"id": "1"}, {"$and": [{"id": "1"}]}])
 def test_endpoint_with_a_shared_secret_is_limited_to_its_sources_once(own):
     old = replace(PLAIN, filter=own)
-    new = with_stored_link(old, Secret("shared"), VENDORS)
+    new = with_stored_link(old, Secret("shared"), VENDORS, ["http"])
     assert (gets_api_events(old), gets_api_events(new)) == (True, False)
     assert count_conditions(new.filter) == (2 if own else 1)
-    assert with_stored_link(new, Secret("shared"), VENDORS) == new
+    assert with_stored_link(new, Secret("shared"), VENDORS, ["http"]) == new
 
 
 def test_customers_endpoint_signs_only_with_the_customers_secret():

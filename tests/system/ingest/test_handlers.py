@@ -148,17 +148,51 @@ async def test_a_script_and_a_deleted_source(installation, call, echo):
     await eventually(lambda: installation.fetch(failed), DEADLINE, "a failure")
     assert not echo.requests
     call("POST", "sources", name="square", provider="square", secret=secret_of("square", "next"))
-    assert is_as_from("square", *await echo.take(1), start, "next")
+    await eventually(lambda: installation.fetch("select from deliveries where status = 'dead'"), DEADLINE, "its end")
+    assert not echo.requests
 
 
 async def test_a_body_that_only_the_vendor_can_sign_is_a_dead_letter(installation, call, echo):
     source = connect(call, "telnyx", echo.url)
     code = "function handler(w) { w.payload = {}; return w; }"
-    call("PATCH", f"endpoints/{source['endpoint']['id']}", transformation={"code": code})
+    call("PATCH", f"endpoints/{source['endpoint']['id']}", transformation={"code": code}, sign_as_vendor=True)
     post(vendor_request("telnyx", source["ingest_url"], int(time.time())))
     dead = "select 1 from deliveries where dead_reason = 'internal_error'"
     await eventually(lambda: installation.fetch(dead), DEADLINE, "a dead letter")
     assert not echo.requests
+
+
+async def test_a_program_for_an_earlier_release_keeps_working(installation, call, echo):
+    script = {"transformation": {"code": "function handler(w) { w.payload = {}; return w; }"}}
+    for provider, change in (("telnyx", script), ("gocardless", {"signature": "standard"})):
+        source = connect(call, provider, echo.url)
+        path = f"endpoints/{source['endpoint']['id']}"
+        preview = call("POST", f"{path}/transformation/test", type="a", payload={"a": 1}, **script)
+        assert len(preview["warnings"]) == (provider == "telnyx")
+        changed = call("PATCH", path, **change)
+        assert (changed["sign_as_vendor"], len(changed["warnings"])) == (False, 1)
+        await installation.fetch("update endpoints set timeout_seconds = null")  # As `relay migrate` links it.
+        post(vendor_request(provider, source["ingest_url"], int(time.time())))
+        [received] = await echo.take(1)
+        assert received.body == b"{}" or received.headers["webhook-signature"].startswith("v1,")
+        assert call("GET", path)["timeout_seconds"] == 30
+        assert len(call("PATCH", path, sign_as_vendor=True)["warnings"]) == 1
+
+
+@pytest.mark.slow
+async def test_a_retried_rejection_keeps_its_headers_until_it_is_erased(installation, call, echo):
+    source, start = connect(call, "github", echo.url, secret="wrong"), int(time.time())
+    with pytest.raises(httpx.HTTPStatusError):
+        post(vendor_request("github", source["ingest_url"], start, headers={"x-note": "private"}))
+    await eventually(lambda: installation.fetch("select from rejections"), DEADLINE, "a rejection")
+    call("PATCH", f"sources/{source['id']}", secret=secret_of("github"))
+    call("POST", f"sources/{source['id']}/rejections/retry")
+    [received] = await echo.take(1)
+    assert (received.headers["x-note"], is_as_from("github", received, start, "first")) == ("private", True)
+    await installation.wait_until_delivered(1, DEADLINE)
+    call("DELETE", f"receipts/{received.headers['relay-receipt-id']}/payload")
+    assert await installation.value("select forwarded from journal") is None
+    assert "private" not in str(call("GET", f"deliveries/{received.headers['relay-delivery-id']}"))
 
 
 PUSH = {"ref": "refs/heads/master", "head_commit": {"id": "abc"}, "pusher": {"name": "a", "email": "a@example.com"}}

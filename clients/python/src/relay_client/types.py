@@ -272,6 +272,7 @@ class EndpointCreated(TypedDict):
     burst: int
     max_in_flight: int
     retry: dict[str, Any] | None
+    retry_duration_seconds: int
     vendor_rules: VendorRules | None
     ack: AckMode
     signature: SignatureProfile
@@ -331,6 +332,7 @@ class EndpointShown(TypedDict):
     burst: int
     max_in_flight: int
     retry: dict[str, Any] | None
+    retry_duration_seconds: int
     vendor_rules: VendorRules | None
     ack: AckMode
     signature: SignatureProfile

@@ -15,6 +15,7 @@ from relay.domain.endpoints.config import EndpointConfig, EndpointState, WhenDis
 from relay.domain.events.routing import ALL
 from relay.domain.filters.satisfiability import Solver
 from relay.domain.filters.warnings import MAX_STEPS, can_match_source, filter_warnings, named_types
+from relay.domain.vendors.providers import PROVIDERS
 
 MAX_CHECKED = 500
 """How many of a tenant's sources, and of its endpoints, are checked against each other."""
@@ -30,6 +31,8 @@ class Producer(NamedTuple):
     name: str
     type_prefix: str | None = None
     provider: str | None = None
+    # Whether it has its provider's types, and neither `type_from` nor the `former_types`.
+    has_new_types: bool = False
 
     @property
     def start(self) -> str:
@@ -78,6 +81,7 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
     warnings = [
         *_wrong_types(source, endpoint.event_types),
         *_wrong_types(source, [*named_types(endpoint.filter)], in_filter=True),
+        *_former_type(source, endpoint),
     ]
     if endpoint.channels and source.type_prefix:
         warnings.append(f'Events from "{source.name}" have no channels, so none matches. Remove `channels`.')
@@ -102,6 +106,14 @@ def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool =
             f'The source "{source.name}" never sends {_listed(wrong)}, because its types start with "{source.start}". '
             f"{remedy} {_listed(suggested)}."
         )
+
+
+def _former_type(source: Producer, endpoint: Subscriber) -> Iterator[str]:
+    """Warn about an endpoint that asks for the events that had no type in 0.4.0."""
+    provider, former = PROVIDERS.get(source.provider or ""), f"{source.start}unknown"
+    is_renamed = source.has_new_types and provider and provider.former_types is not None
+    if is_renamed and former in (*endpoint.event_types, *named_types(endpoint.filter)):
+        yield f"Events that were {former} before version 0.5.0 have their own types at {source.name}. Use those."
 
 
 def _with_start(source: Producer, pattern: str) -> str:
@@ -148,7 +160,11 @@ class Flow:
             return []
         linked = (each for each in self.endpoints.values() if each.source == name)
         warnings = [f"{each.name}: {text}" for each in linked for text in link_warnings(each, source, self._solver)]
-        return [*warnings, *self._unreceived(source)] if source else warnings
+        if source is None:
+            return warnings
+        others = (each for each in self.endpoints.values() if each.source is None)
+        warnings += (f"{each.name}: {text}" for each in others for text in _former_type(source, each))
+        return [*warnings, *self._unreceived(source)]
 
     def warnings(self) -> list[str]:
         names = {*self.sources, *(each.source for each in self.endpoints.values() if each.source)}

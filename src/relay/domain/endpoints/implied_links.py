@@ -6,12 +6,12 @@ metadata also asks to follow that source's secret. The metadata alone grants not
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 from typing import Any
 
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import DEFAULT_TRANSPORT, EndpointConfig
+from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.endpoints.own_format import has_format
 from relay.domain.endpoints.source_link import VendorSecret, has_vendor_profile
 from relay.domain.filters.warnings import can_match_source
@@ -44,12 +44,14 @@ def held_sources(url: str, secret: Secret | None, vendors: Vendors) -> list[str]
     ]
 
 
-def with_stored_link(config: EndpointConfig, secret: Secret, vendors: Vendors) -> EndpointConfig:
+def with_stored_link(
+    config: EndpointConfig, secret: Secret, vendors: Vendors, webhooks: Collection[str]
+) -> EndpointConfig:
     """Link an endpoint that an earlier release stored. If it serves several sources, a filter limits it to them."""
     held, filtered = held_sources(config.url, secret, vendors), filtered_source(config)
-    is_vendors = filtered in vendors or filtered == _followed_source(config, vendors)
+    is_vendors = filtered in vendors or filtered == _followed_source(config, vendors, webhooks)
     if source := _choose(config, held) or (filtered if is_vendors else None):
-        return _with_link(config, source, secret, vendors)
+        return _with_link(config, source, secret, vendors, webhooks)
     if not held or not gets_api_events(config):
         return config
     condition: dict[str, object] = {"metadata": {"source": {"$in": sorted(held)}}}
@@ -57,7 +59,9 @@ def with_stored_link(config: EndpointConfig, secret: Secret, vendors: Vendors) -
     return replace(config, filter={**own, "$and": [*own.get("$and", ()), condition]} if own else condition)
 
 
-def with_requested_link(config: EndpointConfig, secret: Secret | None, vendors: Vendors) -> EndpointConfig:
+def with_requested_link(
+    config: EndpointConfig, secret: Secret | None, vendors: Vendors, webhooks: Collection[str]
+) -> EndpointConfig:
     """Link an endpoint in a request. `secret` is None if the request leaves it to Relay.
 
     A request can set `source`, so it needs more evidence. A secret counts only with its vendor's profile. A filter
@@ -65,9 +69,11 @@ def with_requested_link(config: EndpointConfig, secret: Secret | None, vendors: 
     """
     held = [name for name in held_sources(config.url, secret, vendors) if has_vendor_profile(config, vendors[name])]
     filtered = filtered_source(config)
-    is_generated = (filtered == config.name and filtered in vendors) or filtered == _followed_source(config, vendors)
+    is_generated = (filtered == config.name and filtered in vendors) or filtered == _followed_source(
+        config, vendors, webhooks
+    )
     source = config.source or _choose(config, held) or (filtered if is_generated else None)
-    return _with_link(config, source, secret, vendors) if source else config
+    return _with_link(config, source, secret, vendors, webhooks) if source else config
 
 
 def gets_api_events(config: EndpointConfig) -> bool:
@@ -89,16 +95,18 @@ def _choose(config: EndpointConfig, held: list[str]) -> str | None:
     return next((name for name in (*named_sources(config), config.name) if name in held), None)
 
 
-def _with_link(config: EndpointConfig, source: str, secret: Secret | None, vendors: Vendors) -> EndpointConfig:
+def _with_link(
+    config: EndpointConfig, source: str, secret: Secret | None, vendors: Vendors, webhooks: Collection[str]
+) -> EndpointConfig:
     vendor = vendors.get(source)
     has_own_secret = vendor is not None and vendor.secret is not None and secret not in (None, vendor.secret)
-    signs = source == _followed_source(config, vendors) and not has_own_secret and not has_format(config)
+    signs = source == _followed_source(config, vendors, webhooks) and not has_own_secret and not has_format(config)
     return replace(config, source=source, sign_as_vendor=signs)
 
 
-def _followed_source(config: EndpointConfig, vendors: Vendors) -> str | None:
+def _followed_source(config: EndpointConfig, vendors: Vendors, webhooks: Collection[str]) -> str | None:
     """Return the source whose secret 0.4.0 shares with the endpoint, unless a portal user controls its requests."""
     name = config.metadata.get(SECRET_SOURCE)
     is_trusted = not config.public_only and "transformation" not in config.portal_fields
-    can_sign = config.transport == DEFAULT_TRANSPORT and has_vendor_profile(config, vendors.get(name or ""))
+    can_sign = config.transport in webhooks and has_vendor_profile(config, vendors.get(name or ""))
     return name if is_trusted and can_sign else None

@@ -10,6 +10,7 @@ from pydantic_core import to_jsonable_python
 
 from relay.domain.auth.tenants import TenantConfig
 from relay.domain.delivery.headers import PUBLIC_HEADERS, mask_headers
+from relay.domain.delivery.vendor_retries import endpoint_policy
 from relay.domain.egress.export_masking import mask_for_export
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
@@ -24,7 +25,7 @@ from relay.domain.endpoints.config import (
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
-from relay.domain.endpoints.handlers import HandlerDefaults
+from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
 from relay.domain.endpoints.own_format import FORMAT_FIELDS
 from relay.domain.endpoints.source_link import follows_secret
@@ -135,6 +136,9 @@ async def plan_endpoints(
                 config, existing[name].state if name in existing else EndpointState.ACTIVE
             )
             plan.warnings += (f"{name}: {each}" for each in endpoint_warnings(config))
+            if config.source in plan.vendors and (name not in existing or config.retry != existing[name].config.retry):
+                policy = endpoint_policy(ctx.deps.limits.retry, config)
+                plan.warnings += (f"{name}: {each}" for each in retry_warnings(policy.for_vendors or policy))
             plan.warnings += (
                 f"{name}: {each} matches no event type in the catalog. Check its spelling."
                 for each in config.event_types
@@ -195,6 +199,7 @@ async def _plan_creation(
         fields = fields | implied
         new, config = _read_new(ctx, tenant, fields)
     links.check_link(plan, fields, None, config)
+    links.check_conflicts(plan, fields, None, config)
     links.check_secret(plan, fields, config, secret)
     shares_secret = DRIVERS[config.transport].signs and config.signature is not SignatureProfile.ED25519
     if config.source and config.sign_as_vendor:
@@ -239,6 +244,8 @@ async def _plan_change(
         requested = parse_body(EndpointChange, fields)
     validation.check_change(ctx.deps, requested)
     new = (await portal.read_change(ctx, endpoint, requested))(old)
+    stopped = links.check_conflicts(plan, fields, old, new)
+    fields, new = fields | stopped, replace(new, **stopped)
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret})
     supplied = None if given is None else validation.read_rotation(new, given)

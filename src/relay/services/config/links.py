@@ -13,9 +13,11 @@ from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import SECRET_SOURCE, with_requested_link, without_implied_link
 from relay.domain.endpoints.source_link import follows_secret, forwarding_fields, with_prefix
+from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts
 from relay.services.config.models import Fields
 from relay.services.config.plan import Plan
 from relay.services.parsing import invalid_field
+from relay.transports.registry import WEBHOOKS
 
 LINK_FIELDS = frozenset({"source", "sign_as_vendor"})
 
@@ -66,9 +68,9 @@ def implied_link(plan: Plan, config: EndpointConfig, secret: Secret | None) -> F
 
     The metadata counts only if this file also decides the source's secret, which 0.4.0 then gave to the endpoint.
     """
-    linked, asked = with_requested_link(config, secret, plan.vendors), config.metadata.get(SECRET_SOURCE)
+    linked, asked = with_requested_link(config, secret, plan.vendors, WEBHOOKS), config.metadata.get(SECRET_SOURCE)
     if linked.source is None and asked in plan.supplied_secrets:
-        trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors)
+        trusted = with_requested_link(replace(config, source=asked), secret, plan.vendors, WEBHOOKS)
         linked = trusted if trusted.sign_as_vendor else linked
     if asked is not None and not linked.sign_as_vendor:
         plan.warnings.append(f"{config.name}: {SECRET_SOURCE} has no effect. Set `source` and `sign_as_vendor`.")
@@ -102,6 +104,18 @@ def check_link(plan: Plan, fields: Fields, old: EndpointConfig | None, new: Endp
         raise invalid_field("source", f"No source is named {new.source}. Add it under `sources`.")
     elif new.sign_as_vendor and new.source not in plan.vendors:
         raise invalid_field("sign_as_vendor", f"The source {new.source} has no provider. Turn this option off.")
+
+
+def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new: EndpointConfig) -> Fields:
+    """Warn about settings that conflict with the vendor's signature, and return any field that resolves them."""
+    vendor = plan.vendors.get(new.source or "")
+    if vendor is None or not new.sign_as_vendor:
+        return {}
+    options = plan.vendor_options.get(vendor.name)
+    added = added_conflicts(old, new, options, vendor.secret) if old and LINK_FIELDS.isdisjoint(fields) else []
+    for each in added or find_conflicts(new, options, vendor.secret):
+        plan.warnings.append(f"{new.name}: {describe_conflict(each, is_signing=not added)}")
+    return {"sign_as_vendor": False} if added else {}
 
 
 def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Secret | None) -> None:

@@ -15,6 +15,7 @@ import msgspec
 from relay.domain.endpoints.flow import Producer, Subscriber
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.runtime import Runtime
+from relay.domain.vendors.options import VendorOptions
 from relay.services.config.models import Action, ConfigDiff, ConfigOmission, FieldDiff, Fields
 from relay.services.context import Client
 from relay.services.parsing import invalid_field
@@ -42,6 +43,7 @@ class Plan:
     # The tenant's sources and endpoints after the apply.
     sources: dict[str, Producer] = field(default_factory=dict)
     vendors: dict[str, VendorSecret] = field(default_factory=dict)
+    vendor_options: dict[str, VendorOptions | None] = field(default_factory=dict)
     subscribers: dict[str, Subscriber] = field(default_factory=dict)
     changed_prefixes: dict[str, tuple[str, str]] = field(default_factory=dict)  # The old and new one, by source.
     supplied_secrets: set[str] = field(default_factory=set)  # The sources whose secrets this file sets or leaves unset.

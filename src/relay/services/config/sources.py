@@ -7,7 +7,7 @@ from functools import partial
 
 from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
+from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES, stored_options
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.flow import MAX_CHECKED, Producer
 from relay.domain.endpoints.source_link import VendorSecret
@@ -73,6 +73,9 @@ async def plan_sources(
     """Plan the entries, except their `forward_to`, and record the resulting sources for the endpoints' plan."""
     plan.sources = {name: producer(each) for name, each in existing.items()}
     plan.vendors = dict(await ctx.credentials.vendor_secrets(ctx.tenant))
+    for name, each in existing.items():
+        if each.vendor:
+            plan.vendor_options[name] = stored_options(each.vendor.provider, each.vendor.overrides)
     plan.invalid_sources = set(given)
     for name, entry in given.items():
         async with plan.checking("sources", name):
@@ -111,9 +114,10 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
         check_key(options, secret)
         if options.provider.needs_secret and secret is None:
             plan.warnings.append(f"{name} has no `secret`, so it accepts no events until you set one.")
-        plan.sources[name] = Producer(name, options.type_prefix, options.provider.name)
+        plan.sources[name] = Producer(name, options.type_prefix, options.provider.name, new.type_from is None)
         plan.vendors[name] = VendorSecret(name, options.provider.name, secret)
         plan.supplied_secrets.add(name)
+        plan.vendor_options[name] = options
     if await ctx.credentials.is_open():
         raise ProblemError(FIRST_KEY)
     names = [field for field, value in fields.items() if value is not None]
@@ -166,7 +170,9 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
     old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
-    plan.sources[name] = Producer(name, new, vendor.provider)
+    has_new_types = vendor.allows_large_events and "type_from" not in overrides
+    plan.vendor_options[name] = stored_options(vendor.provider, overrides)
+    plan.sources[name] = Producer(name, new, vendor.provider, has_new_types)
     plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)
     if new != old:
         plan.changed_prefixes[name] = (old, new)

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 from functools import partial
 
+from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
 from relay.domain.endpoints.source_link import (
@@ -15,15 +16,17 @@ from relay.domain.endpoints.source_link import (
     forwarding_fields,
     with_prefix,
 )
+from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
 from relay.services.context import Context
 from relay.services.credentials.vendor_models import SourceEndpoint
-from relay.services.endpoints import service, validation
+from relay.services.endpoints import handlers, service, validation
 from relay.services.endpoints.models import EndpointChange, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
 from relay.services.endpoints.source_rules import controls_secret
 from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import EndpointStore, Rotation
+from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError
 
 _EARLIER_EVENTS = "An earlier source of this name had another secret, so the endpoint no longer gets its events."
@@ -70,6 +73,8 @@ async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEn
 async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **overrides: object) -> SourceEndpoint:
     assert source.vendor is not None, "only a vendor source accepts forward_to"
     fields = forwarding_fields(source.name, source.vendor.provider, url) | overrides
+    if _find_conflicts(EndpointConfig(name=source.name, url=url), source):
+        fields["sign_as_vendor"] = False
     try:
         created = (await service.create_endpoint(ctx.client, parse_body(EndpointNew, fields))).value
     except ProblemError as error:
@@ -100,7 +105,9 @@ async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
     async for endpoint in _related(ctx, source):
         config = endpoint.config
         if config.source is None and vendor is not None and controls_secret(ctx):
-            warnings += await _link(ctx, endpoint, with_requested_link(config, None, {source.name: vendor}), source)
+            warnings += await _link(
+                ctx, endpoint, with_requested_link(config, None, {source.name: vendor}, WEBHOOKS), source
+            )
         elif _signs_for(config, source) and (
             vendor is None or follows_secret(config, None) != follows_secret(config, vendor)
         ):
@@ -122,7 +129,7 @@ async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) 
         if not _signs_for(config, source):
             if vendor.secret is not None and current.value == vendor.secret and not config.sign_as_vendor:
                 # A script for 0.4.0 may give the endpoint the secret first.
-                linked = with_requested_link(config, vendor.secret, {source.name: vendor})
+                linked = with_requested_link(config, vendor.secret, {source.name: vendor}, WEBHOOKS)
                 warnings += await _link(ctx, endpoint, linked, source)
         elif not vendor.may_sign_at(config):
             warnings.append(await _stop_signing(ctx, endpoint, "the customer directs it, and the secret is yours"))
@@ -135,7 +142,15 @@ async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) 
                 overlap_seconds=overlap_seconds,
                 profile=config.signature,
             )
+        else:
+            conflicts = _find_conflicts(config, source)
+            warnings += (f"{config.name}: {describe_conflict(each, is_signing=True)}" for each in conflicts)
     return warnings
+
+
+def _find_conflicts(config: EndpointConfig, source: SourceRow) -> list[str]:
+    vendor = source.vendor
+    return find_conflicts(config, stored_options(vendor.provider, vendor.overrides), vendor.secret) if vendor else []
 
 
 def _signs_for(config: EndpointConfig, source: SourceRow) -> bool:
@@ -145,7 +160,8 @@ def _signs_for(config: EndpointConfig, source: SourceRow) -> bool:
 async def _link(ctx: Context, endpoint: Endpoint, linked: EndpointConfig, source: SourceRow) -> list[str]:
     if linked == endpoint.config or linked.source != source.name:
         return []
-    change = partial(replace, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+    link = partial(replace, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+    change = await handlers.with_implied_rules(ctx, endpoint.config, link)
     await _store(ctx).update(endpoint.tenant, endpoint.id, change)
     return [f"{linked.name}: {text}" for text in describe_link_change(endpoint.config, linked)]
 

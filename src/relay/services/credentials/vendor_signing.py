@@ -9,6 +9,7 @@ from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.vendor_conflicts import has_public_key
 from relay.domain.vendors.options import VendorOptions
 from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
@@ -32,8 +33,7 @@ class Vendor:
 
     @property
     def has_public_key(self) -> bool:
-        schemes = self.options.schemes
-        return bool(schemes and self.secrets) and not any(each.can_sign(self.secrets[0].expose()) for each in schemes)
+        return bool(self.secrets) and has_public_key(self.options, self.secrets[0])
 
     def require_control(self) -> None:
         if not self.is_controlled:

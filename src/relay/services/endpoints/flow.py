@@ -13,6 +13,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.flow import Flow, Producer, Subscriber, link_warnings
 from relay.services.context import Context, query
+from relay.services.endpoints import vendor_conflicts
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.source_rows import SourceRow
@@ -47,7 +48,8 @@ async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[l
     """Check each endpoint against its source."""
     links = [(each.tenant, each.config.source or "") for each in endpoints]
     sources = await ctx.deps.endpoints.flows.find_sources({each for each in links if each[1]})
-    return [link_warnings(subscriber(each), sources.get(link)) for each, link in zip(endpoints, links, strict=True)]
+    checked = zip(endpoints, links, await vendor_conflicts.check_endpoints(ctx, endpoints), strict=True)
+    return [link_warnings(subscriber(each), sources.get(link)) + conflicts for each, link, conflicts in checked]
 
 
 async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | None = None) -> list[str]:
@@ -86,7 +88,8 @@ def subscriber(endpoint: Endpoint) -> Subscriber:
 def producer(source: SourceRow) -> Producer:
     if (vendor := source.vendor) is None:
         return Producer(source.name)
-    return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider)
+    has_new_types = vendor.allows_large_events and "type_from" not in vendor.overrides
+    return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider, has_new_types)
 
 
 async def _load_if_sources(ctx: Context) -> Flow:

@@ -5,13 +5,15 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TypeVar
 
-from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, lacks_rules, rules_of
+from relay.domain.delivery.vendor_retries import endpoint_policy
+from relay.domain.endpoints.config import Endpoint, EndpointConfig
+from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults, Rules, lacks_rules, retry_warnings, rules_of
 from relay.services.context import Context
 from relay.services.endpoints import validation
 from relay.services.endpoints.defaults import inherited_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, RetryRule
 from relay.services.parsing import parse_body
+from relay.store.endpoints.config import ConfigChange
 from relay.transports.registry import DRIVERS
 
 B = TypeVar("B", EndpointNew, EndpointChange)
@@ -56,6 +58,22 @@ async def complete_implied(ctx: Context, config: EndpointConfig) -> EndpointConf
     if not await _is_handler(ctx, config.transport, config.source):
         return config
     return replace(config, **(await load_defaults(ctx)).upgraded(rules_of(config)))
+
+
+async def with_implied_rules(ctx: Context, old: EndpointConfig, change: ConfigChange) -> ConfigChange:
+    """Extend a change that links an endpoint unasked, so that it also stores a handler's rules."""
+    if old.source or ctx.client.is_planned or not await _is_handler(ctx, old.transport, change(old).source):
+        return change
+    defaults = await load_defaults(ctx)
+    return lambda latest: replace(linked := change(latest), **defaults.upgraded(rules_of(linked)))
+
+
+def check_retry(ctx: Context, body: EndpointNew | EndpointChange, endpoint: Endpoint) -> list[str]:
+    """Warn once, when a request sets `retry`, if vendors' events then run out of attempts early."""
+    if not (body.retry and endpoint.config.source and endpoint.has_vendor_source):
+        return []
+    policy = endpoint_policy(ctx.deps.limits.retry, endpoint.config)
+    return retry_warnings(policy.for_vendors or policy)
 
 
 async def _is_handler(ctx: Context, transport: str, source: str | None) -> bool:

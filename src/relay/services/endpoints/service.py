@@ -28,7 +28,16 @@ from relay.domain.endpoints.signing import profile_after_rotation
 from relay.domain.endpoints.source_link import describe_link_change
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import access, flow, handlers, portal, source_rules, transformation_rules, validation
+from relay.services.endpoints import (
+    access,
+    flow,
+    handlers,
+    portal,
+    source_rules,
+    transformation_rules,
+    validation,
+    vendor_conflicts,
+)
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -119,6 +128,7 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
     created = created_endpoint(endpoint, ctx.deps, secret.expose())
     created.warnings += source_rules.implied_changes(new, None, endpoint.config)
+    created.warnings += handlers.check_retry(ctx, new, endpoint)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     return Versioned(created, endpoint.revision)
 
@@ -245,7 +255,9 @@ async def change_endpoint(
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
     shown = await _versioned(ctx, changed, before)
     if before and changed:
-        shown.value.warnings += source_rules.change_warnings(change, before, changed)
+        stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
+        shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
+        shown.value.warnings += handlers.check_retry(ctx, change, changed)
     return shown
 
 
@@ -259,7 +271,11 @@ async def _change(
         change, revisions = completed, frozenset({endpoint.revision}) if revisions is None else revisions
     validation.check_change(ctx.deps, change)
     update = await portal.read_change(ctx, endpoint, change)
+    if await vendor_conflicts.reasons_to_stop(ctx, endpoint, update, change):
+        return await _change(ctx, endpoint_id, change.model_copy(update={"sign_as_vendor": False}), revisions, secret)
     update, relinking = await source_rules.read_change(ctx, endpoint, change, update)
+    if "source" not in change.model_fields_set and change.model_fields_set & {"filter", "metadata", "signature"}:
+        update = await handlers.with_implied_rules(ctx, endpoint.config, update)
     if any(validation.given_credentials(change).values()):
         await verify_credentials(ctx, endpoint.config, update(endpoint.config))
     rotation = None
@@ -377,7 +393,8 @@ async def _rotate(
     rotation = Rotation(ctx.new_id(), secret, overlap_seconds if signs else 0.0)
     linked = await source_rules.read_rotation(ctx, endpoint, secret)
     if profile is not endpoint.config.signature or linked != endpoint.config:
-        change = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        link = partial(replace, signature=profile, source=linked.source, sign_as_vendor=linked.sign_as_vendor)
+        change = await handlers.with_implied_rules(ctx, endpoint.config, link)
         revisions = frozenset({endpoint.revision})
         rotated = await ctx.endpoints.update(ctx.tenant, endpoint_id, change, revisions=revisions, rotation=rotation)
     else:

@@ -27,6 +27,7 @@ from relay.services.parsing import invalid_field
 from relay.store.db.errors import EndpointChanged
 from relay.store.endpoints.config import ConfigChange, Rotation
 from relay.store.endpoints.secret_copies import SigningSecret
+from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 _LINK = frozenset({"source", "sign_as_vendor"})
@@ -89,7 +90,7 @@ async def read_new(
     vendors = await ctx.credentials.vendor_secrets(ctx.tenant)
     await _check_link(ctx, config, vendors)
     if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx):
-        config = with_requested_link(config, supplied, vendors)
+        config = with_requested_link(config, supplied, vendors, WEBHOOKS)
     vendor = vendors.get(config.source or "")
     if vendor is None or vendor.secret is None or not follows_secret(config, vendor):
         return config, None
@@ -110,7 +111,9 @@ async def read_change(
     if (new.source, new.sign_as_vendor) not in ((old.source, old.sign_as_vendor), (old.source, False)):
         await _check_link(ctx, new, secrets.vendors)
     if _LINK.isdisjoint(body.model_fields_set) and controls_secret(ctx) and not old.sign_as_vendor:
-        before, after = (with_requested_link(each, secrets.current.value, secrets.vendors) for each in (old, new))
+        before, after = (
+            with_requested_link(each, secrets.current.value, secrets.vendors, WEBHOOKS) for each in (old, new)
+        )
         new = after if after.sign_as_vendor and not before.sign_as_vendor else new
 
     def apply(latest: EndpointConfig) -> EndpointConfig:
@@ -136,7 +139,7 @@ async def read_rotation(ctx: Context, endpoint: Endpoint, secret: Secret) -> End
         raise _denied("rotate its secret")
     if not config.sign_as_vendor:
         is_handler = controls_secret(ctx) and held_sources(config.url, secret, secrets.vendors)
-        return with_requested_link(config, secret, secrets.vendors) if is_handler else config
+        return with_requested_link(config, secret, secrets.vendors, WEBHOOKS) if is_handler else config
     is_own = vendor is not None and vendor.secret not in (None, secret)
     return replace(config, sign_as_vendor=False) if is_own and follows_secret(config, vendor) else config
 

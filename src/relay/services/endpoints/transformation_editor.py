@@ -115,7 +115,9 @@ async def submit_editor(
             return await _with_input(client, replace(editor, trial=await _try(client, endpoint_id, values)))
         if values["seen"] != revision:
             return await _with_input(client, replace(editor, values=values | {"seen": revision}, errors={"": _STALE}))
-        change = parse_body(EndpointChange, {"transformation": None if "remove" in form else _script(values)})
+        # The editor cannot report that saving turned this off. The endpoint's page warns of any conflict.
+        kept = {"sign_as_vendor": True} if editor.endpoint.sign_as_vendor else {}
+        change = parse_body(EndpointChange, {"transformation": None if "remove" in form else _script(values), **kept})
         await change_endpoint(client, endpoint_id, change, frozenset({int(revision)}))
     except ProblemError as rejection:
         return await _with_input(client, replace(editor, errors=_errors(rejection)))

@@ -14,6 +14,7 @@ from relay.domain.delivery.headers import PUBLIC_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints import portal
 from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.vendor_conflicts import CHANGED_BODY
 from relay.domain.events.routing import Rule
 from relay.domain.events.size_limit import size_limit
 from relay.domain.filters.event import FilterInput
@@ -34,6 +35,7 @@ from relay.services.endpoints.transformation_models import (
     TransformationToTest,
 )
 from relay.services.endpoints.transformation_preview import first_attempt, preview_request, stored_attempt
+from relay.services.endpoints.vendor_conflicts import needs_same_body
 from relay.services.parsing import invalid_field, parse_id
 from relay.services.receipts.service import get_payload
 from relay.store.journal.filtering import accepts
@@ -76,6 +78,7 @@ class _Draft:
     config: EndpointConfig
     script: Script
     has_restricted_author: bool
+    needs_same_body: bool
 
 
 def event_label(event_type: str, event_id: str) -> str:
@@ -167,7 +170,8 @@ async def _prepare(ctx: Context, endpoint_id: UUID, given: TransformationGiven |
     shown = portal.shown_to(ctx.customer_access, config)
     # The content type decides how the body is encoded, and is no secret.
     public = {name: value for name, value in config.headers.items() if name.lower() in PUBLIC_HEADERS}
-    return _Draft(replace(shown, headers={**shown.headers, **public}), script, is_restricted)
+    is_fixed = config.sign_as_vendor and await needs_same_body(ctx, await load_endpoint(ctx, endpoint_id))
+    return _Draft(replace(shown, headers={**shown.headers, **public}), script, is_restricted, is_fixed)
 
 
 def _sample(ctx: Context, given: TransformationToTest) -> FilterInput:
@@ -193,6 +197,8 @@ async def _run(ctx: Context, draft: _Draft, claimed: ClaimedDelivery, *, with_re
     redactor = message_redactor(script, given)
     mask = redactor.whole.redact_text
     warnings = [*result.warnings, *(output_warnings(config.transport, given, output) if output else ())]
+    if draft.needs_same_body and output and output.body != claimed.payload:
+        warnings.append(CHANGED_BODY)
     if with_request:
         warnings += code_warnings(script.code)
     return TransformationTested(

@@ -3,7 +3,8 @@
 -- name: list_producers
 -- parameters: tenant, limit
 -- index: sources_page
-select source_name(s.name) as name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider
+select source_name(s.name) as name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
+       s.allows_large_events and s.options ->> 'type_from' is null as has_new_types
 from sources s
 where s.tenant = $1 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
 order by s.id desc limit $2;
@@ -11,10 +12,11 @@ order by s.id desc limit $2;
 -- name: find_producers
 -- parameters: tenants, names
 -- index: sources_name or sources_page
-select w.tenant, w.name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider
+select w.tenant, w.name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
+       s.allows_large_events and s.options ->> 'type_from' is null as has_new_types
 from unnest($1::text[], $2::text[]) as w (tenant, name)
 cross join lateral (
-    select s.options, s.provider from sources s
+    select s.options, s.provider, s.allows_large_events from sources s
     where s.tenant = w.tenant and s.name in (w.name, w.name || ':' || w.tenant) and s.removed_at is null
       and (s.auth <> '{}' or s.provider is not null)
     offset 0

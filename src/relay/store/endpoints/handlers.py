@@ -8,9 +8,7 @@ from uuid import UUID
 
 from relay.domain.endpoints.handlers import FIELDS, HandlerDefaults
 from relay.store.db.database import Database
-from relay.transports.registry import DRIVERS
-
-_WEBHOOKS = [name for name, driver in DRIVERS.items() if driver.is_webhook]
+from relay.transports.registry import WEBHOOKS
 
 
 class HandlerStore:
@@ -28,7 +26,7 @@ class HandlerStore:
         Return whether there was one. Remove this with the support for upgrades from 0.4.0.
         """
         first, last, found = only or UUID(int=0), only or UUID(int=2**128 - 1), False
-        while rows := await self._database.fetch("handlers_without_rules", first, last, _WEBHOOKS):
+        while rows := await self._database.fetch("handlers_without_rules", first, last, WEBHOOKS):
             changes = []
             for row in rows:
                 defaults = replace(installation, inherited=json.loads(row["inherited"] or "{}"))

@@ -27,6 +27,7 @@ from relay.store.encryption.vault import Vault
 from relay.store.endpoints.reading import read_endpoints
 from relay.store.endpoints.rows import fits_older_releases
 from relay.store.endpoints.secret_copies import SecretCopies
+from relay.transports.registry import WEBHOOKS
 
 logger = logging.getLogger(__name__)
 
@@ -106,7 +107,7 @@ def _has_valid_filter(config: EndpointConfig) -> bool:
 
 def _relinked(old: EndpointConfig, secret: Secret, vendors: Vendors) -> EndpointConfig:
     if old.source is None:
-        return with_stored_link(old, secret, vendors)
+        return with_stored_link(old, secret, vendors, WEBHOOKS)
     # An earlier release may have given a linked endpoint a secret of its own.
     vendor = vendors.get(old.source)
     return old if vendor is None or vendor.secret in (None, secret) else replace(old, sign_as_vendor=False)

@@ -6,7 +6,8 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from relay.domain.delivery.backoff import PRESETS
+from relay.domain.delivery.backoff import DEFAULT, PRESETS, planned_retries
+from relay.domain.delivery.vendor_retries import is_complete
 from relay.domain.durations import parse_duration
 from relay.domain.endpoints import handlers
 from relay.domain.endpoints.config import OPTIONS
@@ -101,7 +102,11 @@ def retry_text(rule: Mapping[str, Any] | None) -> str:
             f"{rule['preset'].capitalize()}: {preset.max_attempts} attempts over {duration(sum(preset.schedule or ()))}"
         )
     parts = (f"{label.lower()} {input_text(name, rule[name])}" for name, label in RETRY_LABELS.items() if name in rule)
-    return ", ".join(parts).capitalize()
+    text = ", ".join(parts).capitalize()
+    if not is_complete(rule):
+        return text
+    _, seconds = planned_retries(DEFAULT.with_overrides(rule))
+    return f"{text} (ends after about {duration(seconds)})"
 
 
 def default_values(

@@ -1,0 +1,43 @@
+"""Apply the rules of `relay.domain.endpoints.vendor_conflicts` to requests."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts, has_public_key
+from relay.domain.vendors.signing import SigningSource
+from relay.services.context import Context
+from relay.services.endpoints.models import EndpointChange
+from relay.store.endpoints.config import ConfigChange
+
+_CAN_CONFLICT = ("transformation", "signature", "headers", "oauth2")
+
+
+async def check_endpoints(ctx: Context, endpoints: Sequence[Endpoint]) -> list[list[str]]:
+    """Return the warnings of each endpoint."""
+    return [
+        [describe_conflict(text, is_signing=True) for text in find_conflicts(each.config, found.options, found.secret)]
+        for each, found in zip(endpoints, await _load_sources(ctx, endpoints), strict=True)
+    ]
+
+
+async def reasons_to_stop(ctx: Context, old: Endpoint, update: ConfigChange, change: EndpointChange) -> list[str]:
+    """Return the warnings of a change that turns off `sign_as_vendor`, or none if it leaves the option alone."""
+    given = change.model_fields_set
+    if not old.config.sign_as_vendor or given & {"source", "sign_as_vendor"} or given.isdisjoint(_CAN_CONFLICT):
+        return []
+    (source,) = await _load_sources(ctx, [old])
+    conflicts = added_conflicts(old.config, update(old.config), source.options, source.secret)
+    return [describe_conflict(each, is_signing=False) for each in conflicts]
+
+
+async def needs_same_body(ctx: Context, endpoint: Endpoint) -> bool:
+    (source,) = await _load_sources(ctx, [endpoint])
+    return source.options is not None and has_public_key(source.options, source.secret)
+
+
+async def _load_sources(ctx: Context, endpoints: Sequence[Endpoint]) -> list[SigningSource]:
+    handlers = {each.id: each.config.source or "" for each in endpoints if each.config.sign_as_vendor}
+    sources = await ctx.deps.destinations.signing_sources(handlers) if handlers else {}
+    return [sources.get(each.id, SigningSource("", None, None)) for each in endpoints]
