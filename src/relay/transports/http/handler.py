@@ -85,7 +85,7 @@ class Handler:
     def _sign(self, claimed: ClaimedDelivery, url: str, headers: Headers, timestamp: int) -> SignedRequest:
         source, options = self.source, self.source.options
         if options is None or (source.is_removed and options.provider.needs_secret and not source.secret):
-            remedy = "create it again, or turn off sign_as_vendor"
+            remedy = "turn off sign_as_vendor to send its events"
             raise CannotSign(f"the vendor source {source.name} is deleted or unreadable; {remedy}", is_temporary=True)
         if not (VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)):
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
