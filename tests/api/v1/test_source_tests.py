@@ -3,6 +3,8 @@
 import json
 from urllib.parse import urlsplit
 
+import pytest
+
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.v1.test_customer_keys import restrict, use_own_key
@@ -42,12 +44,16 @@ async def test_only_the_sources_endpoints_that_accept_the_event_get_it(harness, 
     assert [each["consumer"] for each in tested["deliveries"]] == ["shop"]
 
 
-async def test_tests_take_turns_by_their_ordering_key(harness, organization):
-    source = await create(harness, ordering_key_from="query:account")
-    await harness.create(source="shop", ordering="key")
-    for account in "aab":
-        await send_test(harness, source, query=f"account={account}")
-    assert [*(await harness.sql("select count(order_key), count(distinct order_key) from deliveries"))[0]] == [3, 2]
+@pytest.mark.parametrize("ordering", ["key", "endpoint"])
+@pytest.mark.parametrize("is_ordered_later", [False, True])
+async def test_only_real_events_take_turns(harness, organization, ordering, is_ordered_later):
+    source = await create(harness, ordering_key_from="body:type")
+    endpoint = await harness.create(source="shop", ordering="none" if is_ordered_later else ordering)
+    await send_test(harness, source)
+    await send_real(harness, source)
+    await harness.send("PATCH", f"/v1/endpoints/{endpoint['id']}", {"ordering": ordering})
+    rows = await harness.sql("select is_test_receipt(receipt_id), order_key is not null from deliveries")
+    assert sorted(map(tuple, rows)) == [(False, True), (True, False)]
 
 
 async def test_mark_survives_erasure_and_the_id_stays_free(harness, organization):

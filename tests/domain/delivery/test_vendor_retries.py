@@ -8,6 +8,7 @@ from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, next_re
 from relay.domain.delivery.pull import expired_attempt, nacked_attempt
 from relay.domain.delivery.vendor_retries import VENDOR_MARK, event_policy, vendor_retry_on, with_vendor_policy
 from relay.domain.endpoints.config import RetryOn
+from relay.domain.events.source_test import TEST_MARK
 from tests.domain.delivery.test_pull import LAST
 
 DAY = 86_400
@@ -81,3 +82,9 @@ def test_pull_consumers_failures_back_off_for_three_days():
     assert expired_attempt(leased, INSTALLATION).delay_seconds == DEFAULT.base_seconds
     assert nacked_attempt(leased, INSTALLATION, 0.5).delay_seconds == 3_600
     assert expired_attempt(replace(leased, generation_age=4 * DAY), INSTALLATION).dead_reason == "exhausted"
+
+
+@pytest.mark.parametrize(("own", "expected"), [(259_200, 1_800), (60, 60)])
+def test_a_sources_test_is_not_retried_for_days(own, expected):
+    policy = with_vendor_policy(DEFAULT, {"window_seconds": own})
+    assert event_policy(policy, (VENDOR_MARK, TEST_MARK)).window_seconds == expected

@@ -33,6 +33,7 @@ from relay.domain.delivery.request import ErrorClass, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.endpoints.source_link import OTHER_SOURCE, may_receive
 from relay.domain.events.size_limit import size_limit
+from relay.domain.events.source_test import TEST_MARK
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
 from relay.domain.vendors.signing import CannotSign
@@ -166,7 +167,8 @@ class Executor:
             self.failures.add(claimed, endpoint, result.detail, keep_waiting=result.lacks_capacity)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
-        self._update_limits(delivery, result, decision, now)
+        if TEST_MARK not in claimed.forwarded:
+            self._update_limits(delivery, result, decision, now)
 
     def _update_limits(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, now: float) -> None:
         """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""

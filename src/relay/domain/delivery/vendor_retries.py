@@ -15,6 +15,7 @@ from typing import Any
 
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES, DEFAULT, MAX_OWN_ATTEMPTS, RetryPolicy, planned_retries
 from relay.domain.endpoints.config import EndpointConfig, RetryOn
+from relay.domain.events.source_test import TEST_MARK
 
 VENDOR_MARK = ("relay-vendor", "")
 """The stored header that marks a vendor's event. Its name is reserved, so it is neither accepted nor sent."""
@@ -77,6 +78,8 @@ def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy
 
 def event_policy(policy: RetryPolicy, forwarded: Sequence[tuple[str, str]]) -> RetryPolicy:
     """Return the policy for an event, given its endpoint's policy and its stored headers."""
+    if TEST_MARK in forwarded:  # A handler may never accept a test, such as one without the vendor's signature.
+        return replace(policy, window_seconds=min(policy.window_seconds, DEFAULT.window_seconds))
     return policy.for_vendors if policy.for_vendors is not None and VENDOR_MARK in forwarded else policy
 
 

@@ -9,7 +9,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction
-from relay.domain.endpoints.config import Endpoint, EndpointState, Ordering
+from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.vendors.receive import read_event
 from relay.domain.vendors.sample_request import SampleParts, guesses_type, sample_request
 from relay.services.context import Context, command
@@ -92,8 +92,6 @@ def _routing_notes(linked: list[Endpoint], reached: set[UUID]) -> list[str]:
             notes.append(f"{each.config.name} skips this event, because {cause}.")
         elif each.state is not EndpointState.ACTIVE:
             notes.append(f"{each.config.name} is {each.state}, so the test waits until you resume it.")
-        elif each.config.ordering is not Ordering.NONE:
-            notes.append(f"{each.config.name} is ordered. If the test fails, later events can wait until you erase it.")
     return notes
 
 

@@ -13,7 +13,8 @@ begin
         from unnest(p_deliveries) d
         join unnest(p_events) e on e.ordinal = d.ordinal
         cross join lateral (
-            select case when not is_test_event(e.source) then order_key_for(p.ordering, e.forwarded) end as order_key
+            select case when not (is_test_event(e.source) or is_source_test(e.forwarded))
+                        then order_key_for(p.ordering, e.forwarded) end as order_key
             from endpoints p where p.id = d.endpoint offset 0
         ) k
         where d.endpoint = any (p_endpoints)

@@ -11,7 +11,7 @@ declare
 begin
     for target in
         select d.id, d.tenant, d.endpoint_id, d.order_key as old_key, j.number,
-               case when is_test_event(j.source) then null
+               case when is_test_event(j.source) or is_source_test(j.forwarded) then null
                     when d.status <> 'dead'
                          or d.order_key is not null and blocks_key(e.on_dead_letter, d.dead_reason, d.discarded_at)
                     then order_key_for(e.ordering, j.forwarded) end as order_key
