@@ -45,6 +45,7 @@ async def test_claim_returns_full_envelope(harness: Harness) -> None:
         claimed_at=claimed.claimed_at,
         event_id=envelope.event_id,
         type=envelope.type,
+        source=envelope.source,
         received_at=envelope.received_at,
         position=appended.position,
         content_type=envelope.content_type,
