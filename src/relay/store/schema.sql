@@ -1207,7 +1207,7 @@ CREATE TABLE public.sources (
     not_kept jsonb,
     last_duplicate jsonb,
     by_customer boolean DEFAULT false NOT NULL,
-    allows_large_events boolean DEFAULT false NOT NULL,
+    created_since_0_5 boolean DEFAULT false NOT NULL,
     customer_owns_from timestamp with time zone,
     is_continued boolean DEFAULT false NOT NULL,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),

@@ -56,7 +56,8 @@ def test_only_a_customers_source_under_the_setting_is_restricted():
 
 
 def test_a_new_source_accepts_25_mib_unless_a_limit_is_set():
-    new, unset = replace(SOURCE, allows_large_events=True), PayloadLimit(10, is_default=True)
+    new, unset = replace(SOURCE, created_since_0_5=True), PayloadLimit(10, is_default=True)
     assert new.size_limit(unset) == 25 * 2**20
     assert new.size_limit(PayloadLimit(10)) == new.restricted.size_limit(unset) == SOURCE.size_limit(unset) == 10
     assert replace(new, revision=replace(REVISION, overrides={"max_payload_bytes": 5})).size_limit(unset) == 5
+    assert replace(new, provider="token").size_limit(unset) == 10

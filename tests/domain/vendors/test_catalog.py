@@ -297,7 +297,7 @@ def test_a_pattern_with_brackets_is_rejected_with_the_events_spelling():
 @pytest.mark.parametrize("provider", ["postmark", "x"])
 @pytest.mark.parametrize("is_new", [False, True])
 def test_a_source_from_an_earlier_release_keeps_its_types(provider, is_new):
-    source = replace(SOURCE, provider=provider, allows_large_events=is_new)
+    source = replace(SOURCE, provider=provider, created_since_0_5=is_new)
     event = read_event(source.options, VendorRequest("POST", URL, [], b'{"data": {"event_type": "post.create"}}'))
     assert event.type.endswith(".unknown") != is_new
 

@@ -114,8 +114,8 @@ class VendorSource:
     decrypt: Callable[[bytes], Secret | None]
     by_customer: bool = False
     """Whether a customer's own key has created, changed or rotated the source."""
-    allows_large_events: bool = False
-    """Whether the source verifies a signature or password, and a release after 0.4.0 created it."""
+    created_since_0_5: bool = False
+    """Whether 0.5.0 or a later release created the source. An older one keeps its event types and size limit."""
 
     @cached_property
     def restricted(self) -> VendorSource:
@@ -123,8 +123,9 @@ class VendorSource:
 
     def size_limit(self, installation: PayloadLimit) -> int:
         own = self.options.max_payload_bytes if self.options else None
+        is_signed = self.options is not None and self.options.provider.needs_secret
         return installation.for_source(
-            own, allows_large_events=self.allows_large_events, is_restricted=self.revision.is_restricted
+            own, allows_large_events=self.created_since_0_5 and is_signed, is_restricted=self.revision.is_restricted
         )
 
     @property
@@ -133,7 +134,7 @@ class VendorSource:
 
     @cached_property
     def options(self) -> VendorOptions | None:
-        return stored_options(self.provider, self.revision.overrides, has_former_types=not self.allows_large_events)
+        return stored_options(self.provider, self.revision.overrides, has_former_types=not self.created_since_0_5)
 
     def secrets(self, now: float) -> list[Secret]:
         """Return the active secrets that can be decrypted, newest first. `now` is monotonic time."""

@@ -170,7 +170,7 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:
     old, new = (each.get("type_prefix") or vendor.provider for each in (vendor.overrides, overrides))
-    has_new_types = vendor.allows_large_events and "type_from" not in overrides
+    has_new_types = vendor.created_since_0_5 and "type_from" not in overrides
     plan.vendor_options[name] = stored_options(vendor.provider, overrides)
     plan.sources[name] = Producer(name, new, vendor.provider, has_new_types)
     plan.vendors[name] = VendorSecret(name, vendor.provider, secret or vendor.secret, vendor.url_token)

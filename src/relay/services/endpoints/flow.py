@@ -88,7 +88,7 @@ def subscriber(endpoint: Endpoint) -> Subscriber:
 def producer(source: SourceRow) -> Producer:
     if (vendor := source.vendor) is None:
         return Producer(source.name)
-    has_new_types = vendor.allows_large_events and "type_from" not in vendor.overrides
+    has_new_types = vendor.created_since_0_5 and "type_from" not in vendor.overrides
     return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider, has_new_types)
 
 

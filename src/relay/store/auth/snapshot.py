@@ -59,7 +59,7 @@ class _Source(msgspec.Struct):
     options: dict[str, Any] | None
     keep_rejected: bool
     by_customer: bool
-    allows_large_events: bool
+    created_since_0_5: bool
     verify_token: str | None
     sha256: str | None
     secret_id: UUID | None
@@ -203,7 +203,7 @@ def _vendor_source(source_id: UUID, row: _Source, vault: Vault, requested_at: fl
         tuple(credentials),
         decrypt,
         row.by_customer,
-        row.allows_large_events,
+        row.created_since_0_5,
     )
 
 

@@ -37,13 +37,15 @@ class VendorRow:
     last_duplicate: LastDuplicate | None
     not_kept: NotKept | None
     by_customer: bool
-    allows_large_events: bool
+    created_since_0_5: bool
     is_restricted: bool
 
     def size_limit(self, installation: PayloadLimit) -> int:
         own = self.overrides.get("max_payload_bytes")
         return installation.for_source(
-            own, allows_large_events=self.allows_large_events, is_restricted=self.is_restricted
+            own,
+            allows_large_events=self.created_since_0_5 and self.url_token is not None,
+            is_restricted=self.is_restricted,
         )
 
 
@@ -110,6 +112,6 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["last_duplicate"] and msgspec.json.decode(row["last_duplicate"], type=LastDuplicate),
         row["not_kept"] and msgspec.json.decode(row["not_kept"], type=NotKept),
         row["by_customer"],
-        row["allows_large_events"],
+        row["created_since_0_5"],
         row["is_restricted"],
     )

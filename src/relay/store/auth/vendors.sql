@@ -10,10 +10,10 @@ select count(*) from sources s where s.tenant = $1 and s.removed_at is null and 
 -- index: sources_name
 -- A source without `url_token` verifies no signature: its URL is its secret.
 insert into sources (id, tenant, name, provider, options, keep_rejected, url_token, verify_token, secret_sha256, secret_id,
-                     allows_large_events)
+                     created_since_0_5)
 values ($id, $tenant, stored_source_name($tenant, $name), $provider, $options::text::jsonb - 'keep_rejected',
         coalesce(($options::text::jsonb -> 'keep_rejected')::boolean, true), $url_token, $verify_token, $sha256, $secret_id,
-        $url_token::text is not null)
+        true)
 on conflict (name) where removed_at is null do nothing
 returning id;
 

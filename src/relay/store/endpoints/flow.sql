@@ -4,7 +4,7 @@
 -- parameters: tenant, limit
 -- index: sources_page
 select source_name(s.name) as name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
-       s.allows_large_events and s.options ->> 'type_from' is null as has_new_types
+       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types
 from sources s
 where s.tenant = $1 and s.removed_at is null and (s.auth <> '{}' or s.provider is not null)
 order by s.id desc limit $2;
@@ -13,10 +13,10 @@ order by s.id desc limit $2;
 -- parameters: tenants, names
 -- index: sources_name or sources_page
 select w.tenant, w.name, coalesce(s.options ->> 'type_prefix', s.provider) as type_prefix, s.provider,
-       s.allows_large_events and s.options ->> 'type_from' is null as has_new_types
+       s.created_since_0_5 and s.options ->> 'type_from' is null as has_new_types
 from unnest($1::text[], $2::text[]) as w (tenant, name)
 cross join lateral (
-    select s.options, s.provider, s.allows_large_events from sources s
+    select s.options, s.provider, s.created_since_0_5 from sources s
     where s.tenant = w.tenant and s.name in (w.name, w.name || ':' || w.tenant) and s.removed_at is null
       and (s.auth <> '{}' or s.provider is not null)
     offset 0
