@@ -1209,6 +1209,7 @@ CREATE TABLE public.sources (
     by_customer boolean DEFAULT false NOT NULL,
     created_since_0_5 boolean DEFAULT false NOT NULL,
     customer_owns_from timestamp with time zone,
+    taken_over_at timestamp with time zone,
     is_continued boolean DEFAULT false NOT NULL,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),

@@ -272,9 +272,8 @@ async def test_new_source_signs_earlier_events_only_with_the_same_secret(harness
     await harness.send("DELETE", f"{SOURCES}/{old['id']}")
     new = await create_source(harness, "code", provider="gitlab", **({} if is_set_later else {"secret": secret}))
     if is_set_later:
-        await rotate(harness, new, secret=secret)
-    else:
-        assert (new["warnings"] == []) is is_same
+        new |= (await harness.send("POST", f"{SOURCES}/{new['id']}/rotate", {"secret": secret})).json()
+    assert (new["warnings"] == []) is is_same
     await post(harness, new, ("x-gitlab-token", secret))
     assert ((await destination(harness, old["endpoint"])).vendor.replaced_at is None) is is_same
     delivery = (await pending(harness, old["endpoint"]))[receipt]
@@ -321,3 +320,19 @@ async def test_one_name_in_two_tenants_and_the_deletion_of_one(harness, organiza
         while await DeletionSteps(harness.database, settle_seconds=0).take_step():
             pass
     assert [await harness.count(each) for each in ("endpoints", "sources where provider is not null")] == [0, 0]
+
+
+async def test_source_that_an_earlier_release_created_again_keeps_its_events(harness):
+    await authenticate(harness)
+    source = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    handler = source["endpoint"]
+    await post(harness, source, ("x-gitlab-token", SECRET))
+    for secret, is_older in ((SECRET, True), (SECRET, False), ("another-accounts-secret", False)):
+        await harness.send("DELETE", f"{SOURCES}/{source['id']}")
+        source = await create_source(harness, "code", provider="gitlab", secret=secret)
+        if is_older:
+            await harness.sql("update sources set created_since_0_5 = false, is_continued = false")
+            await harness.sql("update sources set secret_id = null where removed_at is not null")  # As retention does.
+        vendor = (await destination(harness, handler)).vendor
+        assert (vendor.replaced_at is None, vendor.provider_since) == (secret == SECRET, None)
+        assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == (secret == SECRET)

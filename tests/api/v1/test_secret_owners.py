@@ -6,8 +6,9 @@ import pytest
 
 from tests.api.harness import ENDPOINTS, URL
 from tests.api.v1.test_customer_keys import restrict, use_own_key
-from tests.api.v1.test_endpoint_sources import OTHER_URL, SECRET, link
+from tests.api.v1.test_endpoint_sources import OTHER_URL, SECRET, link, post
 from tests.api.v1.test_portal_endpoints import change, destination, sign_in
+from tests.api.v1.test_replays import pending, replay
 from tests.api.v1.test_source_changes import SOURCES, create_source, patch
 from tests.api.v1.test_vendor_sources import rotate
 
@@ -33,7 +34,7 @@ async def test_control_follows_the_secret_and_not_other_edits(harness, organizat
     assert (await patch(harness, code, type_prefix="mine"))["by_customer"]
     assert not await can_sign(harness, code)
     await rotate(harness, code, secret=OWN)
-    assert not await can_sign(harness, code)  # The organization's secret still signs.
+    assert not await can_sign(harness, code)  # The organization's secret still verifies.
     await patch(harness, code, secret=OWN)
     assert await can_sign(harness, code)
 
@@ -86,3 +87,46 @@ async def test_upgrade_finds_the_secrets_that_a_key_set(harness, organization, c
     assert [row[0] for row in await harness.sql("select name from sources where customer_owns_from <= now()")] == [
         "replaced"
     ]
+
+
+@pytest.mark.parametrize(
+    ("provider", "old", "new"),
+    [
+        ("hmac", {"hmac": {"header": "X-Mac"}}, {"hmac": {"header": "X-Mac", "signed_text": "a{body}"}}),
+        ("api_key", {"secret_header": "X-Key"}, {"secret_header": "X-Other"}),
+        ("api_key", {"secret_header": "X-Key"}, {"secret_header": None}),
+    ],
+)
+async def test_only_the_secrets_owner_changes_how_it_is_used(harness, organization, code, provider, old, new):
+    source = await create_source(harness, "shop", provider=provider, secret=SECRET, **old)
+    await use_own_key(harness, organization)
+    bodies = (old | {"type_prefix": "mine"}, new, new | {"secret": OWN}, old)
+    replies = [await harness.send("PATCH", f"{SOURCES}/{source['id']}", body) for body in bodies]
+    assert [each.status for each in replies] == [200, 403, 200, 200]
+
+
+@pytest.mark.parametrize(("method", "suffix"), [("PATCH", ""), ("POST", "/rotate")])
+async def test_organizations_secret_never_signs_the_customers_events(harness, organization, code, method, suffix):
+    source = await create_source(harness, "lab", provider="gitlab", secret=SECRET, forward_to=URL)
+    handler, path, as_organization = source["endpoint"], f"{SOURCES}/{source['id']}", [*harness.default_headers]
+    await use_own_key(harness, organization)
+    await harness.send(method, path + suffix, {"secret": OWN})
+    forged = await post(harness, source, ("x-gitlab-token", OWN))
+    assert [each.expose() for each in (await destination(harness, handler)).vendor.secrets] == [OWN]
+    harness.default_headers[:] = as_organization
+    taken = (await harness.send(method, path + suffix, {"secret": SECRET})).json()
+    assert (len(taken["warnings"]), taken["previous_secret_expires_at"]) == (1, None)
+    await post(harness, source, ("x-gitlab-token", SECRET))
+    delivery = (await pending(harness, handler))[forged]
+    assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status >= 400
+    await harness.send("DELETE", path)
+    await create_source(harness, "lab", provider="gitlab", secret=SECRET)
+    assert await replay(harness, await harness.create(source="lab", sign_as_vendor=True)) == 1
+
+
+async def test_customers_rotation_ends_the_copy_of_the_organizations_secret(harness, organization, code):
+    source = await create_source(harness, "pay", provider="stripe", secret=f"whsec_{SECRET}", forward_to=URL)
+    await use_own_key(harness, organization)
+    await rotate(harness, source, secret=f"whsec_{OWN}")
+    assert (await destination(harness, source["endpoint"])).secret.expose() == f"whsec_{OWN}"
+    assert await harness.count("endpoints where previous_secret_expires_at > now()") == 0

@@ -111,7 +111,7 @@ def test_the_digest_covers_a_refreshed_body():
     ("arguments", "is_temporary"),
     [
         ({"origin": "other"}, False),
-        ({"source": {"created_at": CLAIMED.received_at + timedelta(1)}}, False),
+        ({"source": {"provider_since": CLAIMED.received_at + timedelta(1)}}, False),
         ({"source": {"options": None}}, True),
         ({"source": {"secret": None, "is_removed": True}}, True),
     ],

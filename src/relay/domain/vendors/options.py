@@ -36,6 +36,8 @@ from relay.domain.vendors.schemes import (
 )
 
 OPTION_NAMES = (*(each.name for each in FIELDS), "forward_headers", "hmac")
+SCHEME_OPTIONS = {"hmac": "hmac", "secret_header": "api_key"}
+"""The options that say how a source uses its secret, each with the provider that accepts it."""
 HMAC_NAMES = tuple(each.name for each in HMAC_FIELDS)
 
 MAX_FORWARD_HEADERS = 16
@@ -168,7 +170,7 @@ def _given(options: Mapping[str, Any], allowed: Sequence[str], parent: str) -> d
 
 
 def _parse_schemes(provider: Provider, given: Mapping[str, Any]) -> tuple[Scheme, ...]:
-    for option, owner in (("hmac", "hmac"), ("secret_header", "api_key")):
+    for option, owner in SCHEME_OPTIONS.items():
         if option in given and provider.name != owner:
             raise InvalidOption(option, f"omit {option}, or use the provider {owner}")
     if "secret_header" in given:

@@ -47,11 +47,12 @@ class SigningSource:
     options: VendorOptions | None
     secret: Secret | None
     previous_secret: Secret | None = None
-    created_at: datetime | None = None
+    # Until then, the name belonged to an application or another provider.
+    provider_since: datetime | None = None
     is_removed: bool = False
     # Whether requests are only shown, so that their signatures and credentials are masked.
     is_masked: bool = False
-    # Earlier events came from a deleted source of this name, which had another secret.
+    # Earlier events were accepted with another account's secret: a deleted source's, or a restricted customer's.
     replaced_at: datetime | None = None
 
     @property

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
+from datetime import datetime
 from functools import partial
 
 from relay.domain.auth.vendor_sources import stored_options
@@ -29,7 +30,7 @@ from relay.store.endpoints.config import EndpointStore, Rotation
 from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError
 
-_EARLIER_EVENTS = "An earlier source of this name had another secret, so the endpoint no longer gets its events."
+_EARLIER_EVENTS = "It no longer gets the earlier events, which a deleted source's or a customer's secret accepted."
 
 
 def check_url(ctx: Context, url: str) -> str:
@@ -112,17 +113,26 @@ async def adopt_endpoints(ctx: Context, source: SourceRow) -> list[str]:
             vendor is None or follows_secret(config, None) != follows_secret(config, vendor)
         ):
             warnings.append(await _stop_signing(ctx, endpoint, "the new source has another provider"))
-        elif _signs_for(config, source):
-            signing = await ctx.deps.destinations.signing_sources({endpoint.id: source.name})
-            warnings += [f"{config.name}: {_EARLIER_EVENTS}" for each in signing.values() if each.replaced_at]
-    return warnings + await share_secret(ctx, source, 0.0)
+    return warnings + await share_secret(ctx, source, 0.0, {})
 
 
-async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) -> list[str]:
+async def read_cutoffs(ctx: Context, source: SourceRow) -> dict[str, datetime]:
+    """Return the time before which each of the source's handlers gets no events, if there is one."""
+    linked = service.all_endpoints(ctx, source.tenant, source.name)
+    names = {each.id: each.config.name async for each in linked if each.config.sign_as_vendor}
+    signing = await ctx.deps.destinations.signing_sources(dict.fromkeys(names, source.name)) if names else {}
+    return {names[key]: each.replaced_at for key, each in signing.items() if each.replaced_at}
+
+
+async def share_secret(
+    ctx: Context, source: SourceRow, overlap_seconds: float, old_cutoffs: Mapping[str, datetime]
+) -> list[str]:
     """Copy the vendor's secret to the endpoints that follow it, and return warnings. Repeating this changes nothing."""
     vendor, warnings = await _load_vendor(ctx, source), []
     if vendor is None:
         return []
+    if ctx.is_restricted and not vendor.is_customers:
+        overlap_seconds = 0.0  # The organization's secret must not sign the events that the customer's now accepts.
     async for endpoint in _related(ctx, source):
         config = endpoint.config
         current, _ = await ctx.endpoints.copies.read(endpoint, {})
@@ -145,7 +155,8 @@ async def share_secret(ctx: Context, source: SourceRow, overlap_seconds: float) 
         else:
             conflicts = _find_conflicts(config, source)
             warnings += (f"{config.name}: {describe_conflict(each, is_signing=True)}" for each in conflicts)
-    return warnings
+    cutoffs = await read_cutoffs(ctx, source)
+    return warnings + [f"{name}: {_EARLIER_EVENTS}" for name, at in cutoffs.items() if at != old_cutoffs.get(name)]
 
 
 def _find_conflicts(config: EndpointConfig, source: SourceRow) -> list[str]:

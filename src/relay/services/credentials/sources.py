@@ -32,7 +32,7 @@ from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.store.auth.credentials import NoSecret, NoSuchSource, SourceHasKeys
 from relay.store.auth.source_rows import SourceRow
-from relay.store.auth.vendors import TooManySources
+from relay.store.auth.vendors import NotOwnSecret, TooManySources
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging
@@ -87,7 +87,8 @@ async def change_source(
 ) -> SourceChanged:
     warnings = []
     with source_errors():
-        vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+        vendor = source.vendor
         if change.forward_to is not None:
             if vendor is None:
                 raise invalid_field("forward_to", _NEEDS_PROVIDER)
@@ -96,10 +97,11 @@ async def change_source(
             source, secret = await _change(ctx, source_id, change, secret_version)
         else:
             await forwarding.check_links(ctx)
+            cutoffs = await forwarding.read_cutoffs(ctx, source)
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
             await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
-                warnings = await forwarding.share_secret(ctx, source, 0.0)
+                warnings = await forwarding.share_secret(ctx, source, 0.0, cutoffs)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
@@ -114,16 +116,18 @@ async def rotate_source(
 ) -> SourceRotated:
     warnings = []
     with source_errors():
-        vendor = (await ctx.credentials.source(ctx.tenant, source_id)).vendor
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+        vendor = source.vendor
         if vendor is None:
             source, secret = await _rotate(ctx, source_id, secret_version)
         else:
             await forwarding.check_links(ctx)
+            cutoffs = await forwarding.read_cutoffs(ctx, source)
             source, secret = (
                 await vendors.rotate(ctx, source_id, vendor.provider, rotation.secret, secret_version),
                 None,
             )
-            warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds)
+            warnings = await forwarding.share_secret(ctx, source, ctx.deps.secret_overlap_seconds, cutoffs)
     shown = _shown(ctx, source, base_url)
     return SourceRotated(
         id=shown.id,
@@ -274,6 +278,9 @@ def source_errors() -> Iterator[None]:
     except InvalidOption as error:
         message = str(error)
         raise invalid([FieldError(pointer(*error.field.split(".")), f"{message[0].upper()}{message[1:]}.")]) from None
+    except NotOwnSecret:
+        detail = "Your organization controls this source's secret. To change how it is used, also set your own secret."
+        raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN)) from None
     except TooManySources:
         detail = f"A tenant can have {MAX_VENDOR_SOURCES} vendor sources. Remove one first."
         raise reject(ErrorCode.LIMIT_REACHED, detail, limit=MAX_VENDOR_SOURCES) from None

@@ -48,7 +48,9 @@ async def change(
         ctx,
         source_id,
         secret_version,
-        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(source_id, body.overrides(), secret),
+        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).change(
+            source_id, body.overrides(), secret, is_restricted=ctx.is_restricted
+        ),
     )
 
 

@@ -18,7 +18,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
-from relay.domain.vendors.options import VendorOptions, changed_overrides, check_key, parse_options
+from relay.domain.vendors.options import SCHEME_OPTIONS, VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow, readable_secret
 from relay.store.db.calls import on
@@ -29,6 +29,10 @@ from relay.store.encryption.keys import store_secret
 
 class TooManySources(Exception):
     """The tenant already has `MAX_VENDOR_SOURCES` vendor sources."""
+
+
+class NotOwnSecret(Exception):
+    """A restricted key tried to change how a source uses its organization's secret."""
 
 
 class VendorStore:
@@ -77,8 +81,13 @@ class VendorStore:
             details = {"provider": options.provider.name, **options.to_json()}
             return await self._audited(connection, source_id, AuditAction.SOURCE_CREATE, details)
 
-    async def change(self, source_id: UUID, overrides: Mapping[str, Any], secret: Secret | None) -> SourceRow:
-        """Change the given options. A `secret` replaces all earlier ones. Raise `NoSuchSource` or `InvalidOption`."""
+    async def change(
+        self, source_id: UUID, overrides: Mapping[str, Any], secret: Secret | None, *, is_restricted: bool = False
+    ) -> SourceRow:
+        """Change the given options. A `secret` replaces all earlier ones.
+
+        Raise `NoSuchSource`, `NotOwnSecret` or `InvalidOption`.
+        """
         async with self._credentials.change_transaction(self._tenant, self._version) as connection:
             source, vendor = await self._get(connection, source_id)
             old = vendor.overrides
@@ -86,6 +95,10 @@ class VendorStore:
             if new == old and secret is None:
                 return source
             check_key(parse_options(vendor.provider, new), secret or vendor.secret)
+            if is_restricted and secret is None and any(old.get(name) != new.get(name) for name in SCHEME_OPTIONS):
+                stored = await on(connection).fetch("list_vendor_secrets", self._tenant)
+                if not any(each["is_customers"] for each in stored if each["name"] == source.name):
+                    raise NotOwnSecret
             secret_id = await self._encrypt(connection, vendor.provider, secret)
             await on(connection).execute("change_vendor_source", self._tenant, source_id, json.dumps(new), secret_id)
             changed = [name for name in overrides if old.get(name) != new.get(name)]

@@ -87,7 +87,7 @@ class Destinations:
                 row["provider"] and _vendor_options(row["provider"], row["options"]),
                 self._decrypt_optional(row["secret_id"], row["ciphertext"]),
                 self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
-                row["created_at"],
+                row["provider_since"],
                 row["is_removed"],
                 replaced_at=row["replaced_at"],
             )

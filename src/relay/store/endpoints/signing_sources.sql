@@ -5,11 +5,16 @@
 -- index: endpoints_pkey, sources_name or sources_page, sources_removed, secrets_pkey
 -- Without an active source of its name, a handler finishes its deliveries with the one that was deleted last.
 -- An endpoint that a customer directs never gets the organization's secret, even before its option is turned off.
-select h.id, h.source, s.provider, s.options::text, s.created_at, s.removed_at is not null as is_removed,
+-- Nor does that secret sign during its overlap with a restricted customer's, who can then write the events.
+select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as is_removed,
+       (select max(o.removed_at) from sources o
+        where o.tenant = e.tenant and o.name in (h.source, h.source || ':' || e.tenant) and o.removed_at is not null
+          and o.provider is distinct from s.provider) as provider_since,
        source_replaced_at(e.tenant, h.source) as replaced_at, s.secret_id, s.previous_secret_id,
        (select c.ciphertext from secrets c where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())),
-       (select p.ciphertext from secrets p where p.id = s.previous_secret_id and s.previous_secret_expires_at > now())
-           as previous_ciphertext
+       (select p.ciphertext from secrets p
+        where p.id = s.previous_secret_id and s.previous_secret_expires_at > now()
+          and (s.customer_owns_from > now() and is_restricted_customer(e.tenant)) is not true) as previous_ciphertext
 from unnest($1::uuid[], $2::text[]) as h (id, source)
 cross join lateral (select e0.tenant, e0.public_only from endpoints e0 where e0.id = h.id offset 0) e
 left join lateral (

@@ -1,9 +1,16 @@
--- Trigger: record who has just set a vendor source's secret. The organization's secret still signs during an overlap.
+-- Trigger: record who has just set a vendor source's secret. The organization's secret still verifies during an overlap.
+--
+-- A restricted customer's secret gets no overlap with its organization's, which would then sign the customer's events.
 --
 -- It follows the audit log, so that it also covers gateways of 0.3.0 and 0.4.0. A tenant move copies older entries.
 create or replace function mark_secret_owner() returns trigger language plpgsql as $$
 begin
     if sets_source_secret(new) and new.at >= now() and (select t.parent is not null from tenants t where t.id = new.tenant) then
+        if is_own_source_change(new) is not true and is_restricted_customer(new.tenant) then
+            update sources s
+            set taken_over_at = clock_timestamp(), previous_secret_id = null, previous_secret_expires_at = null
+            where s.id = replace(new.subject, 'src_', '')::uuid and s.url_token is not null and s.customer_owns_from is not null;
+        end if;
         update sources s
         set customer_owns_from = case when is_own_source_change(new) is not true then null
                                       when s.customer_owns_from is null then coalesce(s.previous_secret_expires_at, now())

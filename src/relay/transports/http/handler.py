@@ -106,8 +106,8 @@ class Handler:
 
     def _is_from_source(self, claimed: ClaimedDelivery) -> bool:
         """Exclude an earlier application source of the same name. Version 0.3.0 did not mark vendors' events."""
-        created_at = self.source.created_at
-        is_vendors = VENDOR_MARK in claimed.forwarded or created_at is None or claimed.received_at >= created_at
+        since = self.source.provider_since
+        is_vendors = VENDOR_MARK in claimed.forwarded or since is None or claimed.received_at >= since
         return claimed.source == self.source.name and is_vendors
 
     def _password_headers(self) -> set[str]:
