@@ -24,7 +24,14 @@ FORMATS = [
     {"prefix": "v0=", "rotation": "shared_prefix", "timestamp_header": "X-Time", "timestamp_format": "iso8601"},
     {**TIMED, "prefix": "v1=", "timestamp_prefix": "t=", "separator": "; ", "timestamp_format": "milliseconds"},
     {**TIMED, "prefix": "v1,", "timestamp_prefix": "t,", "rotation": "list", "key_encoding": "hex"},
-    {**TIMED, "timestamp_header": "X-Time", "timestamp_format": "iso8601", "algorithm": "sha1", "prefix": "HMAC "},
+    {
+        **TIMED,
+        "timestamp_header": "X-Time",
+        "timestamp_format": "iso8601_milliseconds",
+        "algorithm": "sha1",
+        "prefix": "HMAC ",
+        "encoding": "hex_uppercase",
+    },
     {"signed_text": '{url}\n"\\{header:X-Id}{body}', "encoding": "base64", "key_encoding": "base64", "separator": " "},
 ]
 PYTHON = """

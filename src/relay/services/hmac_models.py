@@ -7,14 +7,14 @@ from typing import Any
 from pydantic import Field
 
 from relay.domain.vendors.keys import KEY_ENCODINGS
-from relay.domain.vendors.option_fields import SENDING_FIELDS
+from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.domain.vendors.schemes import ALGORITHMS, ENCODINGS, TOLERANCES
 from relay.services.fields import Text, request_config
 from relay.services.request_model import RequestModel
 
 _SENDING: dict[str, Any] = {
     each.name: Field(None, description=each.help, json_schema_extra={"enum": [*each.choices]})
-    for each in SENDING_FIELDS
+    for each in ENDPOINT_HMAC_FIELDS
 }
 
 
@@ -52,6 +52,8 @@ class SourceHmac(RequestModel):
 class EndpointHmac(SourceHmac):
     """Your own signature format. It has a source's fields, and three that only a sender needs."""
 
+    algorithm: Text | None = _SENDING["algorithm"]
+    encoding: Text | None = _SENDING["encoding"]
     timestamp_format: Text | None = _SENDING["timestamp_format"]
     timestamp_header_format: Text | None = _SENDING["timestamp_header_format"]
     rotation: Text | None = _SENDING["rotation"]

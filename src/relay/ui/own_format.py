@@ -39,12 +39,13 @@ def format_facts(hmac: Mapping[str, Any]) -> Iterator[tuple[str, str, str]]:
     value = (f"{scheme.timestamp_prefix}{{timestamp}}{joiner}" if scheme.timestamp_prefix else "") + scheme.prefix
     yield "Header", f"{hmac['header']}: {value}{{signature}}", ""
     secret = "the secret's text" if key == "text" else f"the secret, decoded from {key}"
-    yield "Signature", "", f"HMAC-{scheme.algorithm.upper()} in {scheme.encoding}. The key is {secret}."
+    encoding = "uppercase hex" if scheme.is_uppercase else scheme.encoding
+    yield "Signature", "", f"HMAC-{scheme.algorithm.upper()} in {encoding}. The key is {secret}."
     yield "Signed text", json.dumps(scheme.signed_text)[1:-1], ""
     if scheme.timestamp_prefix:
         yield "Timestamp", "", _TIME_NAMES[_time_format(hmac)]
     if scheme.timestamp_header:
-        unit = hmac.get("timestamp_header_format") or _time_format(hmac)
+        unit = _time_format(hmac, "timestamp_header_format")
         yield "Timestamp header", hmac["timestamp_header"], f"in {_TIME_NAMES[unit]}"
     if scheme.lists_signatures:
         yield "During a rotation", f"{value}{{new}}{joiner}{'' if scheme.shares_prefix else scheme.prefix}{{old}}", ""
@@ -69,10 +70,11 @@ def python_code(hmac: Mapping[str, Any], secret: str) -> str:
     if "{timestamp}" in scheme.signed_text:
         lines.append(f"stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')}")
         result += f" and abs(time.time() - {_PYTHON[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+    in_hex = "digest.hex().upper().encode()" if scheme.is_uppercase else "digest.hex().encode()"
     lines += [
         f"message = {' + '.join(map(part, _parts(scheme)))}",
         f'digest = hmac.digest({_PYTHON[_key_encoding(hmac)]}, message, "{scheme.algorithm}")',
-        f"expected = {'digest.hex().encode()' if scheme.encoding == 'hex' else 'base64.b64encode(digest)'}",
+        f"expected = {in_hex if scheme.encoding == 'hex' else 'base64.b64encode(digest)'}",
         "is_signed = any(hmac.compare_digest(expected, each.encode()[-len(expected):]) for each in items)",
         f"return {result}",
     ]
@@ -103,10 +105,11 @@ def node_code(hmac: Mapping[str, Any], secret: str) -> str:
             f"const stamp = {'items[0]' if scheme.timestamp_prefix else header(scheme.timestamp_header or '')};"
         )
         result += f" && Math.abs(Date.now() / 1000 - {_NODE[_time_format(hmac)]}) <= {scheme.tolerance_seconds:.0f}"
+    case = ".toUpperCase()" if scheme.is_uppercase else ""
     updates = "".join(f".update({part(each)})" for each in _parts(scheme))
     lines += [
         f'const hmac = createHmac("{scheme.algorithm}", {_NODE[_key_encoding(hmac)]}){updates};',
-        f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"));',
+        f'const expected = Buffer.from(hmac.digest("{scheme.encoding}"){case});',
         "const given = items.map((each) => Buffer.from(each.slice(-expected.length)));",
         "const isSigned = given.some((each) => each.length === expected.length && timingSafeEqual(each, expected));",
         f"return {result};",
@@ -121,8 +124,10 @@ def _key_encoding(hmac: Mapping[str, Any]) -> str:
     return hmac.get("key_encoding") or "text"
 
 
-def _time_format(hmac: Mapping[str, Any]) -> str:
-    return hmac.get("timestamp_format") or "seconds"
+def _time_format(hmac: Mapping[str, Any], field: str = "timestamp_format") -> str:
+    """Return the way to parse a time. ISO 8601 parsers read any precision."""
+    name: str = hmac.get(field) or hmac.get("timestamp_format") or "seconds"
+    return name.removesuffix("_milliseconds")
 
 
 def _is_list(scheme: Hmac) -> bool:

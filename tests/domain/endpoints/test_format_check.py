@@ -39,6 +39,7 @@ def test_old_request_matches():
         (b64encode(digest(algorithm="sha1")).decode(), {"algorithm": "sha1", "encoding": "base64"}),
         (digest(key=b"\xab\xcd").hex(), {"key_encoding": "hex"}),
         (digest(f"e1:{TIME}:{{}}").hex(), {"signed_text": "{header:id}:{timestamp}:{body}"}),
+        (digest().hex().upper(), {"encoding": "hex_uppercase"}),
         (digest(key=b"another").hex(), None),
     ],
 )
@@ -52,7 +53,6 @@ def test_mismatch_names_the_fields_that_would_match(signature, suggestion):
     "headers",
     [
         {"sig": f"sha256={digest().hex()}"},
-        {"sig": f"v1={digest().hex().upper()}"},
         {"sig": f"key=7,v1={digest().hex()}"},
         {"sig": f"v1={digest().hex()},v1={digest(key=b'old').hex()}"},
         {"sig": f"v1={digest(TIME + '123.{}').hex()}", "time": TIME + "123"},

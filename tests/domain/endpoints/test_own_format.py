@@ -1,5 +1,7 @@
 """The rules for an endpoint's own signature format and its secrets."""
 
+from base64 import b64decode
+
 import pytest
 
 from relay.domain.auth.secret import Secret
@@ -83,6 +85,7 @@ def test_generated_secret_fits_the_key_encoding(encoding):
     hmac = HMAC | {"key_encoding": encoding}
     secret = own_format.new_secret_for(hmac, bytes(32))
     assert own_format.check_imported_secret(STANDARD, hmac, secret.expose()) == secret
+    assert encoding != "base64" or b64decode(secret.expose(), validate=True) == bytes(32)
 
 
 def test_adding_a_format_keeps_the_standard_signature():
@@ -91,7 +94,7 @@ def test_adding_a_format_keeps_the_standard_signature():
 
 
 def test_only_a_single_signature_has_a_rotation_warning():
-    for hmac in (None, HMAC | {"separator": ","}, HMAC | {"rotation": "shared_prefix"}):
+    for hmac in (None, HMAC | TIMED, HMAC | {"separator": ","}, HMAC | {"rotation": "shared_prefix"}):
         assert own_format.rotation_warning(hmac, 60, is_overlapping=False) is None
     cases = [(0, False), (60, False), (86_400, False), (60, True)]
     warnings = {own_format.rotation_warning(HMAC, seconds, is_overlapping=again) for seconds, again in cases}

@@ -21,7 +21,6 @@ FORMATS = {
         "prefix": "v1=",
         "signed_text": "{timestamp}.{body}",
         "timestamp_prefix": "t=",
-        "separator": ",",
     },
 }
 

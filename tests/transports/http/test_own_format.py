@@ -120,3 +120,9 @@ def test_echoed_signatures_are_redacted():
     sent = request(target, sign_with_previous=True)
     echo = SendResult(401, snippet=f"{mac('new', '')} or {mac('old', '')[:20]}".encode())
     assert redact_echo(target.read(echo), sent.credentials).snippet == b"*** or ***"
+
+
+def test_uppercase_hex_and_time_with_milliseconds():
+    declared = HMAC | TIMED | {"encoding": "hex_uppercase", "timestamp_format": "iso8601_milliseconds"}
+    stamp = "2023-11-14T22:13:20.000Z"
+    assert dict(request(prepared(hmac=declared)).headers)["X-Mac"] == f"t={stamp},{mac('new', f'{stamp}.').upper()}"

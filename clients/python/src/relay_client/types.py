@@ -141,8 +141,8 @@ class OAuth2Given(TypedDict):
 
 class EndpointHmac(TypedDict):
     header: str
-    algorithm: NotRequired[Literal["sha256", "sha1", "sha512", "ed25519"]]
-    encoding: NotRequired[Literal["hex", "base64"]]
+    algorithm: NotRequired[Literal["sha256", "sha1", "sha512"]]
+    encoding: NotRequired[Literal["hex", "base64", "hex_uppercase"]]
     prefix: NotRequired[str]
     signed_text: NotRequired[str]
     timestamp_header: NotRequired[str]
@@ -150,8 +150,8 @@ class EndpointHmac(TypedDict):
     tolerance: NotRequired[Literal["5m", "1h", "1d", "7d"]]
     separator: NotRequired[str]
     key_encoding: NotRequired[Literal["text", "hex", "base64"]]
-    timestamp_format: NotRequired[Literal["seconds", "milliseconds", "iso8601"]]
-    timestamp_header_format: NotRequired[Literal["seconds", "milliseconds", "iso8601"]]
+    timestamp_format: NotRequired[Literal["seconds", "milliseconds", "iso8601", "iso8601_milliseconds"]]
+    timestamp_header_format: NotRequired[Literal["seconds", "milliseconds", "iso8601", "iso8601_milliseconds"]]
     rotation: NotRequired[Literal["single", "list", "shared_prefix"]]
 
 

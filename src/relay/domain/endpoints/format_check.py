@@ -18,9 +18,9 @@ from typing import Any, NamedTuple
 from relay.domain.endpoints.own_format import parse_format
 from relay.domain.files.http_request import CapturedRequest
 from relay.domain.vendors.keys import KEY_ENCODINGS
-from relay.domain.vendors.option_fields import HASHES
+from relay.domain.vendors.option_fields import HASHES, SENT_ENCODINGS, UPPERCASE_HEX
 from relay.domain.vendors.request import VendorRequest
-from relay.domain.vendors.schemes import ENCODINGS, MAX_SIGNATURE_HEADER_BYTES, Hmac
+from relay.domain.vendors.schemes import MAX_SIGNATURE_HEADER_BYTES, Hmac
 from relay.domain.vendors.timestamps import FORMATS
 
 _MAX_TIMES = 3
@@ -50,7 +50,11 @@ def compare_format(
     copies = [captured._replace(body=body) for body in dict.fromkeys((captured.body, trimmed))]
     prefixes = (scheme.prefix, "") if scheme.shares_prefix else (scheme.prefix,)
     verifiers = [replace(scheme, prefix=each, tolerance_seconds=math.inf) for each in prefixes]
-    if any(verifier.verify(_request(each, url), secret, 0) is None for verifier, each in product(verifiers, copies)):
+    # The verifier accepts hex in either case.
+    has_encoding = _signature_pattern(scheme).search(captured.headers[scheme.header][:MAX_SIGNATURE_HEADER_BYTES])
+    if has_encoding and any(
+        verifier.verify(_request(each, url), secret, 0) is None for verifier, each in product(verifiers, copies)
+    ):
         return list(_spellings(hmac, captured, secret, url))
     for change, variant in _variants(scheme, named):
         if any(_has_signature(variant, each, secret, url) for each in copies):
@@ -104,7 +108,8 @@ def _spellings(hmac: Mapping[str, Any], captured: CapturedRequest, secret: str, 
 def _signature_pattern(scheme: Hmac) -> re.Pattern[str]:
     size = hashlib.new(scheme.algorithm).digest_size
     if scheme.encoding == "hex":
-        return re.compile(rf"[0-9a-f]{{{2 * size}}}(?![0-9a-f])")
+        digit = "[0-9A-F]" if scheme.is_uppercase else "[0-9a-f]"
+        return re.compile(rf"{digit}{{{2 * size}}}(?!{digit})")
     return re.compile(rf"[A-Za-z0-9+/]{{{math.ceil(4 * size / 3)}}}={{{-size % 3}}}")
 
 
@@ -117,19 +122,22 @@ def _variants(scheme: Hmac, named: Sequence[str]) -> Iterator[tuple[dict[str, st
     choices = {
         "signed_text": (scheme.signed_text, *texts),
         "algorithm": (scheme.algorithm, *HASHES),
-        "encoding": (scheme.encoding, *ENCODINGS),
+        "encoding": (UPPERCASE_HEX if scheme.is_uppercase else scheme.encoding, *SENT_ENCODINGS),
         "key_encoding": (own_key, *KEY_ENCODINGS),
     }
     for values in product(*map(dict.fromkeys, choices.values())):
         text, algorithm, encoding, key = values
         change = {name: value for name, value in zip(choices, values, strict=True) if value != choices[name][0]}
-        yield change, Hmac(scheme.header, text, algorithm, encoding, tolerance_seconds=math.inf, key=KEY_ENCODINGS[key])
+        variant = parse_format(
+            {"header": scheme.header, "algorithm": algorithm, "encoding": encoding, "key_encoding": key}
+        )
+        yield change, replace(variant, signed_text=text, tolerance_seconds=math.inf)
 
 
 def _has_signature(variant: Hmac, captured: CapturedRequest, secret: str, url: str) -> bool:
     """Return whether the signature is anywhere in its header, for a time that is in any header."""
     value = captured.headers[variant.header][:MAX_SIGNATURE_HEADER_BYTES]
-    signatures = _signature_pattern(variant).findall(value.lower() if variant.encoding == "hex" else value)
+    signatures = _signature_pattern(variant).findall(value)
     if not signatures:
         return False
     times = list(dict.fromkeys(_TIME.findall(" ".join((value, *captured.headers.values())))))

@@ -10,6 +10,7 @@ accept the new secret too.
 from __future__ import annotations
 
 import re
+from base64 import b64encode
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
@@ -20,7 +21,7 @@ from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret, is_private_key, new_secret
 from relay.domain.vendors.header_names import header_key
-from relay.domain.vendors.option_fields import ROTATIONS, SENDING_FIELDS
+from relay.domain.vendors.option_fields import ROTATIONS, SENDING_FIELDS, SENT_ENCODINGS, UPPERCASE_HEX
 from relay.domain.vendors.options import MAX_SECRET_LENGTH, InvalidOption, check_choice, check_header_name, parse_hmac
 from relay.domain.vendors.schemes import ED25519, Hmac
 from relay.domain.vendors.timestamps import FORMATS
@@ -54,9 +55,10 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     # Unlike a source, an endpoint can have a timestamp header that is not the place of {timestamp}.
     if given.get("timestamp_prefix") or "{timestamp}" not in given.get("signed_text", ""):
         given.pop("timestamp_header", None)
-    scheme = parse_hmac(given)
+    is_uppercase = check_choice("hmac.encoding", given.get("encoding", "hex"), SENT_ENCODINGS) == UPPERCASE_HEX
+    scheme = parse_hmac(given | {"encoding": "hex"} if is_uppercase else given)
     single, listed, shared_prefix = ROTATIONS
-    rotation = sending.get("rotation", listed if scheme.separator else single)
+    rotation = sending.get("rotation", listed if scheme.separator or scheme.timestamp_prefix else single)
     header = hmac.get("timestamp_header")
     scheme = replace(
         scheme,
@@ -64,6 +66,7 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
         timestamp_example=FORMATS[sending.get("timestamp_format", "seconds")],
         lists_signatures=rotation != single,
         shares_prefix=rotation == shared_prefix,
+        is_uppercase=is_uppercase,
     )
     _check_header_text(scheme)
     if "timestamp_header_format" in sending and not (scheme.timestamp_prefix and scheme.timestamp_header):
@@ -148,7 +151,9 @@ def check_imported_secret(profile: SignatureProfile, hmac: Mapping[str, Any], te
 
 
 def new_secret_for(hmac: Mapping[str, Any], entropy: bytes) -> Secret:
-    """Build a secret that the format's key encoding can decode."""
+    """Build a secret that a receiver can decode without removing a prefix."""
+    if hmac.get("key_encoding") == "base64":
+        return Secret(b64encode(entropy).decode())
     return Secret(entropy.hex()) if hmac.get("key_encoding") == "hex" else new_secret(entropy)
 
 

@@ -114,18 +114,22 @@ SENDING_FIELDS = (
         "rotation",
         "During a rotation",
         "Send one signature (single), v1=NEW,v1=OLD (list) or v1=NEW,OLD (shared_prefix) during a rotation. "
-        "Default: list if you set a separator, and otherwise single.",
+        "Default: list if you set a separator or a timestamp prefix, and otherwise single.",
         choices=ROTATIONS,
     ),
 )
 """The parts of a format that only its sender must know."""
 
 HASHES = tuple(each for each in ALGORITHMS if each != ED25519)
+UPPERCASE_HEX = "hex_uppercase"
+SENT_ENCODINGS = (*ENCODINGS, UPPERCASE_HEX)
 
 
 def _for_sender(field: OptionField) -> OptionField:
     if field.name == "algorithm":
         return replace(field, help="The hash function. Default: sha256.", choices=HASHES)
+    if field.name == "encoding":
+        return replace(field, choices=SENT_ENCODINGS)
     if field.name == "separator":
         return replace(field, help="The text between the header's items. Default: a comma.")
     return field

@@ -135,6 +135,7 @@ class Hmac(Scheme):
     # These affect only signing. Several secrets sign if receivers expect a list, as any `separator` implies.
     lists_signatures: bool = False
     shares_prefix: bool = False
+    is_uppercase: bool = False
     joiner: str = ","
     timestamp_example: str = SECONDS
     # A header that shows which scheme an event needs, if the vendor's libraries reject a request that mixes them.
@@ -201,7 +202,7 @@ class Hmac(Scheme):
         signatures = []
         for key in filter(None, map(self.key, secrets if self.lists_signatures or self.separator else secrets[:1])):
             digest = hmac.digest(key, message, self.algorithm)
-            in_hex = digest.hex().upper() if layout.is_uppercase else digest.hex()
+            in_hex = digest.hex().upper() if self.is_uppercase or layout.is_uppercase else digest.hex()
             signatures.append(in_hex if self.encoding == "hex" else b64encode(digest).decode())
         template = layout.template if layout.syntax == self._syntax else self._usual_template
         between = (self.separator or self.joiner) + ("" if self.shares_prefix else self.prefix)

@@ -9,7 +9,12 @@ from datetime import UTC, datetime
 SECONDS = "1700000000"
 MILLISECONDS = "1700000000000"
 RFC_3339 = "2023-11-14T22:13:20.000000000Z"
-FORMATS = {"seconds": SECONDS, "milliseconds": MILLISECONDS, "iso8601": "2023-11-14T22:13:20Z"}
+FORMATS = {
+    "seconds": SECONDS,
+    "milliseconds": MILLISECONDS,
+    "iso8601": "2023-11-14T22:13:20Z",
+    "iso8601_milliseconds": "2023-11-14T22:13:20.000Z",
+}
 
 _ISO_8601 = re.compile(r"\d{4}(-?)\d\d-?\d\d([Tt ])\d\d(:?)\d\d:?\d\d([.,]\d+)?(.+)")
 
