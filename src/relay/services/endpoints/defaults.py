@@ -7,6 +7,7 @@ from typing import Any
 
 from relay.domain.auth.tenants import TenantConfig, TenantKind
 from relay.domain.endpoints.config import OPTIONS, BreakerHolds, EndpointConfig, RetryOn, SignatureProfile, WhenDisabled
+from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format
 from relay.services.context import Context
 from relay.services.deps import ServiceDeps
@@ -95,11 +96,11 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
     """Fill in the fields that the request leaves out, except those that its transport rejects or sets itself."""
     if not inherited:
         return new
-    defaults = parse_body(EndpointChange, inherited)
     driver = DRIVERS[validation.requested_transport(new)]
+    given = {name: getattr(new, name) for name in new.model_fields_set}
+    given["secret"] = new.secret.get_secret_value() if new.secret else None
+    defaults = parse_body(EndpointChange, usable_defaults(inherited, given, is_webhook=driver.is_webhook))
     unsupported = {name for name, _ in option_errors(driver, validation.given_fields(defaults))}
-    if new.sign_as_vendor:
-        unsupported.update(FORMAT_FIELDS)
     missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys()
     return new.model_copy(update={name: getattr(defaults, name) for name in missing})
 

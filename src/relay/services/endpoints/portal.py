@@ -37,7 +37,7 @@ async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
         config = replace(config, **{name: getattr(caps.defaults, name) for name in omitted})
         _check_caps(caps, None, config)
         if DRIVERS[config.transport].is_webhook and not config.sign_as_vendor:
-            _check_same_format(caps.defaults, config)
+            _check_same_format(caps.defaults, config, new)
     return config
 
 
@@ -66,7 +66,7 @@ async def read_change(ctx: Context, endpoint: Endpoint, body: EndpointChange) ->
         transformation_rules.check_exposure(ctx, old, new)
         if caps is not None:
             _check_caps(caps, old, new)
-            _check_same_format(old, new)
+            _check_same_format(old, new, body)
         if new.public_only:
             _check_public(ctx, old, new)
         return new
@@ -123,9 +123,9 @@ def _check_caps(caps: portal.PortalCaps, old: EndpointConfig | None, new: Endpoi
         raise invalid(errors)
 
 
-def _check_same_format(expected: EndpointConfig, new: EndpointConfig) -> None:
+def _check_same_format(expected: EndpointConfig, new: EndpointConfig, body: EndpointNew | EndpointChange) -> None:
     for name in FORMAT_FIELDS:
-        if getattr(new, name) != getattr(expected, name):
+        if name in body.model_fields_set and getattr(new, name) != getattr(expected, name):
             raise invalid_field(name, "Only the organization can change this option. Omit it.")
 
 

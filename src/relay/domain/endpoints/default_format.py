@@ -1,0 +1,54 @@
+"""Decide which parts of a tenant's default format a new endpoint inherits.
+
+The endpoint's own choice of signature wins over a default that cannot work with it. A default of `signature: none`
+relies on the default `hmac`, so an endpoint without that gets the standard profile instead of no signature.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from relay.domain.endpoints.config import EndpointConfig, SignatureProfile
+from relay.domain.endpoints.implied_links import SECRET_SOURCE
+from relay.domain.endpoints.own_format import FORMAT_FIELDS, check_format, check_imported_secret
+from relay.domain.endpoints.signing import InvalidSecret
+from relay.domain.endpoints.source_link import VENDOR_PROFILES
+from relay.domain.vendors.options import InvalidOption
+
+
+def usable_defaults(defaults: Mapping[str, Any], given: Mapping[str, Any], *, is_webhook: bool) -> dict[str, Any]:
+    """Return the defaults for an endpoint with the `given` fields."""
+    usable = {name: value for name, value in defaults.items() if name not in FORMAT_FIELDS}
+    if is_webhook and not _is_handler(given):
+        own: dict[str, Any] = {}
+        for name in reversed(FORMAT_FIELDS):  # `hmac` comes last, because it can sign the other two.
+            if defaults.get(name) and _fits(own | {name: defaults[name]}, given):
+                own[name] = defaults[name]
+        usable |= own
+    if (
+        defaults.get("hmac")
+        and defaults.get("signature") == SignatureProfile.NONE
+        and not {**usable, **given}.get("hmac")
+    ):
+        usable["signature"] = SignatureProfile.STANDARD
+    return usable
+
+
+def _is_handler(given: Mapping[str, Any]) -> bool:
+    is_implied = given.get("signature") in VENDOR_PROFILES.values() and SECRET_SOURCE in given.get("metadata", {})
+    return bool(given.get("sign_as_vendor")) or is_implied
+
+
+def _fits(own: Mapping[str, Any], given: Mapping[str, Any]) -> bool:
+    profile = next((each for each in SignatureProfile if each == given.get("signature")), SignatureProfile.NONE)
+    if profile is SignatureProfile.NONE:
+        return True
+    try:
+        check_format(EndpointConfig("", "", signature=profile, **own))
+        # The Svix API has no field that turns `hmac` off. With another profile, an unfit secret is a mistake.
+        if profile is SignatureProfile.SVIX and "hmac" in own and given.get("secret"):
+            check_imported_secret(profile, own["hmac"], given["secret"])
+    except (InvalidOption, InvalidSecret):
+        return False
+    return True
