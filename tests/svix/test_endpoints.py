@@ -204,3 +204,14 @@ def test_endpoint_inherits_and_keeps_the_default_format(api, organization, recei
     (arrival,) = receiver.wait_for(1, DEADLINE)
     assert arrival.header("x-mac") == hmac.digest(b"short!", arrival.body, "sha256").hex()
     assert arrival.header("x-id") == "order-1"
+
+
+def test_rotation_of_a_single_signature_warns_and_can_end_early(api, organization, receiver):
+    defaults = {"hmac": {"header": "X-Mac"}}
+    organization.native.patch("/tenants/ada", json={"endpoint_defaults": defaults}).raise_for_status()
+    path = f"{ENDPOINTS}/{create(api, url=receiver.url())['id']}/secret/rotate"
+    assert "X-Mac" in api.post(path, json={"key": "new"}).headers["relay-warning"]
+    api.post(path, json={"key": "new", "gracePeriodSeconds": 0}).raise_for_status()
+    api.post("/app/ada/msg", json={"eventType": "a.b", "payload": {}}).raise_for_status()
+    (arrival,) = receiver.wait_for(1, DEADLINE)
+    assert arrival.header("x-mac") == hmac.digest(b"new", arrival.body, "sha256").hex()

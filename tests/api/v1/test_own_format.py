@@ -162,3 +162,53 @@ async def test_formats_are_gated(harness, organization):
     await set_defaults(harness, organization.id, **FORMAT)
     await harness.create()
     assert (await gated("endpoints"), await gated("tenants")) == (3, 2)
+
+
+async def test_default_format_yields_to_a_chosen_signature(harness, organization):
+    await set_defaults(harness, organization.id, signature="none", hmac={"header": "Stripe-Signature"})
+    entries = {
+        "ed25519": {"url": URL, "signature": "ed25519"},
+        "svix": {"url": URL, "signature": "svix", "key_type": "ed25519"},
+        "stripe": {"url": URL, "signature": "stripe"},
+        "standard": {"url": URL, "hmac": None},
+        "none": {"url": URL, "hmac": None, "signature": "none"},
+    }
+    await apply(harness, {"endpoints": entries})
+    stored = (await export(harness))["endpoints"]
+    assert [(stored[name]["signature"], stored[name]["hmac"]) for name in entries] == [(each, None) for each in entries]
+    assert await apply(harness, {"endpoints": entries}, reset_omitted=True) == []
+    await sign_in(harness, organization)
+    assert (await harness.create(signature="ed25519"))["hmac"] is None
+
+
+async def test_undone_rotation_never_signs_with_the_abandoned_secret(harness):
+    endpoint = await harness.create(hmac=HMAC, secret="old")
+    assert (await rotate(harness, endpoint, secret="old")).json()["warnings"] == []
+    for secret in ("mistake", "old"):
+        await rotate(harness, endpoint, secret=secret)
+        assert await signs_with(harness, endpoint, b"old")
+
+
+async def test_second_rotation_reports_that_it_ended_the_overlap(harness):
+    endpoint = await harness.create(hmac=HMAC)
+    await rotate(harness, endpoint, secret="second")
+    warning = (await change(harness, endpoint)).json()["rotation_warning"]
+    assert (await rotate(harness, endpoint)).json()["warnings"] == [warning]
+    assert await signs_with(harness, endpoint, b"second")
+
+
+async def test_file_imports_and_rotates_a_secret(harness):
+    endpoint = await harness.create(name="a")
+    for fields, key in (
+        ({"secret": "imported"}, b"imported"),
+        ({"secret": "next"}, b"imported"),
+        ({"secret": "next", "overlap_seconds": 0}, b"next"),
+        ({"secret": "last", "overlap_seconds": 0}, b"last"),
+    ):
+        config = {"endpoints": {"a": {"hmac": HMAC, **fields}}}
+        assert await apply(harness, config)
+        assert await signs_with(harness, endpoint, key)
+        assert await apply(harness, config) == []
+    assert await apply(harness, {"endpoints": {"a": {"overlap_seconds": -1}}}) == [
+        "/config/endpoints/a/overlap_seconds"
+    ]

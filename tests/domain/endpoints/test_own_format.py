@@ -94,7 +94,12 @@ def test_adding_a_format_keeps_the_standard_signature():
 
 
 def test_only_a_single_signature_has_a_rotation_warning():
-    for hmac in (None, HMAC | TIMED, HMAC | {"separator": ","}, HMAC | {"rotation": "shared_prefix"}):
+    for hmac in (
+        None,
+        HMAC | TIMED | {"prefix": "v1="},
+        HMAC | {"separator": ","},
+        HMAC | {"rotation": "shared_prefix"},
+    ):
         assert own_format.rotation_warning(hmac, 60, is_overlapping=False) is None
     cases = [(0, False), (60, False), (86_400, False), (60, True)]
     warnings = {own_format.rotation_warning(HMAC, seconds, is_overlapping=again) for seconds, again in cases}

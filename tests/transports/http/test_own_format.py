@@ -57,7 +57,7 @@ FORMATS = {
         None,
     ),
     "one item": (
-        TIMED | {"separator": ";", "rotation": "single", "timestamp_format": "iso8601"},
+        TIMED | {"separator": ";", "timestamp_format": "iso8601"},
         f"{ISO}.",
         f"t={ISO};NEW",
         f"t={ISO};OLD",

@@ -58,7 +58,7 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     is_uppercase = check_choice("hmac.encoding", given.get("encoding", "hex"), SENT_ENCODINGS) == UPPERCASE_HEX
     scheme = parse_hmac(given | {"encoding": "hex"} if is_uppercase else given)
     single, listed, shared_prefix = ROTATIONS
-    rotation = sending.get("rotation", listed if scheme.separator or scheme.timestamp_prefix else single)
+    rotation = sending.get("rotation", listed if _expects_list(scheme) else single)
     header = hmac.get("timestamp_header")
     scheme = replace(
         scheme,
@@ -72,6 +72,11 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     if "timestamp_header_format" in sending and not (scheme.timestamp_prefix and scheme.timestamp_header):
         raise InvalidOption("hmac.timestamp_header_format", "the format has no second timestamp; use timestamp_format")
     return scheme
+
+
+def _expects_list(scheme: Hmac) -> bool:
+    """Recognize Stripe's convention of `t=…,v1=…`, and a separator that has only signatures to separate."""
+    return bool(re.match(r"v\d", scheme.prefix) if scheme.timestamp_prefix else scheme.separator)
 
 
 def _check_header_text(scheme: Hmac) -> None:
@@ -157,15 +162,19 @@ def new_secret_for(hmac: Mapping[str, Any], entropy: bytes) -> Secret:
     return Secret(entropy.hex()) if hmac.get("key_encoding") == "hex" else new_secret(entropy)
 
 
+def has_one_signature(hmac: Mapping[str, Any] | None) -> bool:
+    return hmac is not None and not parse_format(hmac).lists_signatures
+
+
 def rotation_warning(hmac: Mapping[str, Any] | None, overlap_seconds: float, *, is_overlapping: bool) -> str | None:
     """Say what a rotation would do to a header that holds one signature. Return None for any other endpoint."""
-    if hmac is None or parse_format(hmac).lists_signatures:
+    if hmac is None or not has_one_signature(hmac):
         return None
     start = f"{hmac['header']} holds only one signature."
     if not overlap_seconds:
-        return f"{start} The new secret signs at once, so the receiver rejects requests until it has that secret."
+        return f"{start} The new secret signs at once, so the receiver rejects requests unless it has that secret."
     if is_overlapping:
-        start += " The secret from before the last rotation still signs it, and rotating again ends that at once."
+        start += " A rotation during an overlap immediately stops the oldest secret, which signed it until then."
     hours = overlap_seconds / 3_600
     period = f"{hours:g} hours" if hours > 1 and hours.is_integer() else f"{overlap_seconds:,.10g} seconds"
     return (

@@ -114,7 +114,7 @@ SENDING_FIELDS = (
         "rotation",
         "During a rotation",
         "Send one signature (single), v1=NEW,v1=OLD (list) or v1=NEW,OLD (shared_prefix) during a rotation. "
-        "Default: list if you set a separator or a timestamp prefix, and otherwise single.",
+        "Default: list for the form t=TIME,v1=NEW, or for a separator without a timestamp prefix; otherwise single.",
         choices=ROTATIONS,
     ),
 )

@@ -22,12 +22,13 @@ from relay.domain.endpoints.config import (
     EndpointState,
     SignatureProfile,
 )
+from relay.domain.endpoints.default_format import usable_defaults
 from relay.domain.endpoints.ed25519 import PRIVATE_PREFIX
 from relay.domain.endpoints.flow import MAX_CHECKED, Subscriber
 from relay.domain.endpoints.handlers import FIELDS as RULE_FIELDS
 from relay.domain.endpoints.handlers import HandlerDefaults, retry_warnings
 from relay.domain.endpoints.implied_links import named_sources
-from relay.domain.endpoints.own_format import FORMAT_FIELDS
+from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.endpoints.source_link import follows_secret
 from relay.domain.events.operational import RESERVED_PREFIX, SVIX_PREFIX
 from relay.domain.events.routing import matching_patterns
@@ -41,9 +42,9 @@ from relay.services.endpoints.auth_models import OAuth2Shown
 from relay.services.endpoints.defaults import defaults_of, with_defaults
 from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
-from relay.services.endpoints.rotation import generate_secret, rotation_for_change
+from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import describe_rotation, endpoint_warnings
+from relay.services.endpoints.warnings import endpoint_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
@@ -125,8 +126,9 @@ async def plan_endpoints(
             fields = _resolve_key_type(ctx, with_floats(entry), existing.get(name))
             if fields.setdefault("name", name) != name:
                 raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
+            overlap = parse_body(SecretGiven, {"overlap_seconds": fields.pop("overlap_seconds", None)}).overlap_seconds
             if name in existing:
-                config = await _plan_change(ctx, plan, tenant, existing[name], fields)
+                config = await _plan_change(ctx, plan, tenant, existing[name], fields, overlap=overlap)
             else:
                 config = await _plan_creation(ctx, plan, tenant, fields, replacing)
             await verify_credentials(ctx, existing[name].config if name in existing else None, config)
@@ -230,7 +232,7 @@ def _handler_defaults(ctx: Context, tenant: TenantConfig) -> HandlerDefaults:
 
 
 async def _plan_change(
-    ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, fields: Fields
+    ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, fields: Fields, *, overlap: float | None
 ) -> EndpointConfig:
     old, secret = endpoint.config, fields.pop("secret", None)
     if fields.pop("transport", old.transport) != old.transport:
@@ -247,7 +249,7 @@ async def _plan_change(
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
     visible = differing(export_endpoint(old), export_endpoint(new))
-    given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret})
+    given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)
     links.check_link(plan, fields, old, new)
     links.check_secret(plan, fields, new, supplied)
@@ -255,6 +257,8 @@ async def _plan_change(
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
         if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:
             rotation = rotation_for_change(ctx, await _read_destination(ctx, endpoint), new, supplied)
+            if rotation and overlap not in (None, rotation.overlap_seconds):
+                raise invalid_field("overlap_seconds", "This change of signature decides the overlap. Omit the field.")
         # `adaptive_concurrency` can replace `max_in_flight`. Send the file's value with it, or show the new one.
         sent = {*names, "max_in_flight"} if "adaptive_concurrency" in names else set(names)
         if "source" in names:  # Becoming a handler would replace the rules that are not sent.
@@ -268,14 +272,23 @@ async def _plan_change(
         plan.add(
             "change", ("endpoints", old.name), write, _diff_endpoint(old, new, names) + (rotated if rotation else [])
         )
-    if given is not None and rotation is None and supplied != (await _read_destination(ctx, endpoint)).secret:
-        rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given)
-        plan.add("change", ("endpoints", old.name), rotate, rotated)
-        if warning := describe_rotation(ctx.deps, replace(endpoint, config=new)):
-            plan.warnings.append(f"{old.name}: {warning}")
+    if given and not rotation:
+        await _plan_rotation(ctx, plan, endpoint, new, given)
     elif rotation and (old.hmac or new.hmac) and not rotation.overlap_seconds:
         plan.warnings.append(f"{old.name}: The old secret does not fit the new format, so it stops signing at once.")
     return new
+
+
+async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: EndpointConfig, given: SecretGiven) -> None:
+    current, secret = await _read_destination(ctx, endpoint), validation.read_rotation(new, given)
+    if not is_rotation(current, secret, given.overlap_seconds):
+        return
+    overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
+    rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
+    plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+    if warning := rotation_warning(new.hmac, overlap, is_overlapping=current.previous_secret is not None):
+        remedy = " If the receiver already has the new secret, add `overlap_seconds: 0`." if overlap else ""
+        plan.warnings.append(f"{new.name}: {warning}{remedy}")
 
 
 def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: Endpoint, entry: Fields) -> Fields:
@@ -285,6 +298,8 @@ def _resolve_omitted(ctx: Context, plan: Plan, tenant: TenantConfig, endpoint: E
     following = links.following_fields(plan, old, source)
     current, parts, rules = export_endpoint(old) | following, dict(_SCRIPT_DEFAULTS), {}
     defaults = _default_fields(ctx, tenant, old, entry, is_vendors)
+    if endpoint.public_key:
+        defaults.pop("hmac", None)
     if "adaptive_concurrency" in entry and validation.has_default_in_flight(ctx.deps, old):
         current["max_in_flight"] = defaults["max_in_flight"]  # The change itself moves the limit.
     if entry.get("source") is None:
@@ -304,15 +319,15 @@ def _default_fields(
     """Return the optional fields of a new endpoint of the same kind."""
     driver = DRIVERS[old.transport]
     given: Fields = {"transport": Transport(old.transport)}
-    blank = with_defaults(defaults_of(ctx.deps, tenant), EndpointNew.model_construct(**given))
+    chosen = {"sign_as_vendor": old.sign_as_vendor, **fields, "metadata": old.metadata}
+    inherited = usable_defaults(defaults_of(ctx.deps, tenant), chosen, is_webhook=driver.is_webhook)
+    blank = with_defaults(inherited, EndpointNew.model_construct(**given))
     url = fields.get("url")
     values = {**driver.defaults_for(url if isinstance(url, str) else old.url), **validation.given_fields(blank)}
     adaptive = fields.get("adaptive_concurrency", values.get("adaptive_concurrency")) is True
     in_flight = validation.default_in_flight(ctx.deps, adaptive=adaptive)
     if has_vendor and DRIVERS[old.transport].is_webhook:
         values |= _handler_defaults(ctx, tenant).rules
-    if fields.get("sign_as_vendor", old.sign_as_vendor):
-        values |= dict.fromkeys(FORMAT_FIELDS)
     initial: Fields = {"name": old.name, "url": old.url, "max_in_flight": in_flight, **values}
     required = {"url", "secret", "transport", *(each.name for each in driver.required_credentials)}
     return {name: each for name, each in export_endpoint(EndpointConfig(**initial)).items() if name not in required}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints import signing
 from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
-from relay.domain.endpoints.own_format import check_imported_secret, new_secret_for
+from relay.domain.endpoints.own_format import check_imported_secret, has_one_signature, new_secret_for
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import Rotation
@@ -14,6 +14,26 @@ from relay.store.endpoints.config import Rotation
 def generate_secret(ctx: Context, *, ed25519: bool, hmac: dict[str, str] | None = None) -> Secret:
     entropy = ctx.deps.runtime.entropy(signing.SECRET_ENTROPY_BYTES)
     return new_secret_for(hmac, entropy) if hmac else signing.new_secret(entropy, ed25519=ed25519)
+
+
+def is_rotation(current: Destination, secret: Secret | None, overlap: float | None) -> bool:
+    """Return whether a request changes the secrets. Repeating one must not end an overlap, unless it asks to."""
+    return secret != current.secret or (overlap == 0 and current.previous_secret is not None)
+
+
+def is_undo(current: Destination, new: EndpointConfig, secret: Secret | None) -> bool:
+    """Return whether a single signature returns to the secret that still signs it. An overlap would interrupt that."""
+    return has_one_signature(new.hmac) and secret == current.previous_secret
+
+
+def planned_overlap(
+    ctx: Context, current: Destination, new: EndpointConfig, secret: Secret | None, requested: float | None
+) -> float:
+    """Return the overlap for a file's secret. One that arrives with its format is already the receiver's."""
+    is_import = current.hmac is None and has_one_signature(new.hmac)
+    if is_undo(current, new, secret) or (is_import and requested is None):
+        return 0.0
+    return ctx.deps.secret_overlap_seconds if requested is None else requested
 
 
 def rotation_for_change(
@@ -25,7 +45,7 @@ def rotation_for_change(
         if error := next(filter(None, (_misfit(current, new, each) for each in secrets)), None):
             if supplied is not None:
                 return Rotation(ctx.new_id(), supplied, 0.0)
-            remedy = "Rotate to a secret that fits, and wait for the overlap to end."
+            remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
             raise invalid_field("hmac", f"The current or previous secret does not fit: {error}. {remedy}")
     return None if new.hmac else _rotation_for_profile(ctx, current, new.signature, supplied)
 

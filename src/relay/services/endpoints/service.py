@@ -22,7 +22,6 @@ from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, SignatureProfile
-from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to
 from relay.domain.endpoints.signing import profile_after_rotation
 from relay.domain.endpoints.source_link import describe_link_change
@@ -49,8 +48,9 @@ from relay.services.endpoints.models import (
     SecretRotated,
     created_endpoint,
 )
-from relay.services.endpoints.rotation import generate_secret, rotation_for_change
+from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
+from relay.services.endpoints.warnings import describe_rotation
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
@@ -352,11 +352,10 @@ async def rotate_secret(
     overlap = ctx.deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
     before = await load_endpoint(ctx, endpoint_id)
     rotate = partial(_rotate, ctx, endpoint_id, given, revisions, overlap)
-    endpoint, secret = await _retry_if_changed(rotate, revisions)
+    endpoint, secret, warning = await _retry_if_changed(rotate, revisions)
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
-    warning = rotation_warning(endpoint.config.hmac, overlap, is_overlapping=False)
     rotated = SecretRotated(
         id=ids.write(ids.ENDPOINT, endpoint.id),
         secret=endpoint.public_key or secret.expose(),
@@ -369,7 +368,8 @@ async def rotate_secret(
 
 async def _rotate(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None, overlap_seconds: float
-) -> tuple[Endpoint | None, Secret]:
+) -> tuple[Endpoint | None, Secret, str | None]:
+    """Return the endpoint, its secret, and a warning about a format with one signature."""
     endpoint = await _load_revision(ctx, endpoint_id, revisions)
     signs = DRIVERS[endpoint.config.transport].signs
     if not signs:
@@ -382,10 +382,11 @@ async def _rotate(
     supplied = validation.read_rotation(replace(endpoint.config, signature=profile), given)
     if supplied and signs:
         current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
-        stored = (current.revision, current.secret) if isinstance(current, Destination) else None
-        if stored == (endpoint.revision, supplied) and given.overlap_seconds != 0:
-            # A repeated request must not end the overlap of the secret that the receiver still uses.
-            return endpoint, supplied
+        if isinstance(current, Destination) and current.revision == endpoint.revision:
+            # The Svix API's grace period ends an overlap only for `hmac`. Otherwise, its repeats change nothing.
+            if not is_rotation(current, supplied, overlap_seconds if current.hmac else given.overlap_seconds):
+                return endpoint, supplied, None
+            overlap_seconds = 0.0 if is_undo(current, endpoint.config, supplied) else overlap_seconds
     if (supplied and signs) or endpoint.config.hmac:
         # A concurrent change could select a profile or format that the secret does not fit.
         revisions = frozenset({endpoint.revision})
@@ -408,7 +409,7 @@ async def _rotate(
             profile=profile,
             is_customers_token=not signs and ctx.customer_access is not None,
         )
-    return rotated, secret
+    return rotated, secret, describe_rotation(ctx.deps, endpoint, overlap_seconds)
 
 
 async def _retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: frozenset[int] | None) -> T:

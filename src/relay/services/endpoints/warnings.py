@@ -28,8 +28,9 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     return warnings
 
 
-def describe_rotation(deps: ServiceDeps, endpoint: Endpoint) -> str | None:
+def describe_rotation(deps: ServiceDeps, endpoint: Endpoint, overlap_seconds: float | None = None) -> str | None:
     """Say what a rotation would do now, if the endpoint's `hmac` has only one signature."""
     until = endpoint.previous_secret_expires_at
     is_overlapping = until is not None and until > deps.runtime.now()
-    return rotation_warning(endpoint.config.hmac, deps.secret_overlap_seconds, is_overlapping=is_overlapping)
+    overlap = deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
+    return rotation_warning(endpoint.config.hmac, overlap, is_overlapping=is_overlapping)

@@ -6,10 +6,11 @@ from collections.abc import Callable
 from operator import countOf
 from typing import Annotated, Any
 
+from msgspec.structs import replace
 from pydantic import BeforeValidator, Field, SecretStr
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.delivery.headers import MAX_HEADERS
+from relay.domain.delivery.headers import MAX_HEADERS, encode_header_value
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.svix.endpoints import patch_headers, split_headers
 from relay.domain.svix.urls import custom_headers, header_options, url_authorization
@@ -83,7 +84,9 @@ async def rotate_secret(request: Request) -> HttpResponse:
         if failure.problem.code is ErrorCode.INVALID:
             raise invalid(("body", "key"), failure.problem.detail) from None
         raise
-    return NO_CONTENT if request.is_from_sdk_1 else respond({"key": rotated.value.secret})
+    response = NO_CONTENT if request.is_from_sdk_1 else respond({"key": rotated.value.secret})
+    warnings = tuple((b"relay-warning", encode_header_value(each).encode()) for each in rotated.value.warnings)
+    return replace(response, headers=warnings)
 
 
 @router.operation(f"GET {ENDPOINT}/headers", portal=True)
