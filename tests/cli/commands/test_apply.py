@@ -122,3 +122,11 @@ def test_deleted_line_is_drift_until_it_is_reset(relay):
     assert apply(short, "--reset-omitted").returncode == 0
     assert apply(short, "--dry-run", "--exit-code").returncode == 0
     assert b"timeout_seconds: 2" in shell.run("export").stdout
+
+
+def test_changed_defaults_show_only_the_changed_members(relay):
+    shell = new_organization(relay)
+    config = b"settings: {endpoint_defaults: {event_id_header: X-Id, hmac: {header: %s, prefix: v1=}}}"
+    assert shell.run("apply", "-", stdin=config % b"X-Sgi").returncode == 0
+    done = shell.run("apply", "-", "--text", stdin=config % b"X-Sig")
+    assert done.stdout.decode().splitlines()[1:-1] == ['    endpoint_defaults.hmac.header: "X-Sgi" -> "X-Sig"']

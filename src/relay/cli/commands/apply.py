@@ -28,6 +28,7 @@ from relay.domain.files.text import InvalidFile
 
 _TIMEOUT = httpx.Timeout(600.0, connect=TIMEOUT.connect)
 _SIGNS = {"create": "+", "change": "~", "remove": "-"}
+_ITEMIZED_FIELDS = ("endpoint_defaults", "endpoint_defaults.hmac", "hmac")
 
 
 @click.command("apply", epilog=example("relay apply relay.yaml --dry-run"))
@@ -98,12 +99,23 @@ def _hide_variables(result: dict[str, Any], variables: Variables) -> None:
                 field.update({side: json.dumps(MASK) for side in ("old", "new") if field[side] is not None})
 
 
+def _field_lines(name: str, old: str | None, new: str | None) -> Iterator[str]:
+    """Describe a change between two JSON texts. For endpoint defaults and formats, show only the changed members."""
+    if name in _ITEMIZED_FIELDS and old != new and old and new and old[0] == new[0] == "{":
+        before, after = json.loads(old), json.loads(new)
+        for key in before | after:
+            if before.get(key) != after.get(key):
+                texts = (json.dumps(each.get(key), ensure_ascii=False) for each in (before, after))
+                yield from _field_lines(f"{name}.{key}", *texts)
+    else:
+        yield f"    {name}: {new}" if old is None else f"    {name}: {old} -> {new}"
+
+
 def _diff_lines(result: dict[str, Any]) -> Iterator[str]:
     for change in result["changes"]:
         yield f"{_SIGNS[change['action']]} {' '.join(change['path'])}"
         for field in change["fields"]:
-            old = "" if field["old"] is None else f"{field['old']} -> "
-            yield f"    {field['field']}: {old}{field['new']}"
+            yield from _field_lines(field["field"], field["old"], field["new"])
     count = len(result["changes"])
     verb = "Would make" if result["dry_run"] else "Made"
     summary = f"{verb} {count:,} {'change' if count == 1 else 'changes'}" if count else "No changes"
