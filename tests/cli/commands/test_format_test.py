@@ -60,6 +60,13 @@ def test_guides_formats_reproduce_the_senders_headers(check, fields, secrets, ot
         assert done.returncode == 0
 
 
+@pytest.mark.parametrize("rotation", [None, "single", "list"])
+def test_warns_of_a_second_signature_that_the_format_does_not_ask_for(check, rotation):
+    fields = {"hmac": CONVOY["hmac"] | {"rotation": rotation}}
+    done = check(fields, {"X-Convoy-Signature": f"t={TIME},v1={CONVOY_NEW}"}, CONVOY_SECRETS[1])
+    assert (done.returncode, bool(done.stderr)) == (0, rotation is None)
+
+
 def test_mismatch_fails_with_a_suggestion(check):
     headers = CONVOY_HEADERS | {"X-Convoy-Signature": f"t={TIME},v1={CONVOY_NEW}"}
     done = check(SIMPLE_CONVOY, headers, CONVOY_SECRETS[1])

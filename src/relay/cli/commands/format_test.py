@@ -60,6 +60,11 @@ def command(streams: Streams, /, format_file: str, request_file: str, secret_fil
     )
     if differences:
         raise CommandFailed("The format does not match the request.")
+    if scheme.lists_signatures and not fields.hmac.get("rotation"):
+        streams.warn(
+            f"During a secret rotation, {fields.hmac['header']} will hold two signatures. "
+            'Set hmac.rotation to "single" if a receiver expects only one, or to "list" to keep both.'
+        )
 
 
 def _decode_format(data: bytes) -> tuple[_Format, Hmac]:
