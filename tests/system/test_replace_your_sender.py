@@ -1,5 +1,6 @@
 """Follow docs/guides/replace-your-sender.md under traffic. The old sender and its receivers use no Relay code."""
 
+import base64
 import hmac
 import json
 import os
@@ -107,8 +108,8 @@ class Acme(ThreadingHTTPServer):
         (self.directory / "secret.txt").write_text(secret + "\n")
         self.run(block(GUIDE, "relay endpoints test-format").text)
 
-    def load(self, secrets):
-        sample = json.loads(block(GUIDE, '{"customer"').text)
+    def load(self, secrets, **fields):
+        sample = json.loads(block(GUIDE, '{"customer"').text) | fields
         rows = (sample | {"customer": name, "url": self.url(name), "secret": text} for name, text in secrets.items())
         (self.directory / "endpoints.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
         self.run(block(GUIDE, "import httpx").text, sys.executable)
@@ -144,7 +145,7 @@ async def test_customers_move_to_relay_without_noticing(count, tmp_path, environ
             await send_to_everyone()
             (tmp_path / "format.json").write_text(block(GUIDE, '    "header": "X-Acme').text)
             acme.check_last_months_request()
-            acme.run(block(GUIDE, "relay admin tenants update").text)
+            acme.run(block(GUIDE, "relay admin tenants update acct_acme --endpoint-defaults").text)
             first_half = dict(list(acme.secrets.items())[: count // 2])
             acme.load(first_half | {"cus_0": "an outdated secret"})
             acme.load(acme.secrets)
@@ -160,3 +161,26 @@ async def test_customers_move_to_relay_without_noticing(count, tmp_path, environ
     assert acme.rejected == []
     assert sorted(acme.accepted) == sorted(acme.sent)
     assert len({(customer, by_relay) for customer, _, by_relay in acme.accepted}) == 2 * count
+
+
+@pytest.mark.slow
+@pytest.mark.requires_tool("jq")
+def test_later_changes_keep_a_customers_own_header_and_secret(tmp_path, environment):
+    shell = Shell(**environment, RELAY_TENANT="cus_0")
+    with Acme(1, tmp_path, environment) as acme:
+        (tmp_path / "format.json").write_text(block(GUIDE, '    "header": "X-Acme').text)
+        acme.run(block(GUIDE, "relay admin tenants update acct_acme --endpoint-defaults").text)
+        acme.load(acme.secrets, hmac={"header": "X-Other"})
+        acme.run(block(GUIDE, "CHANGE=").text)
+        assert shell.run_json("endpoints", "show", "main")["hmac"]["tolerance"] == "1h"
+        acme.run(block(GUIDE, "relay endpoints rotate-secret").text, CUSTOMER="cus_0")
+        shell.run_json("endpoints", "test", "main")
+        acme.timeout, acme.daemon_threads = START_SECONDS, False
+        acme.handle_request()
+    [(given, body)] = acme.rejected  # The strict receiver knows neither signature.
+    headers = dict(given)
+    old = acme_headers(acme.secrets["cus_0"], "", body, int(headers["x-acme-timestamp"]))
+    assert headers["x-other"] == old["x-acme-signature"]
+    key = base64.b64decode(shell.run_json("endpoints", "secret", "main")["secret"].removeprefix("whsec_"))
+    digest = hmac.digest(key, f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body, "sha256")
+    assert f"v1,{base64.b64encode(digest).decode()}" in headers["webhook-signature"].split()
