@@ -108,7 +108,8 @@ def test_email_names_the_button_that_sends_missed_events(change):
     assert "choose Recover" in compose("Acme", "Ada", [Item(change, replace(failing(60), disabled_at=ago(1)))]).text
 
 
-def test_broken_script_names_its_customer_and_does_not_blame_the_server():
-    broken = WatchedEndpoint(UUID(int=1), "shop", last_error="transformation_failed", customer="Globex")
+@pytest.mark.parametrize("error", ["transformation_failed", "signing_failed"])
+def test_unsent_request_names_its_customer_and_does_not_blame_the_server(error):
+    broken = WatchedEndpoint(UUID(int=1), "shop", last_error=error, customer="Globex")
     text = compose("Acme", "Acme", [Item(Change.FAILING, broken)]).text
     assert ("Globex" in text, "2xx" in text) == (True, False)

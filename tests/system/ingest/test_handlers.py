@@ -160,6 +160,21 @@ async def test_a_body_that_only_the_vendor_can_sign_is_a_dead_letter(installatio
     dead = "select 1 from deliveries where dead_reason = 'internal_error'"
     await eventually(lambda: installation.fetch(dead), DEADLINE, "a dead letter")
     assert not echo.requests
+    assert call("GET", f"endpoints/{source['endpoint']['id']}")["last_error"] == "signing_failed"
+
+
+async def test_a_handler_is_failing_until_its_events_can_be_signed(installation, call, echo):
+    source = connect(call, "square", echo.url)
+    path = f"endpoints/{source['endpoint']['id']}"
+    call("POST", f"{path}/pause")
+    post(vendor_request("square", source["ingest_url"], int(time.time())))
+    await installation.fetch("update sources set secret_id = null")
+    call("POST", f"{path}/resume")
+    reported = "select breaker::text, last_failed_at from endpoint_state where failing_reported_at is not null"
+    await eventually(lambda: installation.fetch(reported), DEADLINE, "a report")
+    assert [*(await installation.fetch(reported))[0], call("GET", path)["health"]] == ["closed", None, "failing"]
+    call("PATCH", f"sources/{source['id']}", secret=secret_of("square"))
+    await eventually(lambda: asyncio.sleep(0, call("GET", path)["health"] == "ok"), DEADLINE, "a recovery")
 
 
 async def test_a_program_for_an_earlier_release_keeps_working(installation, call, echo):

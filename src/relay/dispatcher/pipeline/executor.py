@@ -99,9 +99,9 @@ class Executor:
         cause = f"cannot sign as the vendor: {error}"
         self.in_flight.finish(delivery)
         if error.is_temporary:
-            self.failures.add(delivery.claimed, delivery.endpoint, cause)
+            self.failures.add(delivery.claimed, delivery.endpoint, cause, is_unsigned=True)
         else:
-            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.INTERNAL_ERROR, cause)
+            self._recorder.dead_letter_unsent([delivery.lease], DeadReason.INTERNAL_ERROR, cause, is_unsigned=True)
 
     def _submit(self, requests: list[tuple[InFlightDelivery, Outgoing]]) -> None:
         assert self.sender is not None, "the sender must be set before deliveries are claimed"

@@ -33,20 +33,22 @@ class InternalFailures:
         error: Exception | None = None,
         *,
         keep_waiting: bool = False,
+        is_unsigned: bool = False,
     ) -> None:
         """Requeue an unsent delivery, or dead-letter it if it has failed for too long.
 
         `cause` becomes the delivery's last error, so it must not contain a credential. `error` is the unexpected
         exception to log, if there was one. With `keep_waiting`, the delivery is always requeued.
+        With `is_unsigned`, the failure counts toward the endpoint's health.
         """
         lease, last_error = (claimed.id, claimed.lease_token), f"{ErrorClass.LOCAL}: {cause}"
         delay = internal_failure.next_delay(event_policy(endpoint.retry, claimed.forwarded), claimed.internal_failures)
         if delay is None and keep_waiting:
             delay = internal_failure.DELAYS[-1]
         if delay is None:
-            self._recorder.dead_letter_unsent([lease], DeadReason.INTERNAL_ERROR, last_error)
+            self._recorder.dead_letter_unsent([lease], DeadReason.INTERNAL_ERROR, last_error, is_unsigned=is_unsigned)
         else:
-            self._recorder.release_failed(lease, delay, last_error)
+            self._recorder.release_failed(lease, delay, last_error, is_unsigned=is_unsigned)
         if error is None:
             self._log(claimed, endpoint.consumer, cause)
         else:

@@ -83,6 +83,8 @@ class PendingRelease:
     delay_seconds: float
     error: str | None = None
     dead_reason: DeadReason | None = None
+    # Whether `error` says why Relay cannot sign as the vendor.
+    is_unsigned: bool = False
 
     def can_merge(self, other: PendingRelease) -> bool:
         return (self.reason, self.delay_seconds, self.error, self.dead_reason) == (
@@ -152,14 +154,22 @@ class Recorder:
         self._releases.append(PendingRelease(tuple(leases), reason, delay_seconds))
         self._signal_work()
 
-    def release_failed(self, lease: tuple[UUID, UUID], delay_seconds: float, error: str) -> None:
+    def release_failed(
+        self, lease: tuple[UUID, UUID], delay_seconds: float, error: str, *, is_unsigned: bool = False
+    ) -> None:
         """Buffer a lease for release after an internal failure, which `error` describes."""
-        self._releases.append(PendingRelease((lease,), HandBackReason.LOCAL, delay_seconds, storable(error)))
+        self._releases.append(
+            PendingRelease((lease,), HandBackReason.LOCAL, delay_seconds, storable(error), is_unsigned=is_unsigned)
+        )
         self._signal_work()
 
-    def dead_letter_unsent(self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str) -> None:
+    def dead_letter_unsent(
+        self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str, *, is_unsigned: bool = False
+    ) -> None:
         """Buffer the leases of deliveries to dead-letter without an attempt."""
-        self._releases.append(PendingRelease(tuple(leases), HandBackReason.LOCAL, 0.0, storable(error), reason))
+        self._releases.append(
+            PendingRelease(tuple(leases), HandBackReason.LOCAL, 0.0, storable(error), reason, is_unsigned)
+        )
         self._signal_work()
 
     async def run(self) -> None:
@@ -226,6 +236,8 @@ class Recorder:
 
     async def _write_release(self, release: PendingRelease, leases: list[tuple[UUID, UUID]]) -> list[TelemetryEvent]:
         """Apply `release` to all of `leases`, and return the telemetry events to emit."""
+        if release.is_unsigned:
+            await self._queue.track_signing_failures(leases)
         if release.dead_reason is not None and release.error is not None:
             counts = await self._queue.dead_letter_unsent(leases, release.dead_reason, release.error, may_postpone=True)
             await self._postpone_held(release, leases, sum(counts.values()))

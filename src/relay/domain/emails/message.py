@@ -11,7 +11,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.egress.masking import mask_endpoint_url
 from relay.domain.emails.changes import Change, Item, WatchedEndpoint
 from relay.domain.emails.widespread import Stage, WidespreadFailure
-from relay.domain.endpoints.error_labels import error_label
+from relay.domain.endpoints.error_labels import SIGNING_FAILED, error_label
 from relay.domain.telemetry.customers import CustomerActivity
 
 MAX_LISTED = 20
@@ -121,6 +121,8 @@ def _section(change: Change, endpoints: Sequence[WatchedEndpoint]) -> Iterator[s
 def _advice(change: Change, endpoint: WatchedEndpoint) -> str:
     if change is Change.FAILING and endpoint.last_error == DeadReason.TRANSFORMATION_FAILED:
         return "An event is not sent if its transformation fails. Fix the script, then resend the failed events."
+    if change is Change.FAILING and endpoint.last_error == SIGNING_FAILED:
+        return "An event is not sent without its vendor's signature. The delivery's last error names the remedy."
     return _ADVICE[change]
 
 

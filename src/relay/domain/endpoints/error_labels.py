@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass
 
+SIGNING_FAILED = "signing_failed"
 OUR_ERROR = "An error on our side"
 
 _LABELS: Mapping[object, str] = {
@@ -31,6 +32,7 @@ _LABELS: Mapping[object, str] = {
     ErrorClass.MESSAGE_REJECTED: "Message rejected",
     ErrorClass.MESSAGE_UNSUPPORTED: "Message not supported by the destination",
     DeadReason.TRANSFORMATION_FAILED: "Transformation failed",
+    SIGNING_FAILED: "Cannot sign as the vendor",
     "rejected": "Rejected",
 }
 

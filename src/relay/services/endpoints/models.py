@@ -97,7 +97,8 @@ CLOSED_BY_HELP = (
 FAILING_SINCE_HELP = "The first failure since the last success. Null unless `health` is `failing`."
 LAST_ERROR_HELP = (
     "Why the latest attempt failed: a status such as `http_503`, an error class such as `tls_certificate`, "
-    "`transformation_failed`, or `rejected` by a pull consumer or chat platform. Null unless `health` is `failing`."
+    "`transformation_failed`, `signing_failed`, or `rejected` by a pull consumer or chat platform. "
+    "Null unless `health` is `failing`."
 )
 OPENS_AT_HELP = "When deliveries stop being blocked for the reason in `closed_by`. Null if that time is unknown."
 PUBLIC_KEY_HELP = "The `whpk_` key that verifies Ed25519 signatures. Null if the endpoint has an HMAC secret."

@@ -64,11 +64,11 @@ where ctid = any (array(
 -- parameters: tenants text[], default notify_after_seconds, burst interval
 -- index: tenants_pkey, email_recipients_pkey, endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey
 -- Return the addresses that can be emailed now, each with its reported endpoints and the unhealthy ones that its tenant
--- can fix. A broken script counts as failing right now, so that no hold delays its report. Dead letters of vendors' events
+-- can fix. An unsent request counts as failing right now, so that no hold delays its report. Dead letters of vendors' events
 -- are reported again only when none of the reported ones remains. An address that waits only for its rate limit, and not
 -- for a lease or a retry, can still be emailed about a widespread failure.
-with broken_scripts as materialized (
-    select s.endpoint_id from endpoint_state s where s.failing_since is not null and s.last_error = 'transformation_failed'
+with unsent as materialized (
+    select s.endpoint_id from endpoint_state s where s.failing_since is not null and is_unsent_error(s.last_error)
 )
 select jsonb_build_object(
     'tenant', t.id, 'tenant_name', t.name, 'organization_name', o.name, 'address', a.address, 'read_at', now(),
@@ -87,14 +87,14 @@ select jsonb_build_object(
             'failing_since', unhealthy_since(s), 'last_error', s.last_error,
             'last_failed_at', case when e.status = 'active' and s.failing_since is not null
                                    then greatest(s.failing_since, s.last_failed_at,
-                                                 case when s.last_error = 'transformation_failed' then now() end) end,
+                                                 case when is_unsent_error(s.last_error) then now() end) end,
             'dead_letter_at', unreported.dead_at,
             'disabled_at', (select p.disabled_at from disabled_periods p
                             where p.endpoint_id = e.id and p.enabled_at is null and p.cause <> 'manual'))
         from (
             select e0.id from endpoints e0 where e0.tenant = t.id and e0.removed_at is null
             union select jsonb_object_keys(r.reported)::uuid
-            union select b.endpoint_id from broken_scripts b where t.kind = 'organization'
+            union select b.endpoint_id from unsent b where t.kind = 'organization'
         ) candidate
         cross join lateral (select * from endpoints e0 where e0.id = candidate.id offset 0) e
         cross join lateral state_of(e.id) s

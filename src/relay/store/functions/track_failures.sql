@@ -13,7 +13,7 @@
 -- One bad event is no evidence either. `failing_receipt` is the period's only event, until a second one fails.
 -- `outage_since` is the time of that failure. Until then, it is set only while Relay cannot connect.
 --
--- A script's failure is reported too, but is no evidence against the receiver. A period that it starts has no
+-- A failed script or signature is reported too, but is no evidence against the receiver. A period that it starts has no
 -- `last_failed_at`, and the receiver's first failure then starts a new period.
 --
 -- Attempts to deliver operational events start and end periods but never cause a report. Otherwise, two unreliable
@@ -57,7 +57,7 @@ begin
                 s.failed_attempts := null;
                 s.failed_delivery := null;
                 continue when s.failing_reported_at is null;
-            elsif o_error_class[ordinal] = 'transformation_failed' then
+            elsif is_unsent_error(o_error_class[ordinal]) then
                 if s.failing_since is null then
                     s.failing_since := now();
                     s.last_failed_at := null;

@@ -83,6 +83,10 @@ class Queue:
         """Dead-letter claimed deliveries without counting an attempt. Return the counts by endpoint name."""
         return Counter(await self._release(leases, 0.0, error, reason, may_postpone=may_postpone))
 
+    async def track_signing_failures(self, leases: Sequence[tuple[UUID, UUID]]) -> None:
+        """Mark the endpoints of these leases as failing. Call this before the leases are released."""
+        await self._records.execute("track_signing_failures", *zip(*leases, strict=True))
+
     async def release_unrecorded(self, lease: tuple[UUID, UUID], delay_seconds: float | None) -> bool:
         """Count a rejected attempt as cut short, and return whether its lease was still valid.
 

@@ -71,6 +71,11 @@ from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
 returning (select e.name from endpoints e where e.id = d.endpoint_id) as consumer;
 
+-- name: track_signing_failures
+-- parameters: deliveries uuid[], tokens uuid[]
+-- index:
+select track_signing_failures($1, $2);
+
 -- name: end_erased_claims
 -- parameters: deliveries uuid[]
 -- index:
