@@ -7,6 +7,7 @@ import pytest
 from relay.console.pages.vendors.routes import ENDPOINTS_IN_LIST
 from relay.services.endpoints.fan_out import MAX_EXAMINED
 from tests.api.harness import JSON
+from tests.api.v1.test_portal_endpoints import destination
 from tests.console.harness import values_of
 from tests.store import bulk
 from tests.support.asgi import call
@@ -114,3 +115,12 @@ async def test_a_handlers_pages_have_neither_the_vendors_secret_nor_verification
     assert "whsec_" not in page.markup
     assert f"{SOURCES}/{source['id']}/test" in page.values("href")
     assert "30 seconds" in page.texts('data-settings="changed"')[0]
+
+
+@pytest.mark.parametrize("provider", ["stripe", "github"])
+async def test_the_secret_that_replaces_the_vendors_is_shown(harness, admin, provider):
+    await add_source(harness, "live", provider)
+    handler = await harness.relay.create(source="live", sign_as_vendor=True, signature=provider)
+    page, _ = await edit(harness, admin, handler, sign_as_vendor=None)
+    assert (await destination(harness.relay, handler)).secret.expose() in page.values("value")
+    assert "whsec_vendors" not in page.markup

@@ -96,3 +96,27 @@ async def test_a_test_event_goes_only_to_the_handlers_that_the_page_named(harnes
     assert len(await harness.relay.sql("select from deliveries")) == 1
     assert (await admin.get(f"/console/receipts/{receipt}")).texts("data-test")
     assert not (await admin.get(path)).texts('id="type-suggestions"')
+
+
+async def test_a_chat_is_not_a_handler(harness, admin):
+    setup = await start(admin)
+    await save_secret(admin, setup, "right")
+    await harness.relay.create(
+        name="github", source="github", transport="slack", secret="https://hooks.slack.com/services/T0/B0/x"
+    )
+    form = (await admin.get(setup)).form("url")
+    assert "past" in form
+    assert (await admin.post(setup, form | {"url": URL})).values("data-handler") == ["github-handler"]
+
+
+async def test_a_handler_is_added_without_the_vendors_signature_while_0_4_0_runs(harness, admin):
+    setup = await start(admin, "shopify")
+    await save_secret(admin, setup, "right")
+    async with harness.relay.database.transaction() as older:
+        await older.execute("set local application_name = 'relay gateway checks'")
+        page = await add_handler(admin, setup)
+    assert page.texts("data-unsigned")
+    assert page.texts('id="signing-secret"')
+    assert [(each["source"], each["sign_as_vendor"]) for each in await listed(harness, "endpoints")] == [
+        ("shopify", False)
+    ]

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
+from typing import TypeVar
+from uuid import UUID
 
 from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
 from relay.domain.endpoints.source_link import (
+    VENDOR_PROFILES,
     VendorSecret,
     describe_link_change,
     follows_secret,
@@ -18,17 +21,20 @@ from relay.domain.endpoints.source_link import (
     with_prefix,
 )
 from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
-from relay.services.context import Context
+from relay.services.context import Context, command
 from relay.services.credentials.vendor_models import SourceEndpoint
 from relay.services.endpoints import handlers, service, validation
-from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.endpoints.models import EndpointChange, EndpointCreated, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
 from relay.services.endpoints.source_rules import controls_secret
-from relay.services.parsing import invalid_field, parse_body
+from relay.services.parsing import invalid_field, not_found, parse_body
+from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import EndpointStore, Rotation
 from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError
+
+T = TypeVar("T")
 
 _EARLIER_EVENTS = "It no longer gets the earlier events, which a deleted source's or a customer's secret accepted."
 
@@ -42,13 +48,27 @@ async def create_first_endpoint(ctx: Context, source: SourceRow, url: str) -> So
     """Create a new source's handler, unless a deleted source of the same name left it behind."""
     if found := await _reuse_endpoint(ctx, source, url):
         return found
+    return await _despite_upgrade(partial(_create_endpoint, ctx, source, url))
+
+
+@command()
+async def create_handler(ctx: Context, source_id: UUID, url: str, name: str | None) -> EndpointCreated:
+    """Create the endpoint that a new source's `forward_to` would, under any name."""
     try:
-        return await _create_endpoint(ctx, source, url)
+        source = await ctx.credentials.source(ctx.tenant, source_id)
+    except NoSuchSource:
+        raise not_found("source") from None
+    return await _despite_upgrade(partial(_store_handler, ctx, source, url, name=name))
+
+
+async def _despite_upgrade(create: Callable[..., Awaitable[T]]) -> T:
+    try:
+        return await create()
     except ProblemError as error:
         if error.problem.code is not ErrorCode.UPGRADE_IN_PROGRESS:
             raise
     # The request works in 0.4.0, so it must also work while a process of 0.4.0 is running.
-    return await _create_endpoint(ctx, source, url, sign_as_vendor=False)
+    return await create(sign_as_vendor=False)
 
 
 async def add_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint:
@@ -71,19 +91,23 @@ async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEn
     return SourceEndpoint(id=shown.id, signature=shown.signature, sign_as_vendor=True, secret=None)
 
 
-async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **overrides: object) -> SourceEndpoint:
+async def _store_handler(ctx: Context, source: SourceRow, url: str, **overrides: object) -> EndpointCreated:
     assert source.vendor is not None, "only a vendor source accepts forward_to"
     fields = forwarding_fields(source.name, source.vendor.provider, url) | overrides
     if _find_conflicts(EndpointConfig(name=source.name, url=url), source):
         fields["sign_as_vendor"] = False
+    return (await service.create_endpoint(ctx.client, parse_body(EndpointNew, fields))).value
+
+
+async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **overrides: object) -> SourceEndpoint:
     try:
-        created = (await service.create_endpoint(ctx.client, parse_body(EndpointNew, fields))).value
+        created = await _store_handler(ctx, source, url, **overrides)
     except ProblemError as error:
         if error.problem.code is not ErrorCode.INVALID:
             raise
         detail = f"Cannot create an endpoint named {source.name}. {error.problem.detail.removeprefix('/name: ')}"
         raise invalid_field("forward_to", detail) from None
-    secret = None if "signature" in fields else created.secret
+    secret = None if source.vendor and source.vendor.provider in VENDOR_PROFILES else created.secret
     return SourceEndpoint(
         id=created.id, signature=created.signature, sign_as_vendor=created.sign_as_vendor, secret=secret
     )

@@ -18,6 +18,7 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import EndpointListQuery, get_endpoints, list_endpoints
 from relay.services.parsing import parse_body
 from relay.store.history.listing import NEWEST
+from relay.transports.registry import DRIVERS
 from relay.web.paging import MAX_LIMIT
 
 MAX_EXAMINED = 5_000
@@ -83,9 +84,17 @@ def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) 
 
 
 @query()
-async def list_handlers(ctx: Context, source: str, *, limit: int = MAX_HANDLERS) -> list[EndpointShown]:
+async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
+    """Return the newest webhook endpoints that have this source."""
+    return [each for each in await list_linked(ctx.client, source) if DRIVERS[each.transport].is_webhook]
+
+
+@query()
+async def list_linked(ctx: Context, source: str) -> list[EndpointShown]:
     """Return the newest endpoints that have this source."""
-    return (await list_endpoints(ctx.client, parse_body(EndpointListQuery, {"source": source, "limit": limit}))).data
+    return (
+        await list_endpoints(ctx.client, parse_body(EndpointListQuery, {"source": source, "limit": MAX_HANDLERS}))
+    ).data
 
 
 @query()

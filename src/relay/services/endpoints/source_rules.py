@@ -30,6 +30,8 @@ from relay.store.endpoints.secret_copies import SigningSecret
 from relay.transports.registry import WEBHOOKS
 from relay.web.problems import ErrorCode, ProblemError, reject
 
+NEEDS_NEW_SECRET = "The endpoint no longer signs with the vendor's secret. Rotate its secret to get a new one."  # noqa: S105 - a warning
+
 _LINK = frozenset({"source", "sign_as_vendor"})
 
 
@@ -156,7 +158,7 @@ def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[
     is_relinked = any(getattr(old.config, name) != getattr(new.config, name) for name in _LINK)
     is_rotated = old.previous_secret_expires_at != new.previous_secret_expires_at
     if is_relinked and is_rotated and not follows_secret(new.config, None):
-        warnings.append("The endpoint no longer signs with the vendor's secret. Rotate its secret to get a new one.")
+        warnings.append(NEEDS_NEW_SECRET)
     return warnings
 
 

@@ -37,8 +37,9 @@ from relay.domain.events.routing import InvalidPattern, check_pattern
 from relay.domain.vendors.option_fields import ENDPOINT_HMAC_FIELDS
 from relay.services.credentials.models import SourceShown
 from relay.services.endpoints.fan_out import list_sent_types, producer_of
-from relay.services.endpoints.models import EndpointChange, EndpointShown
-from relay.services.endpoints.service import change_endpoint
+from relay.services.endpoints.models import EndpointChange, EndpointShown, SecretGiven
+from relay.services.endpoints.service import change_endpoint, rotate_secret
+from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
 from relay.services.parsing import bad_filter, parse_body
 from relay.transports.registry import DRIVERS, unsupported_fields
 from relay.ui.rendering import as_json
@@ -111,10 +112,20 @@ async def change(visit: PageVisit) -> Response:
                 return await show_edit(visit, {"": _STALE_FORM})
             errors = errors_by_field(rejection)
         else:
+            if NEEDS_NEW_SECRET in changed.value.warnings:
+                return await _show_new_secret(visit, changed.value)
             return await confirm_change(visit, changed.value)
     return await _form(
         visit, submitted_values(visit.form, visit.client.deps), with_summary(errors), current.value, etag(current)
     )
+
+
+async def _show_new_secret(visit: PageVisit, changed: EndpointShown) -> Response:
+    """Rotate the secret that has replaced the vendor's, because a change does not return it."""
+    given = parse_body(SecretGiven, {"overlap_seconds": 0})
+    rotated = (await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given)).value
+    changed.warnings.remove(NEEDS_NEW_SECRET)
+    return show_secret(visit, changed, "Endpoint updated", rotated.secret)
 
 
 async def _with_default_numbers(visit: PageVisit, endpoint: EndpointShown, retry: dict[str, Any]) -> dict[str, Any]:

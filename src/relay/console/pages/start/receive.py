@@ -23,15 +23,13 @@ from relay.console.pages.vendors.routes import NEW, SOURCES, current_vendor, sho
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.endpoints.source_link import forwarding_fields
 from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.services.credentials import sources
+from relay.services.credentials.forwarding import create_handler
 from relay.services.credentials.models import SourceChange, SourceNew, SourceShown
 from relay.services.credentials.rejections import retry_rejections
 from relay.services.endpoints.fan_out import list_handlers
-from relay.services.endpoints.models import EndpointNew
-from relay.services.endpoints.service import create_endpoint
 from relay.services.parsing import invalid_field, not_found, parse_body
 from relay.services.replays.models import ReplayNew
 from relay.services.replays.service import create_replay
@@ -109,20 +107,21 @@ async def show_steps(
         handlers=handlers,
         short_address=short_address,
         is_adding=is_adding,
-        values=_handler_values(visit, source, {each.name for each in handlers}) if is_adding else {},
+        values=_handler_values(visit, source, is_first=not handlers) if is_adding else {},
         result=None if is_adding else await load_result(visit, handlers[0].id, source),
         secrets={"secret": secret},
         has_public_url=bool(public_url(visit.request.scope)),
     )
 
 
-def _handler_values(visit: PageVisit, source: SourceShown, taken: Collection[str]) -> Mapping[str, object]:
+def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bool) -> Mapping[str, object]:
     if visit.form.has("url"):
         timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
         return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
     now = visit.deps.runtime.now()
     # Otherwise the application may have processed the past events already.
-    past = not taken and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
+    past = is_first and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
+    taken = {each.name for each in source.endpoints}
     name = _unused_name(f"{source.name}-handler", taken) if taken else source.name
     return {"url": "", "name": name, "opened_at": now.isoformat(), "past": past}
 
@@ -147,7 +146,6 @@ async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
 async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
     """Create a handler, and give it the events that arrived during the setup."""
     form, handlers = visit.form, await list_handlers(visit.client, source.name)
-    body = forwarding_fields(source.name, source.provider or "", form.text("url")) | {"name": form.text("name") or None}
     since = source.created_at if form.has("past") else form.text("opened_at")
     if errors := endpoint_fields.url_error(form):
         return await show_steps(visit, source, errors, is_adding=True)
@@ -155,7 +153,9 @@ async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
         if any(each.url == form.text("url") for each in handlers):
             raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")
         missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
-        created = (await create_endpoint(visit.client, parse_body(EndpointNew, body))).value
+        created = await create_handler(
+            visit.client, visit.path_id(ids.SOURCE), form.text("url"), form.text("name") or None
+        )
     except ProblemError as rejection:
         errors = {name if name in ("url", "name") else "": text for name, text in errors_by_field(rejection).items()}
         return await show_steps(visit, source, errors, is_adding=True)
@@ -168,7 +168,7 @@ async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
 async def watch_setup(visit: PageVisit) -> Response:
     async def load() -> Result | None:
         source, _ = await current_vendor(visit)
-        handlers = await list_handlers(visit.client, source.name, limit=1)
+        handlers = await list_handlers(visit.client, source.name)
         return await load_result(visit, handlers[0].id, source) if handlers else None
 
     require_scope(visit.caller, Scope.ADMIN)

@@ -12,7 +12,7 @@ from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope, hash_secret
 from relay.services.credentials.source_tests import SourceTest, SourceTested, send_source_test
-from relay.services.endpoints.fan_out import MAX_HANDLERS, list_handlers, list_sent_types
+from relay.services.endpoints.fan_out import MAX_HANDLERS, list_linked, list_sent_types
 from relay.services.endpoints.models import EndpointShown
 from relay.services.parsing import parse_body
 from relay.web.auth.caller import require_scope
@@ -24,7 +24,7 @@ _STALE_FORM = "Nothing was sent, because the handlers changed after you opened t
 async def show(visit: PageVisit, errors: dict[str, str] | None = None, sent: SourceTested | None = None) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
     source, _ = await current_vendor(visit)
-    handlers = await list_handlers(visit.client, source.name)
+    handlers = await list_linked(visit.client, source.name)
     return visit.page(
         "vendors/test.html",
         status=422 if errors else 200,
@@ -43,7 +43,7 @@ async def show(visit: PageVisit, errors: dict[str, str] | None = None, sent: Sou
 
 async def send(visit: PageVisit) -> Response:
     source, _ = await current_vendor(visit)
-    if visit.form.text("seen") != _fingerprint(await list_handlers(visit.client, source.name)):
+    if visit.form.text("seen") != _fingerprint(await list_linked(visit.client, source.name)):
         return await show(visit, {"": _STALE_FORM})
     await visit.reject_duplicate()
     try:
