@@ -5,11 +5,13 @@ import asyncio
 import pytest
 
 from relay.domain import ids
+from relay.domain.endpoints.flow import MAX_CHECKED
 from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.services.credentials.models import SourceNew
 from tests.api.v1.test_config import URL, apply, export, wait_until_blocked
 from tests.api.v1.test_source_changes import SOURCES, authenticate, create_source, error_summary, patch
 from tests.api.v1.test_vendor_sources import rotate, secrets
+from tests.store import bulk
 
 HMAC = {"header": "X-Mac", "prefix": "v1="}
 ENTRIES = {
@@ -215,3 +217,30 @@ async def test_a_conflicting_profile_ends_the_vendors_signature_unless_the_file_
     plan = (await harness.send("POST", "/v1/config/apply", {"config": config})).json()
     assert any("webhook-signature" in each for each in plan["warnings"])
     assert (await listed(harness, "/v1/endpoints"))["bank"]["sign_as_vendor"] == bool(link)
+
+
+async def warnings_of(harness, config, **options):
+    return (await harness.send("POST", "/v1/config/apply", {"config": config, **options})).json()["warnings"]
+
+
+@pytest.mark.parametrize(("provider", "secret", "count"), [("github", "a", 0), ("github", "b", 1), ("gitlab", "a", 1)])
+async def test_apply_warns_about_the_handler_of_a_recreated_source(harness, provider, secret, count):
+    old = await create_source(harness, "code", provider="github", secret="a", forward_to=URL)
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    config = {"sources": {"code": {"provider": provider, "secret": secret}}}
+    assert [len(await warnings_of(harness, config, dry_run=each)) for each in (True, False)] == [1, count]
+
+
+async def test_apply_warns_when_a_handler_loses_the_vendors_secret(harness):
+    await create_source(harness, "code", provider="github", secret="a", forward_to=URL)
+    config = {"endpoints": {"code": {"url": URL, "source": "code", "sign_as_vendor": False}}}
+    assert [len(await warnings_of(harness, config, dry_run=each)) for each in (True, False, False)] == [1, 1, 0]
+
+
+async def test_many_endpoints_hide_neither_a_handler_nor_a_missing_one(harness):
+    await create_source(harness, "handled", provider="token", forward_to=URL)
+    async with harness.database.connection() as connection:
+        await bulk.add_endpoints(connection, MAX_CHECKED + 1)
+    await harness.sql("update endpoints set event_types = '{order.*}' where source is null")
+    await create_source(harness, "alone", provider="token")
+    assert {name: len(each["warnings"]) for name, each in (await listed(harness)).items()} == {"handled": 0, "alone": 1}

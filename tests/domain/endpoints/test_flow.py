@@ -77,3 +77,11 @@ def test_a_partly_read_tenant_gets_no_false_warning():
 def test_a_former_type_gets_a_warning_at_a_new_source(source, is_new):
     endpoints = {"a": Subscriber("a", source, ["postmark.unknown"])}
     assert len(Flow({"mail": Producer("mail", "postmark", "postmark", is_new)}, endpoints).warnings()) == is_new
+
+
+@pytest.mark.parametrize("source", ["live", None])
+def test_a_partly_read_tenant_says_which_sources_are_unchecked(source):
+    many = [Subscriber(str(each), event_types=["order.*"]) for each in range(MAX_CHECKED + 1)]
+    received = flow(*many, handler(source=source))
+    assert flow().unchecked(["live"]) == received.unchecked(["live"]) == []
+    assert len(flow(*many).unchecked(["live"])) == len(received.unchecked(["live"], without="app")) == 1

@@ -1,14 +1,15 @@
 """Find the sources that nothing receives, and the endpoints that ask for events their source cannot send.
 
 A vendor's types all start with its source's prefix, and its events have no channels. An application can send anything.
-A warning is always right: whatever is too large or intricate to check counts as received.
+A warning is always right: an intricate filter counts as matching, and `unchecked` names what is too large to check.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import product
 from typing import Any, NamedTuple
 
 from relay.domain.endpoints.config import EndpointConfig, EndpointState, WhenDisabled
@@ -22,6 +23,7 @@ MAX_CHECKED = 500
 
 _MAX_PATTERNS = 5_000
 _MAX_FLOW_STEPS = 10 * MAX_STEPS
+_MAX_GENERAL = 5
 _MAX_NAMED = 5
 
 
@@ -170,6 +172,15 @@ class Flow:
         names = {*self.sources, *(each.source for each in self.endpoints.values() if each.source)}
         return [text for name in sorted(names)[: 2 * MAX_CHECKED] for text in self.source_warnings(name)]
 
+    def unchecked(self, names: Iterable[str], *, without: str | None = None) -> list[str]:
+        """Warn if an incomplete flow shows no endpoint for these sources, other than the endpoint `without`."""
+        if self.is_complete:
+            return []
+        needed = (each for each in names if not self._may_send_to_customers(self.sources.get(each, Producer(each))))
+        if unknown := [f'"{name}"' for name in needed if not self._known_receivers.get(name, set()) - {without}]:
+            return [f"The tenant has too many sources or endpoints to check that anything receives {_listed(unknown)}."]
+        return []
+
     def unreceived_since(self, before: Flow) -> list[str]:
         """Warn about the sources that a change has left without an endpoint."""
         return [text for each in self.sources.values() for text in self._unreceived(each) if before._is_received(each)]
@@ -185,9 +196,22 @@ class Flow:
             if each.source is None and not each.receives(new, self._solver) and each.receives(old, self._solver)
         ]
 
+    @cached_property
+    def _known_receivers(self) -> dict[str, set[str]]:
+        """Each source's receivers that are cheap to find: its own endpoints, and a few that take every type."""
+        found: dict[str, set[str]] = {name: set() for name in self.sources}
+        general = [each for each in self.endpoints.values() if each.source is None and ALL in each.event_types]
+        pairs = [(each, self.sources.get(each.source or "")) for each in self.endpoints.values()]
+        for each, source in (*pairs, *product(general[:_MAX_GENERAL], self.sources.values())):
+            if source is not None and each.receives(source, self._solver):
+                found[source.name].add(each.name)
+        return found
+
+    def _may_send_to_customers(self, source: Producer) -> bool:
+        return self.is_organization and source.type_prefix is None
+
     def _is_received(self, source: Producer) -> bool:
-        may_send_to_customers = self.is_organization and source.type_prefix is None
-        if may_send_to_customers or not self.is_complete:
+        if self._may_send_to_customers(source) or not self.is_complete:
             return True
         return any(each.receives(source, self._solver) for each in self.endpoints.values())
 

@@ -253,6 +253,7 @@ async def _plan_change(
     supplied = None if given is None else validation.read_rotation(new, given)
     links.check_link(plan, fields, old, new)
     links.check_secret(plan, fields, new, supplied)
+    links.check_signing(plan, old, new, supplied)
     rotation, rotated = None, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
     if names := [name for name in fields if name in visible or _value(old, name) != _value(new, name)]:
         if {"signature", "hmac"}.intersection(names) and DRIVERS[old.transport].signs:

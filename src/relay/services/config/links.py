@@ -6,7 +6,7 @@ A source's `forward_to` becomes an ordinary entry of `endpoints`. An entry that 
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from dataclasses import replace
 
 from relay.domain.auth.secret import Secret
@@ -16,6 +16,7 @@ from relay.domain.endpoints.source_link import follows_secret, forwarding_fields
 from relay.domain.endpoints.vendor_conflicts import added_conflicts, describe_conflict, find_conflicts
 from relay.services.config.models import Fields
 from relay.services.config.plan import Plan
+from relay.services.endpoints.source_rules import NEEDS_NEW_SECRET
 from relay.services.parsing import invalid_field
 from relay.transports.registry import WEBHOOKS
 
@@ -118,6 +119,13 @@ def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new:
     return {"sign_as_vendor": False} if added else {}
 
 
+def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied: Secret | None) -> None:
+    """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that nobody has seen."""
+    followed, follows = (follows_secret(each, plan.vendors.get(each.source or "")) for each in (old, new))
+    if followed and not follows and supplied is None and (new.source != old.source or not new.sign_as_vendor):
+        plan.warnings.append(f"{new.name}: {NEEDS_NEW_SECRET}")
+
+
 def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Secret | None) -> None:
     """Reject another secret for an endpoint that signs with its source's. A file for 0.4.0 only gets a warning."""
     vendor = plan.vendors.get(config.source or "")
@@ -127,6 +135,17 @@ def check_secret(plan: Plan, fields: Fields, config: EndpointConfig, secret: Sec
         detail = f"The profile {config.signature} signs with the source's secret. Omit `secret`, or change `signature`."
         raise invalid_field("secret", detail)
     plan.warnings.append(f"{config.name} has another `secret` than {vendor.name}, so it stops signing as the vendor.")
+
+
+def warn_of_adoptions(plan: Plan, old_sources: Container[str], existing: dict[str, Endpoint]) -> None:
+    """Name the handlers whose deleted source the file creates again. Only the write compares the two sources."""
+    for name, each in existing.items():
+        source = each.config.source or ""
+        if each.config.sign_as_vendor and source in plan.sources and source not in old_sources:
+            plan.warnings.append(
+                f"{name}: Its source is created again. With another secret, it no longer gets the earlier events. "
+                "With another provider, Relay may turn off `sign_as_vendor`."
+            )
 
 
 def fold_forwarding(sources: Fields, endpoints: Fields) -> None:

@@ -54,6 +54,10 @@ class Plan:
     def add(self, action: Action, path: Path, write: Write, fields: Iterable[FieldDiff] = ()) -> None:
         self.steps.append((ConfigDiff(action=action, path=list(path), fields=list(fields)), write))
 
+    def add_warnings(self, warnings: Iterable[str]) -> None:
+        """Add a write's warnings once, even if its transaction is repeated."""
+        self.warnings += [each for each in warnings if each not in self.warnings]
+
     def resolve_omitted(
         self, path: Path, given: Fields, current: Fields, defaults: Fields, parts: dict[str, Fields] | None = None
     ) -> Fields:

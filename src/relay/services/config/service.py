@@ -9,7 +9,7 @@ import msgspec
 from relay.domain.auth.tenants import TenantConfig
 from relay.services.config.catalog import check_examples, load_catalog, load_type_names, plan_event_types, plan_schemas
 from relay.services.config.endpoints import export_endpoints, load_endpoints, plan_endpoints
-from relay.services.config.links import expand_forwarding, fold_forwarding
+from relay.services.config.links import expand_forwarding, fold_forwarding, warn_of_adoptions
 from relay.services.config.models import ConfigApplied, ConfigToApply, Fields
 from relay.services.config.plan import Plan
 from relay.services.config.settings import brief_settings, export_settings, plan_settings
@@ -90,7 +90,9 @@ async def _plan_flow(
     await plan_endpoints(ctx, plan, tenant, existing, entries, types, prune="endpoints" in pruned)
     plan.steps.sort(key=lambda step: step[0].path[0] == "sources")  # The response lists sections in a file's order.
     after = replace(before, sources=plan.sources, endpoints=plan.subscribers)
-    plan.warnings += (*after.warnings(), *after.disconnected_since(before))
+    plan.warnings += (*after.warnings(), *after.disconnected_since(before), *after.unchecked(after.sources))
+    if request.dry_run:
+        warn_of_adoptions(plan, sources.keys(), existing)
 
 
 async def _load_tenant(ctx: Context) -> TenantRow:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from collections.abc import Set as AbstractSet
 from functools import partial
 
@@ -24,7 +25,7 @@ from relay.services.config.plan import Plan, diff, differing, with_floats, witho
 from relay.services.context import Client, Context
 from relay.services.credentials import sources, vendors
 from relay.services.credentials.changes import FIRST_KEY
-from relay.services.credentials.models import SourceChange, SourceNew
+from relay.services.credentials.models import SourceChange, SourceChanged, SourceNew, SourceRotated
 from relay.services.credentials.vendor_models import SourceRotation
 from relay.services.endpoints.flow import producer
 from relay.services.parsing import invalid_field, parse_body
@@ -126,6 +127,7 @@ async def _plan_creation(ctx: Context, plan: Plan, name: str, fields: Fields, ba
 
     async def create(client: Client) -> None:
         created = await sources.create_source(client, new, base_url)
+        plan.add_warnings(created.warnings)
         if created.ingest_url is not None:
             # A repeated transaction generates another URL.
             change.fields[len(shown) :] = diff(None, {"ingest_url": created.ingest_url}, ["ingest_url"])
@@ -161,11 +163,19 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
     if names:
         change = parse_body(SourceChange, {name: fields[name] for name in names if name in fields})
         write = partial(sources.change_source, source_id=source.id, change=change, base_url=base_url)
-        plan.add("change", path, write, diff(old, new, names))
+        plan.add("change", path, partial(_write_and_warn, plan, write), diff(old, new, names))
     if vendor is not None and secret not in (None, vendor.secret) and "secret" not in names:
         rotation = SourceRotation(secret=requested.secret)
         rotate = partial(sources.rotate_source, source_id=source.id, rotation=rotation, base_url=base_url)
-        plan.add("change", path, rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
+        plan.add(
+            "change", path, partial(_write_and_warn, plan, rotate), diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"])
+        )
+
+
+async def _write_and_warn(
+    plan: Plan, write: Callable[[Client], Awaitable[SourceChanged | SourceRotated]], client: Client
+) -> None:
+    plan.add_warnings((await write(client)).warnings)
 
 
 def _record_vendor(plan: Plan, name: str, vendor: VendorRow, overrides: Fields, secret: Secret | None) -> None:

@@ -70,7 +70,7 @@ async def list_sources(ctx: Context, params: PageQuery, base_url: str) -> Source
     if shown:
         flow = await load_flow(ctx, ctx.tenant)
         for each in shown:
-            each.warnings = flow.source_warnings(each.name)
+            each.warnings = flow.source_warnings(each.name) + flow.unchecked([each.name])
     return SourcePage(data=shown, next_cursor=cursor)
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from uuid import UUID
 
 from relay.domain.auth.tenants import TenantKind
@@ -27,7 +28,8 @@ async def endpoint_removal_warnings(ctx: Context, endpoint_id: UUID) -> list[str
     if endpoint is None:
         raise not_found("endpoint")
     flow = await _load_if_sources(ctx)
-    return flow.with_endpoint(endpoint.config.name, None).unreceived_since(flow)
+    unchecked = flow.unchecked(_received(flow, endpoint), without=endpoint.config.name)
+    return flow.with_endpoint(endpoint.config.name, None).unreceived_since(flow) + unchecked
 
 
 @query()
@@ -61,6 +63,7 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | No
         if before is not None and subscriber(before) != subscriber(endpoint):
             flow = await _load_if_sources(ctx)
             warnings.extend(flow.unreceived_since(flow.with_endpoint(endpoint.config.name, subscriber(before))))
+            warnings.extend(flow.unchecked(_received(flow, before)))
     return warnings
 
 
@@ -70,7 +73,7 @@ async def check_source(ctx: Context, source: SourceRow, before: SourceRow | None
         return []
     with _collecting() as warnings:
         flow = await load_flow(ctx, source.tenant)
-        warnings.extend(flow.source_warnings(source.name))
+        warnings.extend(flow.source_warnings(source.name) + flow.unchecked([source.name]))
         warnings.extend(flow.disconnected_since(flow.with_source(source.name, producer(before or source))))
     return warnings
 
@@ -90,6 +93,12 @@ def producer(source: SourceRow) -> Producer:
         return Producer(source.name)
     has_new_types = vendor.created_since_0_5 and "type_from" not in vendor.overrides
     return Producer(source.name, vendor.overrides.get("type_prefix") or vendor.provider, vendor.provider, has_new_types)
+
+
+def _received(flow: Flow, endpoint: Endpoint) -> Iterator[str]:
+    """Yield the sources that match the endpoint, whatever its filter."""
+    unfiltered = replace(subscriber(endpoint), filter=None)
+    return (name for name, each in flow.sources.items() if unfiltered.receives(each))
 
 
 async def _load_if_sources(ctx: Context) -> Flow:

@@ -13,7 +13,6 @@ from relay.domain.endpoints.flow import MAX_CHECKED, Flow, Producer, Subscriber
 from relay.store.db.calls import read_row
 from relay.store.db.database import Database
 
-_NEWEST = UUID(int=2**128 - 1)
 _MAX_SUBSCRIPTION_BYTES = 256 * 1024
 
 
@@ -41,7 +40,7 @@ class FlowReader:
         return {(row["tenant"], row["name"]): read_row(row, Producer) for row in rows}
 
     async def endpoints(self, tenant: str) -> dict[str, Subscriber]:
-        rows = await self._database.fetch("list_subscribers", tenant, _NEWEST, MAX_CHECKED + 1)
+        rows = await self._database.fetch("list_subscribers", tenant, MAX_CHECKED + 1)
         return {row["name"]: _read_subscriber(row) for row in rows}
 
     async def by_urgency(self, tenant: str, limit: int) -> tuple[dict[UUID, Subscriber], bool]:

@@ -23,12 +23,13 @@ cross join lateral (
 ) s;
 
 -- name: list_subscribers
--- parameters: tenant, before id, limit
--- index: endpoints_page
+-- parameters: tenant, limit
+-- index: endpoints_page or endpoints_name
+-- Choose the endpoints that have a source before the others.
 select e.name, e.source, e.event_types, e.filter::text, e.channels, e.status::text as state, e.when_disabled
 from endpoints e
-where e.tenant = $1 and e.id < $2 and e.removed_at is null
-order by e.id desc limit $3;
+where e.tenant = $1 and e.removed_at is null
+order by e.source is null, e.id desc limit $2;
 
 -- name: list_subscribers_by_urgency
 -- parameters: tenant, limit, max bytes of subscriptions
