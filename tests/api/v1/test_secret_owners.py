@@ -119,6 +119,7 @@ async def test_organizations_secret_never_signs_the_customers_events(harness, or
     await post(harness, source, ("x-gitlab-token", SECRET))
     delivery = (await pending(harness, handler))[forged]
     assert (await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")).status >= 400
+    assert (await harness.send("POST", "/v1/listen/sign", {"receipt_id": forged, "url": URL})).code == "invalid"
     await harness.send("DELETE", path)
     await create_source(harness, "lab", provider="gitlab", secret=SECRET)
     assert await replay(harness, await harness.create(source="lab", sign_as_vendor=True)) == 1

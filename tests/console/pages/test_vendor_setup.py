@@ -102,7 +102,7 @@ async def test_a_chat_is_not_a_handler(harness, admin):
     setup = await start(admin)
     await save_secret(admin, setup, "right")
     await harness.relay.create(
-        name="github", source="github", transport="slack", secret="https://hooks.slack.com/services/T0/B0/x"
+        name="github", source="github", transport="slack", url="slack://T0123/B0456", secret="a" * 24
     )
     form = (await admin.get(setup)).form("url")
     assert "past" in form

@@ -239,6 +239,11 @@ class CredentialStore:
         """Return the tenant's vendor sources by name."""
         return read_vendor_secrets(await self._database.fetch("list_vendor_secrets", tenant), self.vault)
 
+    async def source_replaced_at(self, tenant: str, name: str) -> datetime | None:
+        """Return the time before which another account's secret accepted the source's events, if there is one."""
+        replaced_at: datetime | None = await self._database.fetch_value("source_replaced_at", tenant, name)
+        return replaced_at
+
     async def find_source_id(self, tenant: str, name: str) -> UUID | None:
         found: UUID | None = await self._database.fetch_value("find_source", tenant, name)
         return found

@@ -35,6 +35,11 @@ select s.id, (select c.ciphertext from secrets c where c.id = s.secret_id)
 from sources s where s.tenant = $1 and s.name in ($2, $2 || ':' || $1) and s.removed_at is not null
 order by s.removed_at desc limit 10;
 
+-- name: source_replaced_at
+-- parameters: tenant, name
+-- index:
+select source_replaced_at($1, $2);
+
 -- name: continue_sources
 -- parameters: ids uuid[]
 -- index: sources_pkey
