@@ -78,7 +78,6 @@ def test_generated_headers_are_reserved_or_replaceable() -> None:
         assert [name for name in headers if name not in taken and not is_reserved(name)] == [
             "Content-Type",
             "User-Agent",
-            *(["X-Hub-Signature"] if profile is SignatureProfile.GITHUB else []),
         ]
 
 

@@ -150,9 +150,9 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
     signer = prepared.signer_for(claimed)
     signed_id = claimed.receipt_id if signer.profile is SignatureProfile.SVIX else claimed.id
     event_name, static_headers = claimed.type, prepared.static_headers
-    if signer.profile is SignatureProfile.GITHUB:
+    if signer.profile is SignatureProfile.GITHUB and "x-github-event" in (forwarded := dict(claimed.forwarded)):
         # A handler that was written for GitHub expects GitHub's own name for the event, such as `issues`.
-        event_name = encode_header_value(dict(claimed.forwarded).get("x-github-event", event_name))
+        event_name = encode_header_value(forwarded["x-github-event"])
         if not any(name.lower() == "x-hub-signature" for name, _ in static_headers):
             static_headers += signer.older_headers(claimed.payload)
     return OutboundRequest(
