@@ -212,3 +212,29 @@ async def test_file_imports_and_rotates_a_secret(harness):
     assert await apply(harness, {"endpoints": {"a": {"overlap_seconds": -1}}}) == [
         "/config/endpoints/a/overlap_seconds"
     ]
+
+
+async def test_removing_the_only_signature_is_not_silent(harness, organization):
+    await set_defaults(harness, organization.id, signature="none", hmac=HMAC)
+    assert len((await change(harness, await harness.create(), hmac=None)).json()["warnings"]) == 1
+    for tenant in ("ada", organization.id):
+        defaults = (await set_defaults(harness, tenant, hmac=None)).json()["endpoint_defaults"]
+        assert (defaults["signature"], defaults.get("hmac")) == ("standard", None)
+
+
+@pytest.mark.usefixtures("organization")
+async def test_format_with_a_vendors_secret_warns_until_it_has_the_source(harness):
+    secret = "the vendor's secret"
+    source = await harness.send(
+        "POST", "/v1/sources", {"name": "shop", "provider": "hmac", "hmac": HMAC, "secret": secret}
+    )
+    assert source.status == 201, source.json()
+    endpoint = await harness.create(secret=secret)
+    assert len((await change(harness, endpoint, hmac=HMAC)).json()["warnings"]) == 1
+    assert (await change(harness, endpoint, source="shop")).json()["warnings"] == []
+
+
+async def test_file_can_ask_for_unsigned_defaults(harness, organization):
+    await set_defaults(harness, organization.id, signature="none", hmac=HMAC)
+    await apply(harness, {"settings": {"endpoint_defaults": {"signature": "none", "hmac": None}}})
+    assert (await harness.create())["signature"] == "none"

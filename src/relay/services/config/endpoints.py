@@ -44,7 +44,7 @@ from relay.services.endpoints.handlers import handler_defaults
 from relay.services.endpoints.models import EndpointChange, EndpointNew, SecretGiven, Transport, config_fields
 from relay.services.endpoints.rotation import generate_secret, is_rotation, planned_overlap, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import endpoint_warnings
+from relay.services.endpoints.warnings import endpoint_warnings, unsigned_warnings
 from relay.services.parsing import invalid_field, parse_body
 from relay.transports.registry import CREDENTIALS, DRIVERS, option_errors
 from relay.web.problems import ErrorCode, reject
@@ -248,6 +248,7 @@ async def _plan_change(
     new = (await portal.read_change(ctx, endpoint, requested))(old)
     stopped = links.check_conflicts(plan, fields, old, new)
     fields, new = fields | stopped, replace(new, **stopped)
+    plan.warnings += (f"{old.name}: {each}" for each in unsigned_warnings(old, new))
     visible = differing(export_endpoint(old), export_endpoint(new))
     given = None if secret in (None, MASK) else parse_body(SecretGiven, {"secret": secret, "overlap_seconds": overlap})
     supplied = None if given is None else validation.read_rotation(new, given)

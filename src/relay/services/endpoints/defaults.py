@@ -50,7 +50,10 @@ def changed_defaults(
     try:
         given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})
         validation.check_change(deps, given)
-        kept = {name: value for name, value in current.items() if name not in change}
+        usable = (
+            usable_defaults(current, {"hmac": None}, is_webhook=True) if change.get("hmac", {}) is None else current
+        )
+        kept = {name: value for name, value in usable.items() if name not in change}
         changed = kept | given.model_dump(mode="json", exclude_unset=True, exclude_none=True)
         with validation.format_errors():
             check_format(EndpointConfig("", "", **validation.given_fields(parse_body(EndpointChange, changed))))

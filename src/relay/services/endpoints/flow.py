@@ -14,7 +14,7 @@ from relay.domain.auth.tenants import TenantKind
 from relay.domain.endpoints.config import Endpoint
 from relay.domain.endpoints.flow import Flow, Producer, Subscriber, link_warnings
 from relay.services.context import Context, query
-from relay.services.endpoints import vendor_conflicts
+from relay.services.endpoints import source_rules, vendor_conflicts
 from relay.services.parsing import not_found
 from relay.store.auth.credentials import NoSuchSource
 from relay.store.auth.source_rows import SourceRow
@@ -60,6 +60,7 @@ async def check_endpoint(ctx: Context, endpoint: Endpoint, before: Endpoint | No
         return []
     with _collecting() as warnings:
         warnings.extend((await check_endpoints(ctx, [endpoint]))[0])
+        warnings.extend(await source_rules.format_warnings(ctx, endpoint))
         if before is not None and subscriber(before) != subscriber(endpoint):
             flow = await _load_if_sources(ctx)
             warnings.extend(flow.unreceived_since(flow.with_endpoint(endpoint.config.name, subscriber(before))))

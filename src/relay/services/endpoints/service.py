@@ -50,7 +50,7 @@ from relay.services.endpoints.models import (
 )
 from relay.services.endpoints.rotation import generate_secret, is_rotation, is_undo, rotation_for_change
 from relay.services.endpoints.verification import verify_credentials
-from relay.services.endpoints.warnings import describe_rotation
+from relay.services.endpoints.warnings import describe_rotation, unsigned_warnings
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
@@ -258,6 +258,7 @@ async def change_endpoint(
         stopped = await vendor_conflicts.reasons_to_stop(ctx, before, lambda _: changed.config, change)
         shown.value.warnings += stopped or source_rules.change_warnings(change, before, changed)
         shown.value.warnings += handlers.check_retry(ctx, change, changed)
+        shown.value.warnings += unsigned_warnings(before.config, changed.config)
     return shown
 
 

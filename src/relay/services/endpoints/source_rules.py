@@ -11,7 +11,13 @@ from dataclasses import dataclass, replace
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint, EndpointConfig
-from relay.domain.endpoints.implied_links import Vendors, held_sources, with_requested_link, without_implied_link
+from relay.domain.endpoints.implied_links import (
+    Vendors,
+    gets_api_events,
+    held_sources,
+    with_requested_link,
+    without_implied_link,
+)
 from relay.domain.endpoints.source_link import (
     PROTECTED_FIELDS,
     SecretOrigin,
@@ -151,6 +157,16 @@ def implied_changes(body: EndpointNew | EndpointChange, old: EndpointConfig | No
     if not _LINK.isdisjoint(body.model_fields_set):
         return []
     return [*describe_link_change(old or replace(new, source=None, sign_as_vendor=False), new)]
+
+
+async def format_warnings(ctx: Context, endpoint: Endpoint) -> list[str]:
+    """Warn if `hmac` lets any API key send an event that passes for a vendor's."""
+    if not (endpoint.config.hmac and controls_secret(ctx) and gets_api_events(endpoint.config)):
+        return []
+    return [
+        f'The endpoint signs API keys\' events with the secret of the source "{each.source}". Set `source`.'
+        for each in (await _load_secrets(ctx, endpoint)).current.origins
+    ]
 
 
 def change_warnings(body: EndpointChange, old: Endpoint, new: Endpoint) -> list[str]:

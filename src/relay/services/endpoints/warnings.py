@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, Ordering, SignatureProfile
 from relay.domain.endpoints.own_format import rotation_warning
 from relay.domain.filters.warnings import filter_warnings
 from relay.domain.transformations.mistakes import code_warnings
@@ -26,6 +26,11 @@ def endpoint_warnings(config: EndpointConfig) -> list[str]:
     if config.transformation and config.transformation.enabled:
         warnings += code_warnings(config.transformation.script.code)
     return warnings
+
+
+def unsigned_warnings(old: EndpointConfig, new: EndpointConfig) -> list[str]:
+    is_unsigned = new.signature is SignatureProfile.NONE and not (new.hmac or new.sign_as_vendor)
+    return ["Without `hmac`, requests are unsigned. To sign them, set `signature`."] if old.hmac and is_unsigned else []
 
 
 def describe_rotation(deps: ServiceDeps, endpoint: Endpoint, overlap_seconds: float | None = None) -> str | None:
