@@ -71,3 +71,16 @@ def test_attempts_that_nobody_chose_fill_the_window(numbers):
 @pytest.mark.parametrize("numbers", [{"max_attempts": 50}, {"max_attempts": 1}, {"max_seconds": 60}])
 def test_attempts_that_end_before_the_window_get_a_warning(numbers):
     assert retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": numbers})["retry"]))
+
+
+@pytest.mark.parametrize(
+    ("retry", "count"),
+    [
+        ({"max_attempts": 200}, 1),
+        ({"max_attempts": 200, "window_seconds": 604_800}, 0),
+        ({"window_seconds": 3_600}, 0),
+        ({"preset": "patient"}, 0),
+    ],
+)
+def test_added_attempts_that_do_not_fit_the_window_get_a_warning(retry, count):
+    assert len(retry_warnings(DEFAULT.with_overrides(DEFAULTS.changed(RULES, {"retry": retry})["retry"]))) == count

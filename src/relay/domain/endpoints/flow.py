@@ -87,6 +87,8 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
     ]
     if endpoint.channels and source.type_prefix:
         warnings.append(f'Events from "{source.name}" have no channels, so none matches. Remove `channels`.')
+    if source.provider == "stripe" and _reads_inside(endpoint.filter, ("data", "object")):
+        warnings.append("A filter's `data` is Stripe's whole event. Use data.data.object instead of data.object.")
     if (
         not warnings
         and not can_match_source(endpoint.filter, endpoint.event_types, source.name, source.start, solver)
@@ -96,6 +98,19 @@ def link_warnings(endpoint: Subscriber, source: Producer | None, solver: Solver 
             f'The filter matches no event from "{source.name}". Change its conditions on the type or source.'
         )
     return warnings
+
+
+def _reads_inside(pattern: object, path: tuple[str, ...]) -> bool:
+    """Return whether a filter has a condition on a field of the value at `path`."""
+    if isinstance(pattern, list):
+        return any(_reads_inside(each, path) for each in pattern)
+    for name, member in pattern.items() if isinstance(pattern, dict) else ():
+        if name.startswith("$"):
+            if _reads_inside(member, path):
+                return True
+        elif not path or (name == path[0] and _reads_inside(member, path[1:])):
+            return True
+    return False
 
 
 def _wrong_types(source: Producer, patterns: Sequence[str], *, in_filter: bool = False) -> Iterator[str]:
