@@ -181,6 +181,15 @@ def test_forward_to_prints_the_url_and_an_endpoints_own_secret(shell):
     shell.run_json("endpoints", "remove", "shop", "--yes")
 
 
+def test_a_handlers_next_steps_name_its_source(shell):
+    sources(shell, "create team --provider slack --secret-file -", b"one")
+    created = shell.run("endpoints", "create", URL, "--name", "bot", "--source", "team", "--sign-as-vendor", "--text")
+    rotated = shell.run("sources", "rotate-secret", "team", "--secret-file", "-", "--text", stdin=b"two")
+    shell.run_json("endpoints", "remove", "bot", "--yes")
+    assert b"sources test team" in created.stdout
+    assert b"endpoints list --source team" in rotated.stdout
+
+
 def test_exported_source_takes_its_secret_from_a_variable(shell):
     sources(shell, "create exported --provider github --secret-file -", b"one")
     exported = shell.run("export").stdout

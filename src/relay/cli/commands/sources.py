@@ -23,6 +23,7 @@ from relay.cli.input.vendor_options import (
     vendor_fields,
     vendor_options,
 )
+from relay.cli.output.escaping import printable
 from relay.cli.output.sources import print_source, print_sources
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
@@ -172,7 +173,7 @@ def _print_verification(streams: Streams, endpoint: Document) -> None:
         enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")
         streams.line(f"\nThe requests lack the vendor's signature. After Relay is fully upgraded, run `{enable}`.")
     if endpoint["secret"] is not None:
-        streams.line(f"To verify the endpoint's own signature profile, {endpoint['signature']}, use this secret:")
+        streams.line(f"You need this secret only to verify the endpoint's own signature ({endpoint['signature']}):")
         streams.line(endpoint["secret"])
 
 
@@ -248,6 +249,8 @@ def update(  # noqa: PLR0913 - one argument per option
     _print(streams, relay, changed)
     if endpoint:
         _print_verification(streams, endpoint)
+        move = suggest("endpoints", "update", "NAME", "--url", "URL")
+        streams.line(f"\nAny earlier handler still gets the events too. To move a handler, use `{move}`.")
 
 
 @api_command(command, "rotate-secret", "relay sources rotate-secret billing", fields=SOURCE_FIELD_OPTIONS)
@@ -275,6 +278,10 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
     streams.warn(*rotated.get("warnings", ()))
     if not streams.json and rotated.get("ingest_url") != found.get("ingest_url"):
         streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
+    elif not streams.json and body:
+        handlers = suggest("endpoints", "list", "--source", found["name"])
+        streams.line("\nGive your handlers the new secret now. Until then, they may reject events.")
+        streams.line(printable(f"To list them, run `{handlers}`."))
 
 
 @api_command(command, "delete", "relay sources delete billing --yes")

@@ -49,7 +49,7 @@ def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
 
 def show_created(endpoint: Endpoint, streams: Streams) -> None:
     """Print a new endpoint's essentials, its secret and the next step."""
-    fields = {name: endpoint.get(name) for name in ("id", "name", "url")} | {
+    fields = {name: endpoint.get(name) for name in ("id", "name", "url", "source")} | {
         "event types": ", ".join(endpoint["event_types"]),
         **{name.replace("_", " "): endpoint.get(name) for name in ("signature", "public_key", "secret")},
     }
@@ -57,10 +57,14 @@ def show_created(endpoint: Endpoint, streams: Streams) -> None:
     if not endpoint["url"]:  # Only a pull endpoint has none.
         step = "create a key for the program that pulls"
         command = suggest("keys", "create", "--scope", "consume", "--endpoint", endpoint["name"])
+    elif endpoint.get("sign_as_vendor"):  # An endpoint's own test lacks the vendor's signature.
+        step, command = "send a test event to the source's handlers", suggest("sources", "test", endpoint["source"])
     else:
         step, command = "send a test event", suggest("endpoints", "test", endpoint["name"])
     streams.line("")
-    if endpoint.get("secret") not in (None, "***") and endpoint["url"]:
+    if endpoint.get("sign_as_vendor"):
+        streams.line("Your handler needs only the vendor's secret. It verifies these requests as it does the vendor's.")
+    elif endpoint.get("secret") not in (None, "***") and endpoint["url"]:
         streams.line("Copy the secret now. Your receiver verifies Relay's signature with it.")
     streams.line(f"Next, {step}: {printable(command)}")
     streams.warn(*endpoint.get("warnings", ()))
