@@ -157,6 +157,7 @@ async def test_forward_to_adds_each_url_once(harness, code):
         assert await link(harness, changed["endpoint"]) == ("code", True, SECRET)
     expected = [code["endpoint"]["id"], changed["endpoint"]["id"]]
     assert [each["id"] for each in (await harness.pages(SOURCES))[0]["endpoints"]] == expected
+    assert [each["name"] for each in await harness.pages(f"{ENDPOINTS}?source=code")] == ["code-2", "code"]
     for query in ("", "&tenant=*"):
         assert [each["id"] for each in await harness.pages(f"{ENDPOINTS}?source=code{query}", 1)] == expected[::-1]
 

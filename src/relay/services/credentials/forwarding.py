@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
+from itertools import chain, count
 from typing import TypeVar
 from uuid import UUID
 
@@ -24,7 +25,7 @@ from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conf
 from relay.services.context import Context, command
 from relay.services.credentials.vendor_models import SourceEndpoint
 from relay.services.endpoints import handlers, service, validation
-from relay.services.endpoints.models import EndpointChange, EndpointCreated, EndpointNew
+from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointCreated, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
 from relay.services.endpoints.source_rules import controls_secret
 from relay.services.parsing import invalid_field, not_found, parse_body
@@ -76,7 +77,9 @@ async def add_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpo
     if found := await _reuse_endpoint(ctx, source, url):
         return found
     taken = {each.config.name async for each in service.all_endpoints(ctx, source.tenant)}
-    return await _create_endpoint(ctx, source, url, name=None if source.name in taken else source.name)
+    numbered = (f"{source.name}-{n}"[-MAX_NAME_LENGTH:] for n in count(2))
+    name = next(each for each in chain([source.name], numbered) if each not in taken)
+    return await _create_endpoint(ctx, source, url, name=name)
 
 
 async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint | None:
