@@ -14,12 +14,14 @@ from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.store.db import migrate
 from relay.store.db.migrate import Migration, migrations
+from relay.store.encryption.vault import new_key
 from tests.support.later_release import SAFE, UNSAFE, later_files
 
 pytestmark = pytest.mark.own_database
 
 TIMEOUT_SECONDS = 60.0
 SHORT_SECONDS = 0.1
+KEYS = (new_key(),)
 
 
 class ShortTimeoutInstallation(Installation):
@@ -34,7 +36,9 @@ async def test_migration_is_exempt_from_default_timeout(database_dsn: str, monke
     all_migrations = [*migrations(), slow]
     monkeypatch.setattr(migrate.runner, "migrations", lambda: all_migrations)
     messages: list[str] = []
-    assert await migrate_database(ShortTimeoutInstallation(Secret(database_dsn), ()), messages.append) == ["9999_slow"]
+    assert await migrate_database(ShortTimeoutInstallation(Secret(database_dsn), KEYS), messages.append) == [
+        "9999_slow"
+    ]
     assert ["9999_slow" in line for line in messages] == [True]
 
 
@@ -49,7 +53,7 @@ async def test_concurrent_migration_waits_and_reports_it(database_dsn: str) -> N
         waits.set()
 
     async with asyncio.timeout(TIMEOUT_SECONDS), asyncio.TaskGroup() as group:
-        second = group.create_task(migrate_database(ShortTimeoutInstallation(Secret(database_dsn), ()), report))
+        second = group.create_task(migrate_database(ShortTimeoutInstallation(Secret(database_dsn), KEYS), report))
         await waits.wait()
         await first.execute("select pg_sleep($1)", 3 * SHORT_SECONDS)
         assert not second.done()
@@ -60,7 +64,7 @@ async def test_concurrent_migration_waits_and_reports_it(database_dsn: str) -> N
 
 async def test_unsafe_migration_asks_to_stop_the_older_processes(database_dsn, monkeypatch):
     monkeypatch.setattr("relay.app.migration.migrate", partial(migrate.migrate, **later_files(SAFE, UNSAFE)))
-    installation = Installation(Secret(database_dsn), ())
+    installation = Installation(Secret(database_dsn), KEYS)
     async with installation.database("relay gateway checks", 1) as older, older.connection():
         with pytest.raises(CannotRun, match="Stop its gateways"):
             await migrate_database(installation, print)

@@ -53,8 +53,8 @@ def test_update_takes_durations_and_prints_only_the_changes(relay, shell):
 
     assert changed_fields(*update) == ["max_age_seconds", "retry", "timeout_seconds"]
     assert changed_fields(*update) == []
-    assert changed_fields(*update, "--retry", "base_seconds=1m") == ["retry.base_seconds"]
-    assert changed_fields(*update) == ["retry.base_seconds"]
+    assert changed_fields(*update, "--retry", "base_seconds=1m") == ["retry.base_seconds", "retry_duration_seconds"]
+    assert changed_fields(*update) == ["retry.base_seconds", "retry_duration_seconds"]
     for token in ("old", "new"):
         assert changed_fields(*update, "--header", f"Authorization:{token}") == ["headers"]
     shown = shell.run_json(*update)

@@ -85,6 +85,7 @@ ENDPOINT = {
     "name": UNUSUAL_TEXT,
     "url": f"https://example.com/{UNUSUAL_TEXT}",
     "transport": "http",
+    "signature": "relay",
     "event_types": ["*"],
     "state": "active",
     "headers": {"X-Odd": UNUSUAL_TEXT},

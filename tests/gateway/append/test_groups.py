@@ -181,7 +181,9 @@ def test_requeued_events_go_to_front() -> None:
 def test_fan_out_pairs_deliveries_with_endpoints() -> None:
     snapshot = routes("a", "b", "a")
     (member,) = take(queue_of([submission("a")]), snapshot).members
-    assert [endpoint for _, endpoint in member.event.fan_out] == list(snapshot.route(TENANT, "a").endpoints)
+    assert [endpoint for _, endpoint in member.event.fan_out] == list(
+        snapshot.route(TENANT, "a", member.event.envelope.source).endpoints
+    )
     assert len({delivery for delivery, _ in member.event.fan_out}) == 2
     assert member.event.partition == 6
 
