@@ -107,7 +107,7 @@ async def test_only_null_ends_a_link(harness):
     await create_all(harness, FORWARDING)
     assert await apply(harness, {"endpoints": {"pay": {"signature": "stripe"}}}, reset_omitted=True) == []
     unlinked = {"endpoints": {"pay": {"source": None}}}
-    assert len((await preview(harness, unlinked))["warnings"]) == 1
+    assert len((await preview(harness, unlinked))["warnings"]) == 2  # It loses its source and its secret.
     await create_all(harness, unlinked)
     assert await fields(harness, "pay", "source", "sign_as_vendor") == [None, False]
     assert await signing_secret(harness, "pay") != STRIPE["secret"]
