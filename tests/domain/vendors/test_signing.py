@@ -189,6 +189,22 @@ def test_a_custom_signature_keeps_its_spelling(template, extra, scheme):
 
 
 @pytest.mark.parametrize(
+    ("scheme", "expected"),
+    [
+        ({"timestamp_prefix": "ts=", "prefix": "sig=", "separator": ";"}, "ts=1700000000;sig={new}"),
+        ({"timestamp_prefix": "t=", "prefix": "v1="}, "t=1700000000,v1={new},v1={old}"),
+        ({"timestamp_header": "time", "separator": " "}, "{new} {old}"),
+    ],
+)
+def test_a_custom_signature_lists_both_secrets_only_if_its_format_is_a_list(scheme, expected):
+    (signer,) = parse_options(
+        "hmac", {"hmac": {"header": "sig", "signed_text": "{timestamp}.{body}", **scheme}}
+    ).schemes
+    headers = dict(signer.sign(VendorRequest("POST", INGEST, [], b"{}"), ["new", "old"], 1_700_000_000))
+    assert headers["sig"] == expected.format(**{key: mac(key, b"1700000000.{}").hex() for key in ("new", "old")})
+
+
+@pytest.mark.parametrize(
     ("example", "expected"),
     [
         ("2020-01-01 00:00:00.123+02:00", "2027-01-15 10:00:00.000+02:00"),

@@ -58,7 +58,7 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     is_uppercase = check_choice("hmac.encoding", given.get("encoding", "hex"), SENT_ENCODINGS) == UPPERCASE_HEX
     scheme = parse_hmac(given | {"encoding": "hex"} if is_uppercase else given)
     single, listed, shared_prefix = ROTATIONS
-    rotation = sending.get("rotation", listed if _expects_list(scheme) else single)
+    rotation = sending.get("rotation", listed if scheme.lists_signatures else single)
     header = hmac.get("timestamp_header")
     scheme = replace(
         scheme,
@@ -72,11 +72,6 @@ def parse_format(hmac: Mapping[str, Any]) -> Hmac:
     if "timestamp_header_format" in sending and not (scheme.timestamp_prefix and scheme.timestamp_header):
         raise InvalidOption("hmac.timestamp_header_format", "the format has no second timestamp; use timestamp_format")
     return scheme
-
-
-def _expects_list(scheme: Hmac) -> bool:
-    """Recognize Stripe's convention of `t=…,v1=…`, and a separator that has only signatures to separate."""
-    return bool(re.match(r"v\d", scheme.prefix) if scheme.timestamp_prefix else scheme.separator)
 
 
 def _check_header_text(scheme: Hmac) -> None:

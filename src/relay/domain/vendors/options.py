@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from relay.domain.auth.secret import Secret
@@ -307,7 +307,12 @@ def parse_hmac(value: object) -> Hmac:
     prefixes = (scheme.prefix, scheme.timestamp_prefix or "")
     if _IN_A_SIGNATURE.search(scheme.separator) or (scheme.separator and any(scheme.separator in p for p in prefixes)):
         raise InvalidOption("hmac.separator", "use punctuation that occurs in neither a signature nor a prefix")
-    return scheme
+    return replace(scheme, lists_signatures=_expects_list(scheme))
+
+
+def _expects_list(scheme: Hmac) -> bool:
+    """Recognize Stripe's convention of `t=…,v1=…`, and a separator that has only signatures to separate."""
+    return bool(re.match(r"v\d", scheme.prefix) if scheme.timestamp_prefix else scheme.separator)
 
 
 def _check_signed_text(scheme: Hmac) -> None:

@@ -132,7 +132,7 @@ class Hmac(Scheme):
     timestamp_field: str | None = None
     tolerance_seconds: float = TOLERANCES["5m"]
     key: Callable[[str], bytes | None] = str.encode
-    # These affect only signing. Several secrets sign if receivers expect a list, as any `separator` implies.
+    # These affect only signing. Several secrets sign if receivers expect a list.
     lists_signatures: bool = False
     shares_prefix: bool = False
     is_uppercase: bool = False
@@ -200,7 +200,7 @@ class Hmac(Scheme):
         timestamp = format_timestamp(now, layout.timestamp or self.timestamp_example)
         message = self._message(request, timestamp.encode())
         signatures = []
-        for key in filter(None, map(self.key, secrets if self.lists_signatures or self.separator else secrets[:1])):
+        for key in filter(None, map(self.key, secrets if self.lists_signatures else secrets[:1])):
             digest = hmac.digest(key, message, self.algorithm)
             in_hex = digest.hex().upper() if self.is_uppercase or layout.is_uppercase else digest.hex()
             signatures.append(in_hex if self.encoding == "hex" else b64encode(digest).decode())
