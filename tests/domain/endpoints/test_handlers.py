@@ -57,7 +57,7 @@ def test_only_a_handler_has_no_other_policy_for_vendors():
 
 
 @pytest.mark.parametrize("numbers", [{"window_seconds": 604_800}, {"window_seconds": 2_592_000}, {"max_seconds": 600}])
-def test_attempts_that_nobody_chose_fill_the_window(numbers):
+def test_default_attempts_fill_the_window(numbers):
     changed = DEFAULTS.changed(RULES, {"retry": numbers})
     other = endpoint_policy(DEFAULT, EndpointConfig(name="", url="", retry=numbers)).for_vendors
     for policy in (DEFAULT.with_overrides(changed["retry"]), other):

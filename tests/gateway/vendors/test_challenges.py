@@ -26,7 +26,7 @@ async def rejected(harness, requests):
 
 @pytest.fixture(autouse=True)
 def _no_hurry(monkeypatch):
-    monkeypatch.setattr(challenges, "ANSWER_SECONDS", DEADLINE)
+    monkeypatch.setattr(challenges, "REPEAT_SECONDS", DEADLINE)
 
 
 @pytest.mark.parametrize(
@@ -42,8 +42,8 @@ async def test_a_request_without_a_password_counts_unless_it_is_repeated(harness
     assert await rejected(harness, [(NONE, b"1"), *later]) == causes
 
 
-async def test_an_answer_at_another_gateway_is_found_in_the_journal(harness, monkeypatch):
-    monkeypatch.setattr(harness.gateway.challenges, "answer", lambda *_: None)
+async def test_a_repeat_at_another_gateway_is_found_in_the_journal(harness, monkeypatch):
+    monkeypatch.setattr(harness.gateway.challenges, "forget", lambda *_: None)
     assert await rejected(harness, [(NONE, b"1"), (RIGHT, b"1")]) == []
 
 

@@ -2,7 +2,7 @@
 
 Relay's 200 ends the vendor's own retries, so a handler starts with three days of retries after any failure, and 30
 seconds to respond. These are ordinary stored options. Changing one, or one number of `retry`, leaves the others.
-Only a `max_attempts` that nobody chose follows the other numbers, so that it never ends the retries early.
+Unless the user set `max_attempts`, it follows the other numbers, so that it never ends the retries early.
 """
 
 from __future__ import annotations

@@ -93,11 +93,11 @@ def _capture_headers(
             found.append((name not in declared, len(name) + len(value.encode()) + 4, name, value, kind))
     headers: list[tuple[str, str]] = []
     proofs: list[tuple[str, str]] = []
-    room = MAX_BYTES
+    bytes_left = MAX_BYTES
     # The declared headers come first, and then the shortest.
     for _, size, name, value, kind in sorted(found)[:MAX_HEADERS]:
-        if size <= room:
-            room -= size
+        if size <= bytes_left:
+            bytes_left -= size
             (proofs if kind is HeaderKind.PROOF or (name not in declared and _JWT.match(value)) else headers).append(
                 (name, value)
             )

@@ -22,7 +22,7 @@ _FROM_A_PROXY = re.compile(
     r"|request-(id|start|uri)|scheme|script-name|sendfile|ssl|tls|url-scheme|varnish|vercel-(id|ip|oidc)|waws|webauth)"
     r")(-|$)"
 )
-# Vendors sign few of their headers, so whoever repeats a request could add these.
+# Vendors sign few of their headers, so an attacker who replays a request could add these.
 _TRUSTED_BY_RECEIVERS = re.compile(
     r"(client-cert|gap|grpc|impersonate|iv|mellon|next|oidc|sec|shib|sm"
     r"|x-(amz-(client-context|invocation|log|target)|aws-sqsd|cloudscheduler|cloudtasks|hasura|inertia|invoke"

@@ -1,4 +1,4 @@
-"""Tell the first half of a Basic challenge from a sender that never sends its password.
+"""Distinguish the first half of a Basic challenge from a sender that never sends its password.
 
 Some senders, such as Amazon SNS, send it only after a 401. A request without a password is therefore held for a moment.
 It counts as rejected unless its source has accepted the same body by then, on any gateway.
@@ -20,7 +20,7 @@ from relay.store.auth.rejections import RejectionStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.barrier import cancel_and_wait
 
-ANSWER_SECONDS = 3.0
+REPEAT_SECONDS = 3.0
 """How long a sender has to repeat its request. Requests are reviewed together, so some get twice as long."""
 
 MAX_HELD_BYTES = 32 * 1024 * 1024
@@ -38,7 +38,7 @@ class _Held:
 
 
 class Challenges:
-    """One process's unanswered challenges, by source ID and the body's SHA-256."""
+    """One process's requests without a password, by source ID and the body's SHA-256."""
 
     def __init__(self, store: RejectionStore, runtime: Runtime) -> None:
         self._store = store
@@ -49,7 +49,7 @@ class Challenges:
         self._reviewing: asyncio.Task[None] | None = None
 
     def hold(self, source: VendorSource, body: bytes, size: int, reject: Reject) -> bool:
-        """Call `reject` later, unless an answer arrives. Return False if there is no memory for `size` bytes."""
+        """Call `reject` later, unless the request is repeated. Return False if `size` bytes do not fit."""
         cost = size + _OVERHEAD_BYTES
         if self._bytes + cost > MAX_HELD_BYTES:
             return False
@@ -60,7 +60,7 @@ class Challenges:
             self._reviewing = asyncio.create_task(self._review_all(), name="reviewing challenges")
         return True
 
-    def answer(self, source_id: UUID, body: bytes) -> None:
+    def forget(self, source_id: UUID, body: bytes) -> None:
         """Forget a request that has come again with a password, whether that is right or wrong."""
         if self._held:
             self._take((source_id, hashlib.sha256(body).digest()))
@@ -80,7 +80,7 @@ class Challenges:
     async def _review_all(self) -> None:
         while due := list(self._held):
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._is_finishing.wait(), ANSWER_SECONDS)
+                await asyncio.wait_for(self._is_finishing.wait(), REPEAT_SECONDS)
             by_source: dict[UUID, list[bytes]] = {}
             for source_id, digest in due:
                 by_source.setdefault(source_id, []).append(digest)
@@ -93,7 +93,7 @@ class Challenges:
             return
         oldest = next(iter(held.values()))[0]
         try:
-            answered = await self._store.find_accepted(oldest.tenant, source_id, oldest.at, list(held))
+            accepted = await self._store.find_accepted(oldest.tenant, source_id, oldest.at, list(held))
         except StoreUnavailable:
-            answered = set()  # A false alert does less harm than a hidden loss.
-        await asyncio.gather(*(each.reject() for digest in held if digest not in answered for each in held[digest]))
+            accepted = set()  # A false alert does less harm than a hidden loss.
+        await asyncio.gather(*(each.reject() for digest in held if digest not in accepted for each in held[digest]))

@@ -140,7 +140,7 @@ class VendorHandler(IngestHandler):
             source, outcome = await self._verify(request, source, sent)
             provider = PROVIDERS[source.provider]
             if provider.uses_basic_authentication and sent.header("authorization"):
-                self._challenges.answer(source.id, sent.body)
+                self._challenges.forget(source.id, sent.body)
             if isinstance(outcome, Rejection):
                 request.is_shown = not is_verification_test(provider, sent, outcome)
                 is_held = awaits_challenge(provider, outcome) and self._hold(scope, request, source, sent.body)

@@ -120,7 +120,7 @@ def check_conflicts(plan: Plan, fields: Fields, old: EndpointConfig | None, new:
 
 
 def check_signing(plan: Plan, old: EndpointConfig, new: EndpointConfig, supplied: Secret | None) -> None:
-    """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that nobody has seen."""
+    """Warn if Relay will replace an endpoint's copy of the vendor's secret with one that the user has not seen."""
     followed, follows = (follows_secret(each, plan.vendors.get(each.source or "")) for each in (old, new))
     if followed and not follows and supplied is None and (new.source != old.source or not new.sign_as_vendor):
         plan.warnings.append(f"{new.name}: {NEEDS_NEW_SECRET}")
