@@ -379,19 +379,23 @@ async def test_release_reads_only_each_tenants_share_of_marks(any_size: tuple[Ha
     await harness.sql("update deliveries set order_key = hashtext(id::text), order_no = 1, due_at = parked_at()")
     await harness.sql("select mark_order_keys(endpoint_id) from deliveries limit 1")
     await harness.sql("insert into order_marks (tenant, endpoint_id, order_key) select 'quiet', id, 1 from endpoints")
-    blocks = []
-    for noisy_marks in (10, 10, 20_000):
+    marks_read = "select sum(pg_stat_get_xact_tuples_returned(oid)) from pg_class where relname ~ '^order_marks'"
+    reads = []
+    for noisy_marks in (10, 20_000):
         await harness.sql(
             "insert into order_marks (id, tenant, endpoint_id, order_key) overriding system value"
             " select -n - $2::integer, 'noisy', gen_random_uuid(), n from generate_series(1, $1::integer) n",
             noisy_marks,
-            100 * len(blocks),
+            100 * len(reads),
         )
         await harness.sql("analyze order_marks")
-        blocks.append(await blocks_of(harness, "release_ordered", 6, ""))
+        async with harness.database.transaction() as connection:
+            before = await connection.fetchval(marks_read)
+            await connection.fetch(statements.text("release_ordered"), 6, "")
+            reads.append(await connection.fetchval(marks_read) - before)
     plan = executed(messages)
     assert {"order_marks_of_tenant", "deliveries_in_order"} <= plan.indexes
-    assert blocks[2] < blocks[1] + 60
+    assert 0 < reads[1] < reads[0] + 60
 
 
 async def test_record_uses_indexes(any_size: tuple[Harness, list[str]]) -> None:
