@@ -26,7 +26,11 @@ def export_settings(tenant: TenantRow) -> Fields:
 
 
 def brief_settings(ctx: Context, tenant: TenantRow) -> Fields:
-    return without_defaults(export_settings(tenant), _starting_settings(ctx, tenant))
+    starting = _starting_settings(ctx, tenant)
+    changed = without_defaults(export_settings(tenant), starting)
+    return changed | {
+        name: without_defaults(changed[name], starting[name] or {}) for name in _MERGED if changed.get(name)
+    }
 
 
 def _starting_settings(ctx: Context, tenant: TenantRow) -> Fields:
