@@ -238,3 +238,19 @@ async def test_file_can_ask_for_unsigned_defaults(harness, organization):
     await set_defaults(harness, organization.id, signature="none", hmac=HMAC)
     await apply(harness, {"settings": {"endpoint_defaults": {"signature": "none", "hmac": None}}})
     assert (await harness.create())["signature"] == "none"
+
+
+@pytest.mark.parametrize(
+    ("fields", "warnings"),
+    [({"signature": "ed25519"}, 1), ({"signature": "ed25519", "hmac": None}, 0), ({"signature": "standard"}, 0)],
+)
+async def test_a_skipped_default_format_gives_a_warning(harness, organization, fields, warnings):
+    await set_defaults(harness, organization.id, **FORMAT)
+    assert len((await harness.create(**fields))["warnings"]) == warnings
+
+
+async def test_brief_export_has_only_the_changed_defaults(harness, organization):
+    await set_defaults(harness, organization.id, event_id_header="X-Id", timeout_seconds=None)
+    brief = (await harness.get("/v1/config?brief=true")).json()
+    assert brief["settings"]["endpoint_defaults"] == {"event_id_header": "X-Id", "timeout_seconds": None}
+    assert await apply(harness, brief, reset_omitted=True) == []

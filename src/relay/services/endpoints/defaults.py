@@ -108,6 +108,18 @@ def with_defaults(inherited: Mapping[str, Any], new: EndpointNew) -> EndpointNew
     return new.model_copy(update={name: getattr(defaults, name) for name in missing})
 
 
+async def skipped_format_warnings(ctx: Context, new: EndpointNew, config: EndpointConfig) -> list[str]:
+    """Name the parts of the default format that a new endpoint lacks because of its own `signature`."""
+    if "signature" not in new.model_fields_set or config.sign_as_vendor or not DRIVERS[config.transport].is_webhook:
+        return []
+    inherited = await inherited_defaults(ctx)
+    return [
+        f"This endpoint does not use the default `{name}`, which cannot work with `signature: {config.signature}`."
+        for name in FORMAT_FIELDS
+        if inherited.get(name) and name not in new.model_fields_set and not getattr(config, name)
+    ]
+
+
 def within_limits(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:
     """Cap the values at the installation's limits, which may have been lowered since the defaults were stored."""
     caps = {"timeout_seconds": deps.limits.max_timeout_seconds, "max_in_flight": deps.limits.max_in_flight}

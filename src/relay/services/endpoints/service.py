@@ -37,7 +37,7 @@ from relay.services.endpoints import (
     validation,
     vendor_conflicts,
 )
-from relay.services.endpoints.defaults import inherited_defaults, with_defaults
+from relay.services.endpoints.defaults import inherited_defaults, skipped_format_warnings, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
     EndpointCreated,
@@ -128,6 +128,7 @@ async def create_endpoint(ctx: Context, new: EndpointNew, *, replacing: int = 0)
     endpoint, secret = await store_endpoint(ctx, new, replacing=replacing)
     created = created_endpoint(endpoint, ctx.deps, secret.expose())
     created.warnings += source_rules.implied_changes(new, None, endpoint.config)
+    created.warnings += await skipped_format_warnings(ctx, new, endpoint.config)
     created.warnings += handlers.check_retry(ctx, new, endpoint)
     created.warnings += await flow.check_endpoint(ctx, endpoint)
     return Versioned(created, endpoint.revision)
