@@ -197,6 +197,19 @@ async def test_second_rotation_reports_that_it_ended_the_overlap(harness):
     assert await signs_with(harness, endpoint, b"second")
 
 
+@pytest.mark.parametrize("resends_headers", [False, True])
+async def test_public_headers_follow_a_customer_to_another_host(harness, organization, resends_headers):
+    public = {"User-Agent": "Acme-Webhooks/1.0", "content-type": "application/json; charset=utf-8"}
+    organization.act_in("ada")
+    cases = [(public | {"X-Team": "a"}, public), ({"User-Agent": "Acme q8Zr3LkV0xTn7PbW2mYc9HsD"}, {})]
+    endpoints = [(await harness.create(headers=headers), kept) for headers, kept in cases]
+    await sign_in(harness, organization)
+    for endpoint, kept in endpoints:
+        shown = {"headers": (await change(harness, endpoint)).json()["headers"]} if resends_headers else {}
+        assert (await change(harness, endpoint, url="https://moved.example/hook", **shown)).status == 200
+        assert dict((await destination(harness, endpoint)).headers) == kept
+
+
 async def test_file_imports_and_rotates_a_secret(harness):
     endpoint = await harness.create(name="a")
     for fields, key in (

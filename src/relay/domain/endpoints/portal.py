@@ -21,6 +21,7 @@ from math import inf
 from urllib.parse import urlsplit
 
 from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.headers import PUBLIC_HEADERS, is_credential
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import (
     AckMode,
@@ -144,7 +145,11 @@ def changed_by_customer(
     if has_new_credentials or any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
         new = replace(
             new,
-            headers={name: value for name, value in new.headers.items() if header_field(name) in owned},
+            headers={
+                name: value
+                for name, value in new.headers.items()
+                if header_field(name) in owned or _is_public(name, value)
+            },
             tls=new.tls if "tls" in owned else None,
             oauth2=new.oauth2 if "oauth2" in owned else None,
         )
@@ -158,6 +163,10 @@ def changed_by_customer(
         access.is_restricted and (bool(new_urls) or has_new_credentials or asks_for_secret or directs_signature)
     )
     return replace(new, public_only=public_only, portal_fields=tuple(dict.fromkeys(fields)))
+
+
+def _is_public(header: str, value: str) -> bool:
+    return header.lower() in PUBLIC_HEADERS and not is_credential(header, value)
 
 
 def _unchanged_entries(old: EndpointConfig, new: EndpointConfig) -> tuple[str, ...]:
