@@ -210,6 +210,22 @@ async def test_public_headers_follow_a_customer_to_another_host(harness, organiz
         assert dict((await destination(harness, endpoint)).headers) == kept
 
 
+async def test_second_rotation_keeps_the_only_secret_that_has_signed(harness):
+    endpoint = await harness.create(name="a", hmac=HMAC, signature="none", secret="old")
+    for body, key in (
+        ({}, b"old"),
+        ({"secret": "new"}, b"old"),
+        ({"secret": "new", "overlap_seconds": 0}, b"new"),
+        ({}, b"new"),
+    ):
+        secret = (await rotate(harness, endpoint, **body)).json()["secret"]
+        assert (await destination(harness, endpoint)).secret.expose() == secret
+        assert await signs_with(harness, endpoint, key)
+    await apply(harness, {"endpoints": {"a": {"secret": "from a file"}}})
+    assert (await destination(harness, endpoint)).secret.expose() == "from a file"
+    assert await signs_with(harness, endpoint, b"new")
+
+
 async def test_file_imports_and_rotates_a_secret(harness):
     endpoint = await harness.create(name="a")
     for fields, key in (

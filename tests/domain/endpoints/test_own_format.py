@@ -100,7 +100,9 @@ def test_only_a_single_signature_has_a_rotation_warning():
         HMAC | {"separator": ","},
         HMAC | {"rotation": "shared_prefix"},
     ):
-        assert own_format.rotation_warning(hmac, 60, is_overlapping=False) is None
-    cases = [(0, False), (60, False), (86_400, False), (60, True)]
-    warnings = {own_format.rotation_warning(HMAC, seconds, is_overlapping=again) for seconds, again in cases}
+        assert own_format.rotation_warning("none", hmac, 60, is_overlapping=False) is None
+    cases = [("none", 0, False), ("none", 60, False), ("none", 86_400, False), ("none", 60, True), ("svix", 60, True)]
+    warnings = {
+        own_format.rotation_warning(name, HMAC, seconds, is_overlapping=again) for name, seconds, again in cases
+    }
     assert len(warnings - {None}) == len(cases)

@@ -34,7 +34,9 @@ def check_single_signature(
     """Say what a rotation does to a format with one signature. Raise `CommandFailed` unless the user accepts that."""
     warning = endpoint.get("rotation_warning")
     if warning and overlap is not None:
-        warning = rotation_warning(endpoint["hmac"], overlap, is_overlapping=_is_overlapping(endpoint))
+        warning = rotation_warning(
+            endpoint["signature"], endpoint["hmac"], overlap, is_overlapping=_is_overlapping(endpoint)
+        )
     if not warning:
         return
     if force:

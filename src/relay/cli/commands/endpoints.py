@@ -40,6 +40,7 @@ from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import show, show_fields, show_list, table
 from relay.command_errors import CommandFailed
+from relay.domain.endpoints.own_format import keeps_oldest_secret
 from relay.domain.files.json_text import decode_json
 from relay.transports.registry import CREDENTIALS
 
@@ -368,6 +369,7 @@ def rotate_secret(
     confirmation, or requires --force if there is no terminal.
 
     It also asks if the endpoint's `hmac` has only one signature. The old secret signs that until the overlap ends.
+    With `signature: none`, it keeps signing even if you rotate again.
 
     For a chat endpoint, pass the new token with --secret-file. It takes effect immediately.
     """
@@ -375,7 +377,7 @@ def rotate_secret(
     body = {name: value for name, value in (("secret", token), ("overlap_seconds", overlap)) if value is not None}
     path = endpoint_path(relay, endpoint)
     current = relay.call("GET", path)
-    if not force:
+    if not (force or keeps_oldest_secret(current["signature"], current.get("hmac"), overlap)):
         check_overlap(current, "signs")
     check_single_signature(current, overlap, streams, force=force)
     rotated = relay.call("POST", f"{path}/rotate-secret", body=body or None)

@@ -161,18 +161,29 @@ def has_one_signature(hmac: Mapping[str, Any] | None) -> bool:
     return hmac is not None and not parse_format(hmac).lists_signatures
 
 
-def rotation_warning(hmac: Mapping[str, Any] | None, overlap_seconds: float, *, is_overlapping: bool) -> str | None:
+def keeps_oldest_secret(profile: str, hmac: Mapping[str, Any] | None, overlap_seconds: float | None) -> bool:
+    """Return whether a rotation during an overlap replaces the newer secret, because that has signed nothing yet."""
+    return overlap_seconds != 0 and profile == SignatureProfile.NONE and has_one_signature(hmac)
+
+
+def rotation_warning(
+    profile: str, hmac: Mapping[str, Any] | None, overlap_seconds: float, *, is_overlapping: bool
+) -> str | None:
     """Say what a rotation would do to a header that holds one signature. Return None for any other endpoint."""
     if hmac is None or not has_one_signature(hmac):
         return None
     start = f"{hmac['header']} holds only one signature."
     if not overlap_seconds:
         return f"{start} The new secret signs at once, so the receiver rejects requests unless it has that secret."
-    if is_overlapping:
+    signer = "The secret that you replace"
+    if is_overlapping and keeps_oldest_secret(profile, hmac, overlap_seconds):
+        start += " Rotating again discards the last rotation's secret, which has signed nothing yet."
+        signer = "The secret in use"
+    elif is_overlapping:
         start += " A rotation during an overlap immediately stops the oldest secret, which signed it until then."
     hours = overlap_seconds / 3_600
     period = f"{hours:g} hours" if hours > 1 and hours.is_integer() else f"{overlap_seconds:,.10g} seconds"
     return (
-        f"{start} The secret that you replace signs it for {period} after the rotation, and then the new secret does. "
+        f"{start} {signer} signs the header for {period} after the rotation, and then the new secret does. "
         "Make the receiver accept both secrets before then."
     )

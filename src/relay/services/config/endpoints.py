@@ -288,7 +288,9 @@ async def _plan_rotation(ctx: Context, plan: Plan, endpoint: Endpoint, new: Endp
     overlap = planned_overlap(ctx, current, new, secret, given.overlap_seconds)
     rotate = partial(service.rotate_secret, endpoint_id=endpoint.id, given=given, overlap_seconds=overlap)
     plan.add("change", ("endpoints", new.name), rotate, diff(_MASKED_SECRET, _MASKED_SECRET, ["secret"]))
-    if warning := rotation_warning(new.hmac, overlap, is_overlapping=current.previous_secret is not None):
+    if warning := rotation_warning(
+        new.signature, new.hmac, overlap, is_overlapping=current.previous_secret is not None
+    ):
         remedy = " If the receiver already has the new secret, add `overlap_seconds: 0`." if overlap else ""
         plan.warnings.append(f"{new.name}: {warning}{remedy}")
 

@@ -38,4 +38,4 @@ def describe_rotation(deps: ServiceDeps, endpoint: Endpoint, overlap_seconds: fl
     until = endpoint.previous_secret_expires_at
     is_overlapping = until is not None and until > deps.runtime.now()
     overlap = deps.secret_overlap_seconds if overlap_seconds is None else overlap_seconds
-    return rotation_warning(endpoint.config.hmac, overlap, is_overlapping=is_overlapping)
+    return rotation_warning(endpoint.config.signature, endpoint.config.hmac, overlap, is_overlapping=is_overlapping)

@@ -35,6 +35,7 @@ from relay.domain.endpoints.credentials import (
     masked_fields,
     split_credentials,
 )
+from relay.domain.endpoints.own_format import keeps_oldest_secret
 from relay.domain.endpoints.signing import public_key
 from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit
@@ -55,6 +56,7 @@ from relay.store.endpoints.rows import (
     Subscription,
     config_json,
     fits_older_releases,
+    read_config,
     read_subscription,
     read_transport,
     store_credentials,
@@ -387,6 +389,7 @@ class EndpointStore:
             rotation.overlap_seconds,
             DRIVERS[read_transport(locked)].token_fingerprint(rotation.secret),
             public,
+            keeps_oldest_secret(locked["signature"], read_config(locked).hmac, rotation.overlap_seconds),
         )
         assert row is not None, "the row is locked"
         return row

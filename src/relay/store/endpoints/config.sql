@@ -272,11 +272,12 @@ set is_confirmed = true, rules_versions = p.rules_versions * int8range(null, (se
 where p.endpoint_id = $2 and p.enabled_at is null and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: rotate_secret
--- parameters: tenant, id, new secret id, overlap seconds, credential, public key
+-- parameters: tenant, id, new secret id, overlap seconds, credential, public key, keeps oldest
 -- index: endpoints_page
--- The active secret becomes the previous one. Any earlier previous secret is dropped.
+-- The active secret becomes the previous one. With $7, a previous secret that still signs stays instead.
 update endpoints e
-set secret_id = $3, previous_secret_id = e.secret_id, credential = $5,
+set secret_id = $3, credential = $5,
+    previous_secret_id = case when $7 and e.previous_secret_expires_at > now() then e.previous_secret_id else e.secret_id end,
     public_key = $6, previous_public_key = e.public_key,
     previous_secret_expires_at = now() + $4 * interval '1 second', revision = e.revision + 1, updated_at = now()
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
