@@ -226,6 +226,14 @@ async def test_second_rotation_keeps_the_only_secret_that_has_signed(harness):
     assert await signs_with(harness, endpoint, b"new")
 
 
+async def test_format_can_be_removed_once_the_short_secret_stops_signing(harness):
+    endpoint = await harness.create(**FORMAT, signature="standard", secret="k3y")
+    secret = (await rotate(harness, endpoint)).json()["secret"]
+    assert rejected(await change(harness, endpoint, hmac=None)) == "/hmac"
+    await rotate(harness, endpoint, secret=secret, overlap_seconds=0)
+    assert format_of((await change(harness, endpoint, hmac=None)).json()) == FORMAT | {"hmac": None}
+
+
 async def test_file_imports_and_rotates_a_secret(harness):
     endpoint = await harness.create(name="a")
     for fields, key in (

@@ -45,8 +45,11 @@ def rotation_for_change(
         if error := next(filter(None, (_misfit(current, new, each) for each in secrets)), None):
             if supplied is not None:
                 return Rotation(ctx.new_id(), supplied, 0.0)
-            remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
-            raise invalid_field("hmac", f"The current or previous secret does not fit: {error}. {remedy}")
+            if _misfit(current, new, current.secret):
+                remedy = "Rotate to a secret that fits. Use an overlap of 0, or wait for the overlap to end."
+                raise invalid_field("hmac", f"The current secret does not fit: {error}. {remedy}")
+            remedy = "Wait for the overlap to end, or rotate to the current secret with an overlap of 0."
+            raise invalid_field("hmac", f"The previous secret still signs and does not fit: {error}. {remedy}")
     return None if new.hmac else _rotation_for_profile(ctx, current, new.signature, supplied)
 
 
