@@ -91,9 +91,9 @@ class History:
                 # Both sets grow as the scan runs.
                 tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
             if filters.source is not None:
-                scan, windows = search.only_from(scan, connection, filters.source), search.WINDOWS
+                scan, windows = _only_from(scan, connection, filters.source), search.WINDOWS
             if filters.failed:
-                scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
+                scan, windows = _only_failed(scan, connection, endpoints), search.WINDOWS
             if filters.search is not None:
                 caller = tenant if isinstance(tenant, str) else tenant.organization or "*"
                 scan = search.only_containing(scan, connection, caller, filters.search, search_bytes)
@@ -146,6 +146,27 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
         )
         assert row is not None, "expected one row, got none"
         return row["floor"], row["found"]
+
+    return read
+
+
+def _only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None) -> WindowScan[UUID]:
+    """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
+
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        # A scan of open receipts merges two indexes, and each can supply a whole window.
+        end, candidates = await scan(before, window, 2 * window)
+        return end, [row[0] for row in await on(connection).fetch("failed_among", candidates, endpoints)]
+
+    return read
+
+
+def _only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> WindowScan[UUID]:
+    """Narrow a scan to the events of one source."""
+
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        end, candidates = await scan(before, window, 2 * window)
+        return end, [row[0] for row in await on(connection).fetch("from_source_among", candidates, source)]
 
     return read
 

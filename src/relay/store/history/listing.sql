@@ -201,3 +201,68 @@ order by d.id desc;
 -- Return the current endpoint with that name, then the most recently removed ones.
 select e.id from endpoints e where e.tenant = $1 and e.name = $2
 order by e.removed_at desc nulls first, e.id desc limit $3::bigint;
+
+-- name: failed_among
+-- parameters: receipts uuid[], endpoints uuid[]
+-- index: receipts_pkey, deliveries_pkey
+-- Null endpoints match all endpoints.
+select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
+where (select true from deliveries d
+       where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
+                      and overlay(w.id::text placing 'ffffffff' from 29)::uuid
+         and d.receipt_id = w.id and ($2::uuid[] is null or d.endpoint_id = any ($2))
+         and case d.status when 'dead' then d.discarded_at is null when 'delivered' then false
+                           else d.last_error is not null and d.received_at is null end
+       order by d.id limit 1)
+   or (select r.expected = 0 from receipts r where r.id = w.id)
+order by w.n;
+
+-- name: from_source_among
+-- parameters: receipts uuid[], source
+-- index: receipts_pkey, journal_pkey
+select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
+cross join lateral (select r0.journal_day from receipts r0 where r0.id = w.id offset 0) r
+cross join lateral (
+    select j0.type, j0.source from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
+) j
+where shown_source(j.type, j.source) = $2::text
+order by w.n;
+
+-- name: sent_types
+-- parameters: tenant, source, start of its types, before id, newest events, max types, events of each type
+-- index: receipts_page, receipts_type, journal_pkey
+-- No index has the source, so examine two samples. The tenant's newest events have the common types. For the rare ones,
+-- skip from type to type. That index mixes all tenants' types, so in a large installation the skipping ends early.
+with recursive kind as (
+    (select type_key(r.tenant, r.type) as key, r.tenant, r.type, 1 as steps from receipts r
+     order by type_key(r.tenant, r.type) limit 1)
+    union all
+    select n.key, n.tenant, n.type, k.steps + 1 from kind k
+    cross join lateral (
+        select type_key(r.tenant, r.type) as key, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
+    ) n
+    where k.steps < $6
+), sample as (
+    (select r.id, r.journal_day, r.tenant, r.type from receipts r
+     where (r.tenant, r.id) <= ($1::text, $4::uuid)
+       and (r.tenant, r.id) >= ($1, '00000000-0000-0000-0000-000000000000'::uuid)
+     order by r.tenant desc, r.id desc limit $5)
+    union all
+    select n.* from kind k
+    cross join lateral (
+        select r.id, r.journal_day, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) = k.key order by time_slot(r.id) desc limit $7
+    ) n
+    where k.tenant = $1 and starts_with(k.type, $3)
+), candidate as materialized (
+    select s.type, array_agg(s.id) as ids, array_agg(s.journal_day) as days from sample s
+    where s.tenant = $1 and starts_with(s.type, $3) group by s.type
+)
+select c.type from candidate c
+where (select true from unnest(c.ids, c.days) as e (id, day)
+       cross join lateral (
+           select j0.source, j0.forwarded from journal j0 where j0.day = e.day and j0.receipt_id = e.id offset 0
+       ) j
+       where j.source = $2::text and not is_source_test(j.forwarded) limit 1)
+order by c.type collate "C";

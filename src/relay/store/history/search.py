@@ -1,13 +1,13 @@
-"""Narrow a scan of receipts to failed events, one source's events, or events that contain some text.
+"""Narrow a scan of receipts to events that contain some text.
 
-No index covers these filters, because it would slow down every write. One page therefore examines a limited number of
+No index covers this filter, because it would slow down every write. One page therefore examines a limited number of
 events and payload bytes, and its cursor continues from there.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from uuid import UUID
 
 from relay.store.db.calls import on
@@ -20,27 +20,6 @@ WINDOWS = (200, 1_000, 1_300)
 
 MAX_BYTES = 4 * 1024 * 1024
 """A page's search stops after the payload that reaches this total."""
-
-
-def only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None) -> WindowScan[UUID]:
-    """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
-
-    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
-        # A scan of open receipts merges two indexes, and each can supply a whole window.
-        end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("failed_among", candidates, endpoints)]
-
-    return read
-
-
-def only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> WindowScan[UUID]:
-    """Narrow a scan to the events of one source."""
-
-    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
-        end, candidates = await scan(before, window, 2 * window)
-        return end, [row[0] for row in await on(connection).fetch("from_source_among", candidates, source)]
-
-    return read
 
 
 def only_containing(
