@@ -150,7 +150,9 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
     return read
 
 
-def _only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None) -> WindowScan[UUID]:
+def _only_failed(
+    scan: WindowScan[UUID], connection: Connection, endpoints: Collection[UUID] | None
+) -> WindowScan[UUID]:
     """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
 
     async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
