@@ -54,7 +54,7 @@ async def test_search_covers_a_week_unless_given_a_start(harness):
     await post(harness, "old", b"needle")
     until = (datetime.now(UTC) + timedelta(days=9)).date()
     page = (await harness.get(f"/v1/receipts?search=needle&until={until}")).json()
-    assert page == {"data": [], "next_cursor": None, "searched_to": f"{until - timedelta(days=7)}T00:00:00.000Z"}
+    assert (page["data"], page["searched_to"]) == ([], f"{until - timedelta(days=7)}T00:00:00.000Z")
     assert await found(harness, search="needle", until=until, since="2020-01-01") == {"old"}
     assert await found(harness, search="needle", until="0001-01-01") == set()
 

@@ -616,6 +616,13 @@ class Moment(TypedDict):
     delivery_id: str | None
 
 
+class SearchMatch(TypedDict):
+    field: Literal["event_id", "subject", "payload"]
+    before: str
+    text: str
+    after: str
+
+
 DiagnosisCode: TypeAlias = Literal[
     "permanent_failure",
     "exhausted",
@@ -684,6 +691,7 @@ class ReceiptDetail(TypedDict):
     discarded: int
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
+    match: NotRequired[SearchMatch | None]
     diagnosis: Diagnosis
     query: NotRequired[str | None]
 
@@ -725,6 +733,7 @@ class ReceiptShown(TypedDict):
     discarded: int
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
+    match: NotRequired[SearchMatch | None]
 
 
 class SourceHmac(TypedDict):

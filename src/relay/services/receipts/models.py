@@ -114,6 +114,17 @@ class Moment(ResponseModel):
     )
 
 
+class SearchMatch(ResponseModel):
+    """Where a search found its text, with a short excerpt as plain text."""
+
+    field: Literal["event_id", "subject", "payload"] = Field(
+        description="`event_id` also stands for a receipt, delivery or Svix message ID.", examples=["payload"]
+    )
+    before: str = Field(examples=['{"invoice": '])
+    text: str = Field(examples=["4711"])
+    after: str = Field(examples=[', "status": "paid"}'])
+
+
 class ReceiptShown(ResponseModel):
     """An event's status, deliveries and timeline."""
 
@@ -145,6 +156,7 @@ class ReceiptShown(ResponseModel):
     discarded: int = Field(description="How many of the event's dead letters were discarded.")
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
+    match: SearchMatch | None = Field(None, description="In the results of a `search`, why the event matched.")
 
 
 class Diagnosis(ResponseModel):
@@ -169,7 +181,10 @@ class ReceiptPage(ResponseModel):
     data: list[ReceiptShown]
     next_cursor: str | None
     searched_to: Timestamp | None = Field(
-        None, description="With `search`, how far back this page looked. Older events were not examined."
+        None, description="With `search`, the time back to which every event has been examined."
+    )
+    incomplete: bool = Field(
+        False, description="Whether the page ended early, with events left to examine. Continue with `next_cursor`."
     )
 
 

@@ -116,6 +116,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         data=[_show(ctx, receipt) for receipt in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
         searched_to=None if params.search is None else timestamps.write_optional(_reached(page.next) or since),
+        incomplete=page.next is not None and len(page.items) < params.limit,
     )
 
 
