@@ -25,6 +25,8 @@ from relay.domain.schemas.name import parse_schema_name
 from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
 from relay.gateway.append.appender import AppendTuning
 from relay.gateway.append.wakeups import LocalDispatcher
+from relay.gateway.vendors.challenges import ChallengeLimits
+from relay.gateway.vendors.large_bodies import UploadLimits
 from relay.sandbox.pool import ValidatorPool
 from relay.sandbox.workers import WorkerLimits
 from relay.store.auth.credentials import CredentialStore
@@ -104,6 +106,8 @@ class Harness:
         pool: Database | None = None,
         traces: bool = False,
         local_dispatcher: LocalDispatcher | None = None,
+        challenges: ChallengeLimits | None = None,
+        uploads: UploadLimits | None = None,
         **tuning: float,
     ) -> AsyncIterator[Harness]:
         """Run a gateway on the database and drain it at the end.
@@ -148,6 +152,8 @@ class Harness:
                 max_waiting,
                 tuning=AppendTuning(**tuning),
                 traces=traces,
+                challenges=challenges or ChallengeLimits(),
+                uploads=uploads or UploadLimits(),
             ),
         )
         try:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from starlette.types import ASGIApp
 
@@ -20,8 +20,9 @@ from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.single import EventHandler
 from relay.gateway.validation import PayloadValidator
 from relay.gateway.vendors.activity import ActivityRecorder
-from relay.gateway.vendors.challenges import Challenges
+from relay.gateway.vendors.challenges import ChallengeLimits, Challenges
 from relay.gateway.vendors.events import VendorEvents
+from relay.gateway.vendors.large_bodies import UploadLimits, Uploads
 from relay.gateway.vendors.rejections import RejectionKeeper
 from relay.gateway.vendors.retrier import RejectionRetrier
 from relay.gateway.vendors.route import VendorHandler
@@ -51,6 +52,8 @@ class IngestLimits:
     traces: bool = False
     tuning: AppendTuning = DEFAULT_TUNING
     is_payload_limit_default: bool = False
+    challenges: ChallengeLimits = field(default_factory=ChallengeLimits)
+    uploads: UploadLimits = field(default_factory=UploadLimits)
 
 
 @dataclass(frozen=True, slots=True)
@@ -153,8 +156,9 @@ def create_gateway(  # noqa: PLR0913 - All are keyword arguments.
     activity = ActivityRecorder(rules.sources, runtime)
     events = VendorEvents(deps, journal, activity, PayloadLimit(limits.payload_bytes, limits.is_payload_limit_default))
     keeper = RejectionKeeper(rules.rejections, activity, runtime)
-    challenges = Challenges(rules.rejections, runtime)
-    vendors, cache = VendorHandler(deps, events, keeper, activity, challenges), senders.credential_cache
+    challenges = Challenges(rules.rejections, runtime, limits.challenges)
+    uploads = Uploads(runtime, limits.uploads)
+    vendors, cache = VendorHandler(deps, events, keeper, activity, challenges, uploads), senders.credential_cache
     retrier = RejectionRetrier(events, cache, runtime)
     return Gateway(
         routes,

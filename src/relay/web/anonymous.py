@@ -173,6 +173,11 @@ class ConnectionAccount:
         else:
             self._update()
 
+    def release(self, size: int) -> None:
+        """Stop counting received bytes that have left memory. The buffers that they passed through still count."""
+        self._size = max(self._size - size, min(self._size, _TLS_BUFFER_BYTES))
+        self.add(0)
+
     def assign(self, source: UUID) -> None:
         """Count the current request as one to a vendor source."""
         self._source = source

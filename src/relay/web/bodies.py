@@ -11,6 +11,7 @@ import asyncio
 import io
 from collections import Counter
 from collections.abc import Awaitable, Callable
+from typing import Protocol
 
 from starlette.types import Message, Receive, Scope, Send
 
@@ -48,8 +49,13 @@ HALF_CLOSED = "relay.half_closed"
 LatestLimit = Callable[[], Awaitable[int]]
 """A function that loads a size limit again, because a body exceeds the cached one."""
 
-Pace = Callable[[int, bool], Awaitable[None]]
-"""A function that can delay a read. It gets the body's size so far, and whether that is all."""
+
+class Spool(Protocol):
+    """A place for a body of more than `threshold` bytes. It has its own limit, so `write` can raise `ProblemError`."""
+
+    threshold: int
+
+    def write(self, data: bytes) -> None: ...
 
 
 class Disconnected(Exception):
@@ -92,7 +98,7 @@ class RequestBody:
     `arrived` is the whole body, if the server already has it. `account` is that of the request's connection.
     """
 
-    __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "pace", "tenant")
+    __slots__ = ("_receive", "account", "arrived", "content_length", "ended", "spool", "tenant")
 
     def __init__(
         self,
@@ -107,7 +113,7 @@ class RequestBody:
         self._receive = receive
         self.arrived = arrived
         self.tenant = ""
-        self.pace: Pace | None = None
+        self.spool: Spool | None = None
         self.content_length = int(content_length) if content_length is not None and content_length.isdigit() else 0
         # If Content-Length is invalid, assume that there is a body and let the server report its end.
         self.ended = not chunked and (content_length is None or (content_length.isdigit() and not self.content_length))
@@ -134,10 +140,11 @@ class RequestBody:
         """Read the whole body. Raises `ProblemError` (`payload_too_large`, `overloaded`) or `Disconnected`.
 
         A `Content-Length` above `limit` is rejected before reading. `BodyReader` applies the time limit.
+        The result is empty if the body went to `spool`.
         """
         if self.content_length > limit:
             limit = await _raised_limit(self.content_length, limit, latest)
-        body, reserved = io.BytesIO(), 0  # Unlike a bytearray, this becomes bytes without a copy.
+        body, size, reserved = io.BytesIO(), 0, 0  # Unlike a bytearray, this becomes bytes without a copy.
         try:
             while not self.ended:
                 message = await self._receive()
@@ -145,20 +152,27 @@ class RequestBody:
                 if message["type"] == "http.disconnect":
                     raise Disconnected
                 chunk: bytes = message.get("body", b"")
-                if body.tell() + len(chunk) > limit:
-                    limit = await _raised_limit(body.tell() + len(chunk), limit, latest)
+                if (size := size + len(chunk)) > limit:
+                    limit = await _raised_limit(size, limit, latest)
+                if self.spool is not None and max(size, self.content_length) > self.spool.threshold:
+                    self._release(body.tell() + len(chunk))
+                    self.spool.write(body.getvalue() + chunk)
+                    body = io.BytesIO()
+                    continue
                 if self.ended and not body.tell():
                     return chunk
                 if self.account is None or not self.account.is_anonymous:
                     budget.reserve(reserved, len(chunk), self.tenant)
                     reserved += len(chunk)
                 body.write(chunk)
-                if self.pace is not None:
-                    await self.pace(body.tell(), self.ended)
             return body.getvalue()
         finally:
             if reserved:
                 budget.release(reserved, self.tenant)
+
+    def _release(self, size: int) -> None:
+        if self.spool is not None and self.account is not None:
+            self.account.release(size)
 
     def take_arrived(self, limit: int) -> bytes | None:
         """Return the body if the server already has all of it, and it is within `limit`."""
@@ -173,7 +187,9 @@ class RequestBody:
         try:
             async with asyncio.timeout(timeout):
                 while not self.ended and remaining > 0:
-                    remaining -= len((await self.receive()).get("body", b""))
+                    size = len((await self.receive()).get("body", b""))
+                    remaining -= size
+                    self._release(size)
         except TimeoutError:
             return
 

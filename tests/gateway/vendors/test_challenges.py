@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.auth.secret import Secret
 from relay.domain.telemetry.events import VendorRequestRejected
-from relay.gateway.vendors import challenges
+from relay.gateway.vendors.challenges import ChallengeLimits
 from tests.gateway.vendors.sender import Vendor
 from tests.store.timeouts import DEADLINE
 from tests.support.asgi import call
@@ -24,9 +24,9 @@ async def rejected(harness, requests):
     return causes
 
 
-@pytest.fixture(autouse=True)
-def _no_hurry(monkeypatch):
-    monkeypatch.setattr(challenges, "REPEAT_SECONDS", DEADLINE)
+@pytest.fixture
+def gateway_options():
+    return {"challenges": ChallengeLimits(repeat_seconds=DEADLINE)}
 
 
 @pytest.mark.parametrize(
@@ -47,6 +47,6 @@ async def test_a_repeat_at_another_gateway_is_found_in_the_journal(harness, monk
     assert await rejected(harness, [(NONE, b"1"), (RIGHT, b"1")]) == []
 
 
-async def test_a_request_that_cannot_be_held_counts_at_once(harness, monkeypatch):
-    monkeypatch.setattr(challenges, "MAX_HELD_BYTES", 0)
+@pytest.mark.parametrize("gateway_options", [{"challenges": ChallengeLimits(held_bytes=0)}])
+async def test_a_request_that_cannot_be_held_counts_at_once(harness):
     assert await rejected(harness, [(NONE, b"1"), (RIGHT, b"1")]) == ["signature_missing"]

@@ -20,13 +20,16 @@ from relay.store.auth.rejections import RejectionStore
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.barrier import cancel_and_wait
 
-REPEAT_SECONDS = 3.0
-"""How long a sender has to repeat its request. Requests are reviewed together, so some get twice as long."""
-
-MAX_HELD_BYTES = 32 * 1024 * 1024
 _OVERHEAD_BYTES = 8 * 1024
 
 Reject = Callable[[], Awaitable[None]]
+
+
+@dataclass(frozen=True, slots=True)
+class ChallengeLimits:
+    held_bytes: int = 32 * 1024 * 1024
+    repeat_seconds: float = 3.0
+    """How long a sender has to repeat its request. Requests are reviewed together, so some get twice as long."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +43,8 @@ class _Held:
 class Challenges:
     """One process's requests without a password, by source ID and the body's SHA-256."""
 
-    def __init__(self, store: RejectionStore, runtime: Runtime) -> None:
+    def __init__(self, store: RejectionStore, runtime: Runtime, limits: ChallengeLimits) -> None:
+        self._limits = limits
         self._store = store
         self._runtime = runtime
         self._held: dict[tuple[UUID, bytes], list[_Held]] = {}
@@ -51,7 +55,7 @@ class Challenges:
     def hold(self, source: VendorSource, body: bytes, size: int, reject: Reject) -> bool:
         """Call `reject` later, unless the request is repeated. Return False if `size` bytes do not fit."""
         cost = size + _OVERHEAD_BYTES
-        if self._bytes + cost > MAX_HELD_BYTES:
+        if self._bytes + cost > self._limits.held_bytes:
             return False
         self._bytes += cost
         held = _Held(source.tenant, self._runtime.now(), cost, reject)
@@ -80,7 +84,7 @@ class Challenges:
     async def _review_all(self) -> None:
         while due := list(self._held):
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._is_finishing.wait(), REPEAT_SECONDS)
+                await asyncio.wait_for(self._is_finishing.wait(), self._limits.repeat_seconds)
             by_source: dict[UUID, list[bytes]] = {}
             for source_id, digest in due:
                 by_source.setdefault(source_id, []).append(digest)

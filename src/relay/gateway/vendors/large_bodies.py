@@ -1,92 +1,141 @@
-"""Make large vendor requests take turns, so that they displace neither each other nor small events.
+"""Read large vendor requests at once, and then verify and store them in turns.
 
-A vendor may never retry, so waiting is better than a rejection. Anyone with the ingest URL can announce a large body,
-so a stalled one reserves nothing. Small requests never wait.
+A vendor may hang up after a few seconds and never retry, so an upload never waits. Its body goes to a temporary file.
+Only a complete request takes a turn, so a slow sender delays nobody. Small requests need neither a file nor a turn.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
-from functools import partial
-from math import inf
+import io
+import tempfile
+from collections import Counter
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import IO
 from uuid import UUID
 from weakref import WeakValueDictionary
 
+from relay.domain import fair_share
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.compression import ExpandsTooFar
-from relay.domain.vendors.options import MAX_SOURCE_PAYLOAD_BYTES
 from relay.domain.vendors.request import VendorRequest
-from relay.web.bodies import MAX_BUFFERED_BYTES, READ_SECONDS, Pace
-from relay.web.problems import ErrorCode, reject
+from relay.portability.resources import buffer_limit, usable_memory
+from relay.portability.temporary_files import disk_directory
+from relay.store.db.errors import PayloadMemoryFull
+from relay.store.journal.payload_memory import PayloadMemory
+from relay.web.bodies import MAX_BUFFERED_BYTES
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 LARGE_BYTES = 1024 * 1024
 
-STEP_BYTES = 128 * 1024
-STEP_SECONDS = 2.0
-"""An upload loses its turn if it takes longer for this many bytes."""
+SPOOL_BYTES = 512 * 1024 * 1024
+"""The total size of one process's temporary files, before the reserve of `fair_share`."""
 
-REST_SECONDS = 0.5
-"""The pause after a large body was expanded in vain. A request of 25 KB can cost a tenth of a second."""
+WAIT_SECONDS = 120.0
+"""How long a complete request waits for its turn."""
 
-_POLL_SECONDS = 0.05
+_BUSY = Problem(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
 
 
-@dataclass(slots=True, eq=False)
-class _Upload:
-    source_id: UUID
-    announced: int
-    size: int = 0
-    turn_ends_at: float = -inf
+@dataclass(frozen=True, slots=True)
+class UploadLimits:
+    """The limits on large requests. Without a `directory`, their bodies wait in memory, and fewer may fit."""
 
-    @property
-    def missing(self) -> int:
-        return max(0, (self.announced or MAX_SOURCE_PAYLOAD_BYTES) - self.size)
+    directory: str | None = field(default_factory=disk_directory)
+    spool_bytes: int = SPOOL_BYTES
+    turn_bytes: int = MAX_BUFFERED_BYTES // 2
+    wait_seconds: float = WAIT_SECONDS
+    rest_seconds: float = 0.5
+    """The pause after a large body was expanded in vain. A request of 25 KB can cost a tenth of a second."""
 
 
 class Uploads:
-    """The large bodies that are being read or stored.
+    """The space and the turns that one process's large requests share."""
 
-    Once they hold a quarter of `limit`, one continues only if its rest fits too, or if none of its source has a turn.
-    """
-
-    def __init__(self, runtime: Runtime, limit: int = MAX_BUFFERED_BYTES) -> None:
+    def __init__(self, runtime: Runtime, limits: UploadLimits) -> None:
         self._runtime = runtime
-        self._limit = limit
-        self._held = 0
-        self._turns: set[_Upload] = set()
+        self._limits = limits
+        in_memory = min(limits.spool_bytes, buffer_limit(usable_memory() // 8))
+        self._capacity = limits.spool_bytes if limits.directory else in_memory
+        self._held: Counter[UUID] = Counter()
+        self._turns = PayloadMemory(limits.turn_bytes, limits.wait_seconds)
+        self._expanding: WeakValueDictionary[UUID, asyncio.Lock] = WeakValueDictionary()
+        self._rests_until: dict[UUID, float] = {}
 
-    @contextmanager
-    def pacing(self, source_id: UUID, content_length: int) -> Iterator[Pace]:
-        """Count a request's body until the block ends. The body's time limit bounds its waits."""
-        upload = _Upload(source_id, content_length)
+    def open_file(self) -> IO[bytes]:
+        directory = self._limits.directory
+        return tempfile.TemporaryFile(dir=directory) if directory else io.BytesIO()
+
+    def reserve(self, source_id: UUID, size: int) -> None:
+        held, total = self._held[source_id], self._held.total()
+        if not fair_share.fits(size, held=held, total=total, limit=self._capacity):
+            raise ProblemError(_BUSY)
+        self._held[source_id] += size
+
+    async def take_turn(self, source_id: UUID, size: int, *, expands: bool) -> None:
         try:
-            yield partial(self._pace, upload)
-        finally:
-            self._held -= upload.size
-            self._turns.discard(upload)
+            if not expands:
+                await self._turns.acquire(str(source_id), size, is_read=False)
+                return
+            queue = self._expanding.setdefault(source_id, asyncio.Lock())
+            async with asyncio.timeout(self._limits.wait_seconds), queue:
+                now = self._runtime.monotonic()
+                await self._runtime.sleep(max(0.0, self._rests_until.get(source_id, now) - now))
+                await self._turns.acquire(str(source_id), size, is_read=False)
+        except (TimeoutError, PayloadMemoryFull):
+            raise ProblemError(_BUSY) from None
 
-    async def _pace(self, upload: _Upload, size: int, has_ended: bool) -> None:
-        if max(size, upload.announced) <= LARGE_BYTES or not (has_ended or size >= upload.size + STEP_BYTES):
-            return
-        self._held += size - upload.size
-        upload.size = size
-        if has_ended:
-            upload.announced, upload.turn_ends_at = size, inf
-            return
-        while upload not in self._turns and self._held > self._limit // 4 and not self._take_turn(upload):
-            await self._runtime.sleep(_POLL_SECONDS)
-        upload.turn_ends_at = self._runtime.monotonic() + STEP_SECONDS
-
-    def _take_turn(self, upload: _Upload) -> bool:
+    def rest(self, source_id: UUID) -> None:
+        """Delay this source's next expansion. Rests follow one another, so forging at many sources costs no more."""
         now = self._runtime.monotonic()
-        self._turns = {each for each in self._turns if now < each.turn_ends_at}
-        fits = self._held + upload.missing + sum(each.missing for each in self._turns) <= self._limit
-        if fits or all(each.source_id != upload.source_id for each in self._turns):
-            self._turns.add(upload)
-        return upload in self._turns
+        self._rests_until = {each: until for each, until in self._rests_until.items() if until > now}
+        self._rests_until[source_id] = max(self._rests_until.values(), default=now) + self._limits.rest_seconds
+
+    def release(self, source_id: UUID, *, spooled: int, turn: int) -> None:
+        self._held -= Counter({source_id: spooled})
+        self._turns.release(turn)
+
+
+class Upload:
+    """One request's temporary file and turn. `size` is 0 unless the body is in the file."""
+
+    threshold = LARGE_BYTES
+
+    def __init__(self, uploads: Uploads, source_id: UUID) -> None:
+        self.size = self._turn = 0
+        self._uploads = uploads
+        self._source_id = source_id
+        self._file: IO[bytes] | None = None
+
+    def write(self, data: bytes) -> None:
+        self._uploads.reserve(self._source_id, len(data))
+        self.size += len(data)
+        try:
+            self._file = self._file or self._uploads.open_file()
+            self._file.write(data)
+            self._file.flush()
+        except OSError as error:
+            detail = f"Relay could not write the request to a temporary file: {error.strerror}. Try again later."
+            raise reject(ErrorCode.OVERLOADED, detail) from None
+
+    async def take_turn(self, size: int, *, expands: bool) -> None:
+        """Wait until `size` bytes fit in memory. If the body expands in vain, call `rest` before the next `await`."""
+        await self._uploads.take_turn(self._source_id, size, expands=expands)
+        self._turn = size
+
+    def read(self) -> bytes:
+        assert self._file is not None, "only a spooled body is read back"
+        with self._file as file:
+            file.seek(0)
+            return file.read()
+
+    def close(self) -> None:
+        if self.size or self._turn:
+            self._uploads.release(self._source_id, spooled=self.size, turn=self._turn)
+        if self._file is not None:
+            with suppress(OSError):  # Closing repeats a failed write, which `write` has reported.
+                self._file.close()
 
 
 def expands_to_large(request: VendorRequest) -> bool:
@@ -95,25 +144,3 @@ def expands_to_large(request: VendorRequest) -> bool:
     except ExpandsTooFar:
         return True
     return False
-
-
-class Expansions:
-    """Limits the CPU time of forged requests that expand to a large body. Sources take turns."""
-
-    def __init__(self, runtime: Runtime) -> None:
-        self._runtime = runtime
-        self._queues: WeakValueDictionary[UUID, asyncio.Lock] = WeakValueDictionary()
-        self._next = asyncio.Lock()
-        self._rests_until = -inf
-
-    async def wait(self, source_id: UUID) -> None:
-        """Return when a body may be expanded. Unless it is an event, call `rest` before the next `await`."""
-        try:
-            async with asyncio.timeout(READ_SECONDS), self._queues.setdefault(source_id, asyncio.Lock()), self._next:
-                await self._runtime.sleep(max(0.0, self._rests_until - self._runtime.monotonic()))
-        except TimeoutError:
-            detail = "Too many large compressed requests are in progress. Try again in a moment."
-            raise reject(ErrorCode.OVERLOADED, detail) from None
-
-    def rest(self) -> None:
-        self._rests_until = self._runtime.monotonic() + REST_SECONDS

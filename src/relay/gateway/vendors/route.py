@@ -10,11 +10,15 @@ Anonymous requests therefore hold one expanded body at most, beyond the bytes th
 from __future__ import annotations
 
 import asyncio
+import logging
+from contextlib import closing
 from datetime import timedelta
 from functools import partial
+from uuid import UUID
 
 from starlette.types import Scope
 
+from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
 from relay.domain.auth.vendor_sources import INGEST_PATH, VendorSource
 from relay.domain.telemetry.events import VendorRequestRejected
@@ -36,10 +40,10 @@ from relay.gateway.vendors import responses
 from relay.gateway.vendors.activity import ActivityRecorder
 from relay.gateway.vendors.challenges import Challenges
 from relay.gateway.vendors.events import MAX_TRIES, Arrival, VendorEvents
-from relay.gateway.vendors.large_bodies import LARGE_BYTES, Expansions, Uploads, expands_to_large
+from relay.gateway.vendors.large_bodies import LARGE_BYTES, Upload, Uploads, expands_to_large
 from relay.gateway.vendors.rejections import RejectionKeeper
 from relay.store.db.errors import StoreUnavailable
-from relay.web.anonymous import mark_authenticated
+from relay.web.anonymous import REPORT_SECONDS, mark_authenticated
 from relay.web.bodies import Disconnected, RequestBody
 from relay.web.outages import outage_problem
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -47,6 +51,8 @@ from relay.web.public_url import base_url
 from relay.web.responses import HttpResponse
 
 _SUCCESS = {name: responses.reply_response(provider.success) for name, provider in PROVIDERS.items()}
+
+logger = logging.getLogger(__name__)
 
 
 class _Request(Arrival):
@@ -57,6 +63,9 @@ class _Request(Arrival):
     # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
     is_shown: bool = True
     is_counted: bool = True
+    may_expand_to_large: bool = False
+    # The wait for a turn, which does not count toward a signature's age.
+    waited: timedelta = timedelta()
 
 
 class VendorHandler(IngestHandler):
@@ -72,6 +81,7 @@ class VendorHandler(IngestHandler):
         keeper: RejectionKeeper,
         activity: ActivityRecorder,
         challenges: Challenges,
+        uploads: Uploads,
     ) -> None:
         super().__init__(deps, deps.max_payload_bytes)
         self._cache = deps.senders.credential_cache
@@ -79,8 +89,8 @@ class VendorHandler(IngestHandler):
         self._keeper = keeper
         self._activity = activity
         self._challenges = challenges
-        self._uploads = Uploads(deps.runtime)
-        self._expansions = Expansions(deps.runtime)
+        self._uploads = uploads
+        self._logged_at: dict[UUID, float] = {}
 
     async def accept(
         self,
@@ -97,9 +107,8 @@ class VendorHandler(IngestHandler):
             source = request.source or self._find_source(request, await self._cache.latest_paced())
             if request_body.account is not None:
                 request_body.account.assign(source.id)
-            with self._uploads.pacing(source.id, request_body.content_length) as request_body.pace:
-                body = await self._read(request, source, request_body)
-                sent = VendorRequest(scope["method"], _url(scope, source), scope["headers"], body)
+            with closing(Upload(self._uploads, source.id)) as upload:
+                sent = await self._read(scope, request, source, request_body, upload)
                 return await self._respond(scope, request, source, sent)
         except StoreUnavailable as error:
             problem = outage_problem(error, "Send the event again in a moment.")
@@ -109,10 +118,21 @@ class VendorHandler(IngestHandler):
             self._record(request, problem)
         raise ProblemError(problem)
 
-    async def _read(self, request: _Request, source: VendorSource, body: RequestBody) -> bytes:
-        limit = self._events.size_limit(source)
+    async def _read(
+        self, scope: Scope, request: _Request, source: VendorSource, body: RequestBody, upload: Upload
+    ) -> VendorRequest:
+        """Read the request, and wait for its turn if it is large."""
+        limit, body.spool = self._events.size_limit(source), upload
+        with_body = partial(VendorRequest, scope["method"], _url(scope, source), scope["headers"])
         try:
-            return await self._body_reader.read(body, limit, partial(self._latest_limit, request))
+            sent = with_body(await self._body_reader.read(body, limit, partial(self._latest_limit, request)))
+            if limit > LARGE_BYTES and sent.header("content-encoding"):
+                request.may_expand_to_large = bool(upload.size) or expands_to_large(sent)
+            if size := upload.size + (limit if request.may_expand_to_large else 0):
+                read_at = self._runtime.now()
+                await upload.take_turn(size, expands=request.may_expand_to_large)
+                request.waited = self._runtime.now() - read_at
+            return with_body(upload.read()) if upload.size else sent
         except (Disconnected, asyncio.CancelledError):  # The server cancels a request that it sheds.
             self._record(request, responses.INCOMPLETE)
             raise
@@ -123,6 +143,16 @@ class VendorHandler(IngestHandler):
             self._activity.record(request.source.id, rejection)
             if request.is_counted and request.source.provider in PROVIDERS:
                 self._emit(VendorRequestRejected(request.source.provider))
+            if problem.code in (ErrorCode.OVERLOADED, ErrorCode.BODY_TIMEOUT):
+                self._log_dropped(request.source.id, problem)
+
+    def _log_dropped(self, source_id: UUID, problem: Problem) -> None:
+        now = self._runtime.monotonic()
+        self._logged_at = {each: at for each, at in self._logged_at.items() if now < at + REPORT_SECONDS}
+        if source_id not in self._logged_at:
+            self._logged_at[source_id] = now
+            fields = {"source_id": ids.write(ids.SOURCE, source_id), "detail": problem.detail}
+            logger.warning("vendor_request_dropped", extra={"fields": fields})
 
     def _find_source(self, request: _Request, latest: CredentialSet) -> VendorSource:
         request.credentials = latest
@@ -172,21 +202,19 @@ class VendorHandler(IngestHandler):
     async def _verify(
         self, request: _Request, cached: VendorSource, sent: VendorRequest
     ) -> tuple[VendorSource, Outcome]:
-        if is_costly := self._events.size_limit(cached) > LARGE_BYTES and expands_to_large(sent):
-            await self._expansions.wait(cached.id)
-        source, outcome = cached, self._receive(cached, sent)
+        source, outcome = cached, self._receive(request, cached, sent)
         if not isinstance(outcome, VendorEvent):
-            if is_costly:
-                self._expansions.rest()
+            if request.may_expand_to_large:
+                self._uploads.rest(cached.id)
             source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
-                outcome = self._receive(source, sent)
+                outcome = self._receive(request, source, sent)
         if isinstance(outcome, Problem):
             raise ProblemError(outcome)
         return source, outcome
 
-    def _receive(self, source: VendorSource, sent: VendorRequest) -> Outcome | Problem:
-        return self._events.verify(source, sent, self._runtime.now())
+    def _receive(self, request: _Request, source: VendorSource, sent: VendorRequest) -> Outcome | Problem:
+        return self._events.verify(source, sent, self._runtime.now() - request.waited)
 
     async def _latest_limit(self, request: _Request) -> int:
         return self._events.size_limit(self._find_source(request, await self._cache.latest_paced()))

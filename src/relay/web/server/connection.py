@@ -119,7 +119,7 @@ class HttpConnection(asyncio.Protocol):
         self._is_lost = True
         self._reservation.end_sending()
         for exchange in self._exchanges:
-            exchange.disconnect()
+            exchange.disconnect(keeps_whole_body=True)  # Its sender may never repeat it.
         self.writable.set()
         self._wake()
 

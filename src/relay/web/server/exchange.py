@@ -95,8 +95,10 @@ class Exchange:
         self._is_input_ended = True
         self._notify()
 
-    def disconnect(self) -> None:
-        self._disconnected, self._body = True, b""
+    def disconnect(self, *, keeps_whole_body: bool = False) -> None:
+        self._disconnected = True
+        if self.more_body or not keeps_whole_body:
+            self._body, self._is_body_received = b"", True
         self._notify()
 
     async def run(self, app: ASGIApp) -> None:
@@ -127,7 +129,7 @@ class Exchange:
         if self._expects_continue and not self._channel.transport.is_closing():
             self._expects_continue = False
             self._channel.transport.write(b"HTTP/1.1 100 Continue\r\n\r\n")
-        while not self._disconnected and not self.response_complete:
+        while not (self._disconnected and self._is_body_received) and not self.response_complete:
             if self._body or not (self.more_body or self._is_body_received):
                 body, self._body = bytes(self._body), bytearray()
                 self._is_body_received = not self.more_body

@@ -1,0 +1,25 @@
+"""Find a place for temporary files that do not count toward the memory limit."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+_USUAL = ("/tmp", "/var/tmp")  # noqa: S108 - Callers create their files with `tempfile`.
+_MOUNTS = Path("/proc/self/mountinfo")
+
+
+def disk_directory(usual: Sequence[str] = _USUAL, mounts: Path = _MOUNTS) -> str | None:
+    """Return `TMPDIR` or the first usual directory that is writable and is not known to be in memory."""
+    try:
+        lines = mounts.read_bytes().splitlines()
+    except OSError:  # Only Linux has this file.
+        lines = []
+    in_memory = {line.split()[2] for line in lines if b" - tmpfs " in line or b" - ramfs " in line}
+    for directory in (os.environ.get("TMPDIR", ""), *usual):
+        if os.access(directory, os.W_OK | os.X_OK):
+            device = Path(directory).stat().st_dev
+            if b"%d:%d" % (os.major(device), os.minor(device)) not in in_memory:
+                return directory
+    return None
