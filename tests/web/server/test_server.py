@@ -11,6 +11,7 @@ from contextlib import asynccontextmanager, suppress
 from datetime import UTC
 from email.utils import parsedate_to_datetime
 from pathlib import Path
+from types import SimpleNamespace
 
 import httpx
 import pytest
@@ -22,7 +23,8 @@ from relay.process.sockets import UNREAD_TIMEOUT_SECONDS, bound_address, listen
 from relay.settings import BindAddress, read
 from relay.web.bodies import RequestBody, send_response
 from relay.web.responses import HttpResponse
-from relay.web.server.connection import ConnectionTimeouts, HttpConnection
+from relay.web.server.connection import TRANSPORT, ConnectionTimeouts, HttpConnection
+from relay.web.server.exchange import Exchange
 from relay.web.server.parser import HEAD_BYTES
 from relay.web.server.server import DEFAULT_TIMEOUTS, serve
 from relay.web.server.tls import TlsConfig, tls_from_settings
@@ -544,6 +546,54 @@ async def test_departed_https_client_is_reported_at_once(tmp_path: Path, ending:
             getattr(writer.transport, ending)()
             assert await received.get() == "http.disconnect"
             await writer.wait_closed()
+
+
+async def test_https_request_runs_although_its_client_has_hung_up(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "localhost", "127.0.0.1")
+    tls = tls_from_settings(read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)}))
+    received = asyncio.Queue()
+
+    async def app(scope: Scope, receive: Receive, send: Send) -> None:
+        received.put_nowait((await receive()).get("body"))
+        await hello(scope, receive, send)
+
+    async with served(app, tls=tls) as server, asyncio.timeout(TIMEOUT_SECONDS):
+        url, trusting = httpx.URL(server.url), ssl.create_default_context(cafile=str(issued.ca_file))
+        _, writer = await asyncio.open_connection(url.host, url.port, ssl=trusting)
+        writer.write(request("POST", "/", body=b"event"))
+        writer.close()
+        assert await received.get() == b"event"
+        with suppress(OSError):  # The response may follow the close notification.
+            await writer.wait_closed()
+
+
+@pytest.mark.parametrize(("missing", "is_paused"), [(1_000_000, True), (100_000, False), (0, True)])
+def test_https_never_pauses_just_before_the_end_of_a_body(missing: int, is_paused: bool) -> None:
+    states = []
+    channel = SimpleNamespace(pause_reading=lambda: states.append(True), resume_reading=lambda: states.append(False))
+    scope = {"scheme": "https", "http_version": "1.1", "headers": [(b"content-length", b"2000000")]}
+    exchange = Exchange(channel, scope, keep_alive=True, expects_continue=False)
+    exchange.add_body(bytes(500_000))
+    exchange.add_body(bytes(1_500_000 - missing))
+    assert states == [True, is_paused]
+
+
+@pytest.mark.parametrize("missing", [0, 1])
+async def test_only_a_whole_body_outlives_its_connection(missing: int) -> None:
+    received = asyncio.Queue()
+
+    async def late(scope: Scope, receive: Receive, _: Send) -> None:
+        scope[TRANSPORT].abort()
+        await has_closed.wait()
+        received.put_nowait([(await receive()).get("body") for _message in range(2)])
+
+    has_closed, sent = asyncio.Event(), request("POST", "/", body=b"event")
+    async with served(late) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(sent[: len(sent) - missing])
+        with pytest.raises((ConnectionClosed, ConnectionError)):
+            await wire.read_response()
+        has_closed.set()
+        assert await asyncio.wait_for(received.get(), TIMEOUT_SECONDS) == [None if missing else b"event", None]
 
 
 async def test_incomplete_handshake_does_not_delay_shutdown(tmp_path: Path) -> None:

@@ -87,7 +87,7 @@ class HttpConnection(asyncio.Protocol):
         self._idle_timer: asyncio.TimerHandle | None = None
         self._idle_since = 0.0
         self._is_paused = self._ignores_input = self._is_shutting_down = self._is_lost = False
-        self._awaits_turn = self._is_held = False
+        self._awaits_turn = self._is_held = self._has_hung_up = False
 
     # Transport callbacks.
 
@@ -142,6 +142,8 @@ class HttpConnection(asyncio.Protocol):
         """Keep a half-closed connection open until its response is sent. This is not possible over TLS."""
         exchange = self._unanswered()
         if exchange is None or self._scope["scheme"] == "https":
+            # A request that arrived together with the close notification still runs.
+            self._has_hung_up = len(self._exchanges) == 1 and not self.transport.is_closing()
             return False
         if exchange.more_body:
             self._reject(
@@ -221,7 +223,7 @@ class HttpConnection(asyncio.Protocol):
         RESERVATION.set(self._reservation)
         try:
             while not self._is_lost:
-                if not self._exchanges or self.transport.is_closing():
+                if not self._exchanges or (self.transport.is_closing() and not self._has_hung_up):
                     self._wakeup = self._loop.create_future()
                     await self._wakeup
                     continue

@@ -22,6 +22,9 @@ from relay.web.responses import Headers
 UNREAD_BODY_BYTES = 64 * 1024
 """Reading pauses while the application has more than this much of a body left to receive."""
 
+_TLS_READ_AHEAD_BYTES = 256 * 1024
+"""How far the TLS layer reads while paused. If it reaches the end of the connection, it drops what it has read."""
+
 _MAX_COPIED_BYTES = 1024 * 1024
 
 _NAME = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
@@ -67,6 +70,8 @@ class Exchange:
         self._channel = channel
         self._disconnected = self._is_input_ended = self._is_end_reported = False
         self._body: bytes | bytearray = bytearray()
+        self._body_size = 0
+        self._announced: int | None = None
         self._expects_continue = expects_continue
         self._is_body_received = False
         self._changed: asyncio.Event | None = None  # Created on demand, because most requests never wait.
@@ -76,15 +81,26 @@ class Exchange:
 
     @property
     def is_full(self) -> bool:
-        return len(self._body) > UNREAD_BODY_BYTES
+        return len(self._body) > UNREAD_BODY_BYTES and not self._could_lose_end()
 
     def add_body(self, chunk: bytes) -> None:
         if self.response_complete:
             return
         self._body += chunk
+        self._body_size += len(chunk)
         if self.is_full:
             self._channel.pause_reading()
+        elif len(self._body) > UNREAD_BODY_BYTES:
+            self._channel.resume_reading()
         self._notify()
+
+    def _could_lose_end(self) -> bool:
+        if self.scope.get("scheme") != "https":
+            return False
+        if self._announced is None:
+            length = dict(self.scope["headers"]).get(b"content-length", b"").strip().lstrip(b"0")
+            self._announced = int(length) if length.isdigit() else 0
+        return 0 < self._announced - self._body_size <= _TLS_READ_AHEAD_BYTES
 
     def end_body(self) -> None:
         self.more_body = False

@@ -158,7 +158,8 @@ class RequestParser:
         self._exchange = self._start_request(request, keep_alive, self._expects_continue and version != "1.0")
 
     def on_body(self, body: bytes) -> None:
-        self._pieces += 1
+        if len(body) < _SLICE_BYTES or not self._pieces:  # A whole slice only continues a piece.
+            self._pieces += 1
         self._exchange.add_body(body)
 
     def on_message_complete(self) -> None:
