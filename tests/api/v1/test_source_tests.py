@@ -9,6 +9,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.v1.test_customer_keys import restrict, use_own_key
 from tests.support.asgi import call
+from tests.support.pull import Consumer
 from tests.support.vendor_requests import signed_request, source_fields
 
 HANDLER = "https://example.com/hook"
@@ -75,6 +76,17 @@ async def test_only_a_real_events_failure_affects_the_handlers_health(harness, o
         await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=3_600)
         health.append(len(await harness.sql("select from endpoint_state where failing_since is not null")))
     assert health == [0, 1]
+
+
+async def test_a_pull_consumer_gets_only_a_sources_test_once(harness, organization):
+    source = await create(harness)
+    consumer = await Consumer.create(harness, source="shop")
+    await send_test(harness, source)
+    await send_real(harness, source)
+    await harness.send("POST", f"{consumer.path}/test")
+    await consumer.settle("nack", *await consumer.receive())
+    rows = await harness.sql("select is_test_receipt(receipt_id), status::text from deliveries")
+    assert sorted(map(tuple, rows)) == [(False, "pending"), (True, "dead"), (True, "pending")]
 
 
 async def test_redrive_adds_no_delivery(harness, organization):

@@ -85,6 +85,13 @@ def test_pull_consumers_failures_back_off_for_three_days():
 
 
 @pytest.mark.parametrize(("own", "expected"), [(259_200, 1_800), (60, 60)])
-def test_a_sources_test_is_not_retried_for_days(own, expected):
+def test_a_sources_test_gets_one_attempt(own, expected):
     policy = with_vendor_policy(DEFAULT, {"window_seconds": own})
     assert event_policy(policy, (VENDOR_MARK, TEST_MARK)).window_seconds == expected
+    assert event_policy(policy, (VENDOR_MARK, TEST_MARK)).max_attempts == 1
+
+
+def test_a_sources_test_is_leased_once():
+    leased = replace(LAST, generation_attempt=1, is_from_vendor=True, is_source_test=True, is_in_batch=True)
+    assert expired_attempt(leased, INSTALLATION).dead_reason == "exhausted"
+    assert nacked_attempt(leased, INSTALLATION, 0.5).dead_reason == "exhausted"

@@ -74,6 +74,7 @@ class LeasedDelivery:
     held_seconds: float
     is_expired: bool
     is_from_vendor: bool = False
+    is_source_test: bool = False
     is_in_batch: bool = False
     batch_expiries: int = 0
     """The number of this generation's earlier attempts that expired in a batch."""
@@ -145,6 +146,6 @@ def expired_attempt(leased: LeasedDelivery, policy: RetryPolicy) -> AttemptRecor
 
 def _failed_attempt(leased: LeasedDelivery, delay: float | None, reason: str) -> AttemptRecord:
     failed = acked_attempt(leased)._replace(outcome_class=OutcomeClass.RETRYABLE, reason=reason)
-    if delay is None:
+    if delay is None or leased.is_source_test:
         return failed._replace(move=DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)
     return failed._replace(move=DeliveryTransition.RETRY, delay_seconds=delay)

@@ -78,8 +78,8 @@ def endpoint_policy(default: RetryPolicy, config: EndpointConfig) -> RetryPolicy
 
 def event_policy(policy: RetryPolicy, forwarded: Sequence[tuple[str, str]]) -> RetryPolicy:
     """Return the policy for an event, given its endpoint's policy and its stored headers."""
-    if TEST_MARK in forwarded:  # A handler may never accept a test, such as one without the vendor's signature.
-        return replace(policy, window_seconds=min(policy.window_seconds, DEFAULT.window_seconds))
+    if TEST_MARK in forwarded:  # The window still bounds the retries of internal failures, which use no attempt.
+        return replace(policy, max_attempts=1, window_seconds=min(policy.window_seconds, DEFAULT.window_seconds))
     return policy.for_vendors if policy.for_vendors is not None and VENDOR_MARK in forwarded else policy
 
 

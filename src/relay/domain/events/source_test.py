@@ -2,6 +2,8 @@
 
 Such an event goes only to the endpoints that have its source when it is sent, because any other may be a third party's.
 A resend can repeat those deliveries, but never adds one.
+
+Each delivery gets one attempt. A handler may never accept a test, and retries would delay its real events.
 """
 
 from __future__ import annotations

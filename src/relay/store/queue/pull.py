@@ -83,7 +83,7 @@ class PullQueue:
     async def find(
         self, endpoint: UUID, leases: Collection[Lease], *, with_origin: bool = False
     ) -> list[LeasedDelivery]:
-        """Return the deliveries that still have these leases. `is_from_vendor` is set only `with_origin`."""
+        """Return the deliveries that still have these leases. Only `with_origin` shows vendors' events and tests."""
         rows = await self._database.fetch("find_leases", endpoint, *_columns(leases), BATCH_EXPIRED, with_origin)
         return [LeasedDelivery(**row) for row in rows]
 

@@ -63,12 +63,13 @@ where e.status is null
 -- name: find_leases
 -- parameters: endpoint uuid, deliveries uuid[], tokens uuid[], reason of a batch expiry text, with origin boolean
 -- index: deliveries_pkey, endpoints_pkey, delivery_attempts_pkey
--- Return the endpoint's deliveries that still have these leases. `is_from_vendor` reads the journal, so it is optional.
+-- Return the endpoint's deliveries that still have these leases. The origin is in the journal, so it is optional.
 select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as consumer, e.is_customer,
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, d.lease_until <= now() as is_expired,
-       b.batch_expiries, b.batch_expiry_seconds, $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor
+       b.batch_expiries, b.batch_expiry_seconds, $5::boolean and is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
+       $5 and is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test
 from (select e0.name, is_customer(e0.tenant) from endpoints e0 where e0.id = $1 offset 0) e
 cross join unnest($2::uuid[], $3::uuid[]) as o (delivery, token)
 cross join lateral (select * from deliveries d0 where d0.id = o.delivery offset 0) d
@@ -92,7 +93,8 @@ select d.id, d.lease_token as token, d.receipt_id, d.endpoint_id, e.name as cons
        d.claimed_at, d.attempts as attempt, d.generation, d.generation_attempts as generation_attempt,
        extract(epoch from now() - d.generation_started_at)::double precision as generation_age,
        extract(epoch from now() - d.claimed_at)::double precision as held_seconds, true as is_expired,
-       (d.batch_token = d.lease_token) is true as is_in_batch, is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor
+       (d.batch_token = d.lease_token) is true as is_in_batch, is_vendor_event(d.journal_day, d.receipt_id) as is_from_vendor,
+       is_vendor_event(d.journal_day, d.receipt_id) and is_test_receipt(d.receipt_id) as is_source_test
 from deliveries d
 cross join lateral (select e0.name, e0.tenant, e0.transport from endpoints e0 where e0.id = d.endpoint_id offset 0) e
 where d.status = 'in_flight' and d.endpoint_id > $2 and d.lease_until < now() and is_pulled(e.transport)
