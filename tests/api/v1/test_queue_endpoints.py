@@ -52,6 +52,16 @@ async def test_apply_warns_about_ordering(harness):
     assert [each.partition(":")[0] for each in warnings if "`ordering`" in each] == ["plain"]
 
 
+@pytest.mark.parametrize("error", ["silence_timeout", "total_timeout", "reset"])
+async def test_health_names_the_option_that_fixes_a_webhooks_timeout(harness, error):
+    created = await harness.create()
+    await harness.post_event()
+    record = attempt_record(await harness.claim(), DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=None)
+    await harness.queue.record([record._replace(error_class=error)])
+    health = (await harness.get(f"{ENDPOINTS}/{created['id']}/health")).json()
+    assert ("--timeout" in (health["last_error_detail"] or "")) == (error != "reset")
+
+
 @pytest.mark.parametrize(
     ("endpoint", "error"), [(BROKER, "connect_refused"), (RABBITMQ, "tls_certificate"), (QUEUE, "misconfigured")]
 )

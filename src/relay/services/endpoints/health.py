@@ -12,6 +12,7 @@ from relay.domain import ids
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.delivery.request import ErrorClass
 from relay.domain.delivery.results import SERVICE_ERRORS
 from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import Endpoint, EndpointState, HealthStatus, Ordering
@@ -190,7 +191,8 @@ class EndpointHealthShown(ResponseModel):
     failing_since: Timestamp | None = Field(description=FAILING_SINCE_HELP)
     last_error: str | None = Field(description=LAST_ERROR_HELP)
     last_error_detail: str | None = Field(
-        description="A queue's or bucket's own code and text for `last_error`, from an attempt in the last day."
+        description="A queue's or bucket's own code and text for `last_error`, from an attempt in the last day. "
+        "For a webhook that timed out, the remedy."
     )
     next_attempt_at: Timestamp | None = Field(description=_NEXT_ATTEMPT)
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
@@ -268,8 +270,13 @@ def _detail(
 
 
 def _error_detail(endpoint: Endpoint, health: EndpointHealth, *, for_customer: bool) -> str | None:
-    """Quote a queue's error. A customer gets only the service's own, because others can name Relay's settings."""
+    """Explain the last error. A customer gets only a service's own text, because others can name Relay's settings."""
     error, driver = endpoint.health.last_error, DRIVERS[endpoint.config.transport]
+    if driver.is_webhook and not for_customer and error in (ErrorClass.SILENCE_TIMEOUT, ErrorClass.TOTAL_TIMEOUT):
+        return (
+            "The response timed out, so each retry may run your handler again. If it needs more time, raise the "
+            "endpoint's timeout in its settings, or with relay endpoints update --timeout."
+        )
     if error is None or not (error in SERVICE_ERRORS or (driver.is_queue and not for_customer)):
         return None
     reason = next((each.reason for each in health.attempts if each.error_class == error), None)
