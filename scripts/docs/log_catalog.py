@@ -188,6 +188,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "connection_not_made": ("debug", "A client disconnected or failed the TLS handshake before its request."),
     "connections_cut_off": ("error", "The drain timeout passed with `count` connections still open."),
     "connections_not_accepted": ("error", "The system has no file descriptors or memory for new connections."),
+    "vendor_request_dropped": (
+        "warning",
+        "A request to `source_id` was cut off or exceeded Relay's capacity. Logged once per source in 10 seconds.",
+    ),
     "connections_shed": ("warning", "`count` anonymous connections were closed to stay within their limits."),
     "probe_request_failed": ("warning", "A test event was stored, but may wait for the circuit breaker's cooldown."),
     "burial_left_to_dispatcher": ("warning", "A removed endpoint's deliveries will be dead-lettered by a dispatcher."),

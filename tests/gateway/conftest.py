@@ -19,5 +19,8 @@ def gateway_options() -> dict:
 @pytest.fixture
 async def harness(database_pools: Pools, gateway_options: dict) -> AsyncIterator[Harness]:
     """Run a gateway on an empty database."""
-    async with database_pools.borrow(**POOL_OPTIONS) as pool, Harness.start(database_pools.dsn, pool=pool, **gateway_options) as created:
+    async with (
+        database_pools.borrow(**POOL_OPTIONS) as pool,
+        Harness.start(database_pools.dsn, pool=pool, **gateway_options) as created,
+    ):
         yield created

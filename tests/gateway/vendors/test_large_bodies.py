@@ -1,60 +1,114 @@
-"""Large requests take turns, and small ones never wait."""
+"""Large requests are read at once and stored in turns, and one source does not stall another."""
 
 import asyncio
 import gzip
+from contextlib import closing
 from uuid import uuid4
 
-from relay.gateway.vendors import large_bodies
-from relay.gateway.vendors.large_bodies import LARGE_BYTES, STEP_SECONDS, Uploads
-from tests.gateway.vendors.sender import Vendor
+import pytest
 
-SOURCE, SIZE = uuid4(), 2 * LARGE_BYTES
+from relay.domain.telemetry.events import VendorRequestRejected
+from relay.gateway.vendors.large_bodies import LARGE_BYTES, Upload, UploadLimits, Uploads
+from relay.web.anonymous import AnonymousLimits
+from relay.web.problems import ProblemError
+from tests.gateway.harness import real_runtime
+from tests.gateway.vendors.sender import ORIGIN, Vendor
+from tests.store.timeouts import DEADLINE
+from tests.support.asgi import call
+from tests.support.raw_http import RawConnection, request
+from tests.support.vendor_requests import signed_request
+from tests.web.server.test_server import served
 
-
-class Clock:
-    now = 0.0
-
-    def monotonic(self):
-        return self.now
-
-    async def sleep(self, seconds):
-        self.now += seconds
-        await asyncio.sleep(0)
-
-
-async def test_a_stalled_upload_delays_only_its_sources_large_ones_and_briefly():
-    clock = Clock()
-    uploads = Uploads(clock, LARGE_BYTES)
-    with uploads.pacing(SOURCE, 0) as stalled:
-        await stalled(SIZE, False)
-        for source, size in ((SOURCE, LARGE_BYTES), (uuid4(), SIZE), (SOURCE, SIZE)):
-            assert clock.now == 0
-            with uploads.pacing(source, 0) as pace:
-                await pace(size, False)
-    assert STEP_SECONDS <= clock.now < 2 * STEP_SECONDS
+SIZE = 2 * LARGE_BYTES
+BODY = b"abcd" * (SIZE // 4)
 
 
-async def test_an_upload_keeps_its_turn_until_it_is_stored():
-    clock = Clock()
-    uploads = Uploads(clock, LARGE_BYTES)
-    with uploads.pacing(SOURCE, 0) as second:
-        with uploads.pacing(SOURCE, 0) as first:
-            await first(SIZE, False)
-            await first(SIZE + 1, True)
-            waiting = asyncio.create_task(second(SIZE, False))
-            await clock.sleep(2 * STEP_SECONDS)
-            assert not waiting.done()
-        await waiting
+def with_limits(*limits):
+    return pytest.mark.parametrize("gateway_options", [{"uploads": each} for each in limits])
 
 
-async def test_a_forged_large_expansion_delays_only_other_large_ones(harness, monkeypatch):
-    monkeypatch.setattr(large_bodies, "REST_SECONDS", 3_600)
+async def create(harness):
     vendor = await Vendor.create(harness, "github")
     await vendor.store.change(vendor.id, {"max_payload_bytes": SIZE}, None)
+    return vendor
 
-    async def send(size, **options):
+
+def signed(vendor):
+    return signed_request("github", ORIGIN + vendor.path, BODY).headers
+
+
+async def stored(harness):
+    return [row[0] == BODY for row in await harness.sql("select payload from journal")]
+
+
+@with_limits(UploadLimits(turn_bytes=SIZE))
+async def test_a_burst_beyond_memory_is_stored_after_its_senders_hang_up(harness):
+    first, *others = [await create(harness) for _ in range(7)]
+    finished = asyncio.Queue()
+
+    async def app(*arguments):
+        try:
+            await first.app(*arguments)
+        finally:
+            finished.put_nowait(None)
+
+    async def send(vendor):
+        async with await RawConnection.connect(server.url) as wire:
+            await wire.write(request("POST", vendor.path, headers=signed(vendor), body=BODY))
+
+    async with (
+        served(app, limits=AnonymousLimits(memory=3 * SIZE)) as server,
+        await RawConnection.connect(server.url) as stalled,
+        asyncio.timeout(DEADLINE),
+    ):
+        await stalled.write(request("POST", first.path, headers=signed(first), body=BODY)[:-1])
+        await asyncio.gather(*map(send, others), *(finished.get() for _ in others))
+    assert await stored(harness) == [True] * len(others)
+
+
+@with_limits(UploadLimits(spool_bytes=SIZE), UploadLimits(directory=None, spool_bytes=SIZE))
+async def test_a_chunked_body_is_stored_whole_and_frees_its_space(harness):
+    chunks = [BODY[start : start + 300_001] for start in range(0, SIZE, 300_001)]
+    for vendor in (await create(harness), await create(harness)):
+        await call(vendor.app, "POST", vendor.path, headers=signed(vendor).items(), body=chunks, declared=False)
+    assert await stored(harness) == [True, True]
+
+
+@with_limits(UploadLimits(spool_bytes=SIZE - 1), UploadLimits(directory="/dev/null"))
+async def test_a_body_without_space_is_rejected_counted_and_logged(harness, caplog):
+    vendor = await create(harness)
+    assert [(await vendor.send(body)).status for body in (BODY, BODY, b"{}")] == [503, 503, 200]
+    assert (await vendor.last("rejection"))["cause"] == "overloaded"
+    assert len(harness.recorder.of_type(VendorRequestRejected)) == 2
+    assert caplog.messages.count("vendor_request_dropped") == 1
+
+
+async def test_a_source_cannot_take_all_the_space():
+    uploads, flooded = Uploads(real_runtime(), UploadLimits(spool_bytes=80)), uuid4()
+    uploads.reserve(flooded, 80)
+    uploads.reserve(uuid4(), 10)
+    with pytest.raises(ProblemError):
+        uploads.reserve(flooded, 1)
+
+
+@pytest.mark.parametrize("expands", [False, True])
+async def test_the_wait_for_a_turn_is_bounded(expands):
+    uploads = Uploads(real_runtime(), UploadLimits(turn_bytes=SIZE, wait_seconds=0.01))
+    with closing(Upload(uploads, uuid4())) as first:
+        await first.take_turn(SIZE, expands=False)
+        with pytest.raises(ProblemError):
+            await uploads.take_turn(uuid4(), SIZE, expands=expands)
+
+
+@with_limits(UploadLimits(rest_seconds=3_600))
+async def test_a_forged_large_expansion_delays_only_its_sources_large_ones(harness):
+    forged, other = await create(harness), await create(harness)
+
+    async def send(vendor, size, **options):
         return (await vendor.send(gzip.compress(b"a" * size), headers={"content-encoding": "gzip"}, **options)).status
 
-    assert [await send(SIZE), await send(SIZE, secret="wrong"), await send(LARGE_BYTES)] == [200, 401, 200]
-    monkeypatch.setattr(large_bodies, "READ_SECONDS", 0.01)
-    assert await send(SIZE, secret="wrong") == 503
+    assert [await send(forged, SIZE), await send(forged, SIZE, secret="wrong")] == [200, 401]
+    resting = asyncio.create_task(send(forged, SIZE))
+    assert [await send(forged, LARGE_BYTES), await send(other, SIZE)] == [200, 200]
+    assert resting.cancel()
+    await asyncio.wait([resting])

@@ -27,6 +27,8 @@ Reject = Callable[[], Awaitable[None]]
 
 @dataclass(frozen=True, slots=True)
 class ChallengeLimits:
+    """How much of the requests without a password is held, and for how long."""
+
     held_bytes: int = 32 * 1024 * 1024
     repeat_seconds: float = 3.0
     """How long a sender has to repeat its request. Requests are reviewed together, so some get twice as long."""
