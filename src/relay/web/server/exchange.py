@@ -22,7 +22,7 @@ from relay.web.responses import Headers
 UNREAD_BODY_BYTES = 64 * 1024
 """Reading pauses while the application has more than this much of a body left to receive."""
 
-_TLS_READ_AHEAD_BYTES = 256 * 1024
+_TLS_READ_AHEAD_BYTES = (256 + 32) * 1024  # Its buffer, and the records in progress.
 """How far the TLS layer reads while paused. If it reaches the end of the connection, it drops what it has read."""
 
 _MAX_COPIED_BYTES = 1024 * 1024
