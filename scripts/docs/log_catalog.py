@@ -24,6 +24,7 @@ FIELDS: dict[str, str] = {
     "traceback": "The exception's traceback. Line breaks are escaped in JSON.",
     "delivery_id": "The delivery ID, as sent in `Relay-Delivery-Id`.",
     "delivery_ids": "The delivery IDs.",
+    "source_id": "The ID of the source.",
     "receipt_id": "The event's receipt ID.",
     "event_id": "The event ID that the sender supplied.",
     "event_type": "The event's type.",
