@@ -402,3 +402,13 @@ async def test_manual_disabling_leads_to_the_replays_that_send_what_was_missed(h
         await ada.open("POST", f"{path}/replay", **fields)
         await finish_replay(harness)
     assert (await pending(harness, endpoint)).keys() == {each["receipt_id"] for each in missed}
+
+
+async def test_failed_list_offers_a_resend_of_every_failure(harness, organization):
+    ada = await customer(organization, "ada")
+    page = await ada.open("GET", f"{BASE}/deliveries?status=failed")
+    (resend,) = (each for each in page.values("href") if "mode=failed" in each)
+    assert (await ada.open("GET", resend)).status == 200
+    assert (await ada.open("POST", resend, mode="missing", since="")).status == 422
+    assert (await ada.open("POST", resend, mode="failed", since="")).status == 303
+    assert await harness.count("replays where mode = 'failed' and since = 'epoch'") == 1

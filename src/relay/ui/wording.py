@@ -19,6 +19,7 @@ from relay.domain.endpoints import error_labels
 from relay.domain.transformations.runs import RunResult
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import AttemptShown, DeliveryDetail, DeliveryShown
+from relay.web.wording.stages import is_failed
 
 
 class Status(NamedTuple):
@@ -161,6 +162,15 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
     if has_failed(delivery):
         return Status("Failed, will retry", "warn", waiting or "We will try again automatically.")
     return Status("Pending", "wait", waiting or "This event is queued to be sent.")
+
+
+def listed_status(delivery: DeliveryShown) -> Status:
+    """Return a delivery's status in a list. It says "Failed" only if the list of failed deliveries has it."""
+    if delivery.discarded_at:
+        return ERASED if delivery.reason == DeadReason.ERASED else Status("Discarded", "wait")
+    if delivery.status != "dead" and is_failed(dict(delivery)):
+        return Status("Failed, will retry", "warn")
+    return delivery_status(delivery)
 
 
 def has_failed(delivery: DeliveryShown | DeliveryDetail) -> bool:

@@ -444,3 +444,17 @@ async def test_pull_consumer(harness, case):
     await consumer.settle("nack", *await consumer.receive())
     await harness.sql("update deliveries set due_at = due_at + interval '1 minute'")
     await case.expect("retry", "nack")
+
+
+@pytest.mark.parametrize("reason", ["exhausted", "too_old"])
+async def test_dead_letter_keeps_its_error_after_its_attempts_expire(harness, reason):
+    case = Case(harness)
+    await case.start()
+    if reason == "too_old":
+        await case.fail(delay_seconds=600.0)
+        await case.expire()
+    else:
+        await case.fail(DeliveryTransition.DEAD_LETTER, dead_reason=DeadReason.EXHAUSTED)
+    before = await case.expect(reason, ERROR)
+    await harness.sql("delete from delivery_attempts")
+    await case.expect(reason, f'"{ERROR}"', before["diagnosis"]["text"].partition(":")[0])

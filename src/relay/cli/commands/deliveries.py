@@ -22,7 +22,7 @@ from relay.command_errors import CommandFailed
 from relay.web.wording.limits import deferral_reason, wait_reason
 from relay.web.wording.timeline import is_cancellation
 
-STATUSES = ("pending", "in_flight", "delivered", "dead")
+STATUSES = ("pending", "in_flight", "delivered", "dead", "failed")
 
 _OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow", "deferred": "dim"}
 
@@ -45,7 +45,12 @@ _COLUMNS: Columns = {
     "last error": "last_error",
 }
 
-_status_option = click.option("--status", "wanted", type=click.Choice(STATUSES), help="Filter by status.")
+_status_option = click.option(
+    "--status",
+    "wanted",
+    type=click.Choice(STATUSES),
+    help="Filter by status. 'failed' is the dead letters and the deliveries that will be retried.",
+)
 
 
 @click.group("deliveries", Group, epilog=example("relay deliveries list --endpoint ledger"))
@@ -53,7 +58,7 @@ def command() -> None:
     """List an endpoint's deliveries, and show their attempts."""
 
 
-@api_command(command, "list", "relay deliveries list --endpoint ledger --status dead", all_tenants=True)
+@api_command(command, "list", "relay deliveries list --endpoint ledger --status failed", all_tenants=True)
 @click.option("--endpoint", required=True, metavar="ID|NAME", help="The endpoint whose deliveries to list.")
 @_status_option
 @limit_options

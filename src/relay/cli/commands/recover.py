@@ -85,7 +85,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         return
     endpoints = recovery["endpoints"]
     queued = "would be queued" if recovery["dry_run"] else "queued"
-    causes = "{redriven:,} had failed, {replayed:,} had been skipped".format_map(recovery)
+    causes = "{redriven:,} were dead letters or scheduled retries, {replayed:,} had been skipped".format_map(recovery)
     shown = {
         "status": recovery["status"] + (" (dry run: nothing was changed)" if recovery["dry_run"] else ""),
         "deliveries": f"{recovery['count']:,} {queued}: {causes}",
@@ -100,6 +100,7 @@ def _show(recovery: dict[str, Any], streams: Streams) -> None:
         streams.note(f"Not sent because their payloads had expired or were erased: {expired:,}")
     streams.note(
         "A recovery only queues deliveries. Those that are already queued are not counted, and are sent too. "
+        "That includes failed deliveries whose retry is due. "
         "To see whether they arrive, run `relay events list --status open`."
     )
     if endpoints["left_alone"]:

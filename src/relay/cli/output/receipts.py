@@ -12,7 +12,7 @@ from rich.text import Text
 
 from relay.cli.output.tables import Columns, escaped_text
 from relay.web.wording.limits import PAUSED, wait_reason
-from relay.web.wording.stages import entry_labels, outcome_text
+from relay.web.wording.stages import entry_labels, is_dead, is_failed, outcome_text
 
 Receipt = Mapping[str, Any]
 
@@ -35,9 +35,9 @@ def event_status(receipt: Receipt) -> Text:
     if receipt.get("reason"):
         return escaped_text("Failed: no endpoint", "red")
     deliveries = receipt["deliveries"]
-    if any(each["status"] == "dead" and not each.get("discarded_at") for each in deliveries):
+    if any(map(is_dead, deliveries)):
         return escaped_text("Failed", "red")
-    will_retry = any(each["status"] == "pending" and each["last_error"] for each in deliveries)
+    will_retry = any(map(is_failed, deliveries))
     return escaped_text("Failed, will retry" if will_retry else "Pending", "yellow")
 
 

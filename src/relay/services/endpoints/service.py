@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Literal, TypeVar
 from uuid import UUID
 
 from pydantic import Field
@@ -120,7 +120,14 @@ class EndpointListQuery(EndpointQuery):
 class DeliveryQuery(PageQuery):
     """A filter for listing an endpoint's deliveries."""
 
-    status: Status | None = Field(None, description="Filter by status.", json_schema_extra={"example": "dead"})
+    status: Literal[Status, "failed"] | None = Field(
+        None,
+        description=(
+            "Filter by status. `failed` selects the dead letters and the deliveries whose last attempt failed. "
+            "Its pages can be short or empty, so continue until `next_cursor` is null."
+        ),
+        json_schema_extra={"example": "dead"},
+    )
 
 
 @command(portal=True)
@@ -223,9 +230,13 @@ async def get_endpoints(ctx: Context, endpoint_ids: list[UUID]) -> list[Endpoint
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
     listing = paging.Paginator("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
-    status = None if params.status is None else DeliveryStatus(params.status)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    page = await ctx.deps.history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
+    history = ctx.deps.history
+    if params.status == "failed":
+        page = await history.failures.page(ctx.tenant, endpoint_id, before=before, limit=params.limit)
+    else:
+        status = None if params.status is None else DeliveryStatus(params.status)
+        page = await history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
     return DeliveryPage(
         data=[endpoint_delivery(delivery) for delivery in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),

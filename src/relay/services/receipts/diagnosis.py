@@ -1,8 +1,8 @@
 """Say whether an event was delivered and, if not, why. The API, the CLI and the console all show this diagnosis.
 
 It is a pure function of recorded facts. It describes the delivery that most needs attention: its state, its last
-attempt, and what happens next. An attempt's result always comes from the attempt's own record, because a delivery's
-`last_error` also holds other causes. The text has no relative times, so it changes only when the facts do.
+attempt, and what happens next. An attempt's result comes from the attempt's own record until that expires, because a
+delivery's `last_error` also holds other causes. The text has no relative times, so it changes only when the facts do.
 """
 
 from __future__ import annotations
@@ -45,6 +45,8 @@ _DEAD_LETTER_CAUSES = {
 }
 
 _GIVEN_UP = (ReceiptOutcome.EXPIRED, ReceiptOutcome.CLOSED_INCOMPLETE)
+
+_RESULT_LOST = (ErrorClass.LEASE_EXPIRED, ErrorClass.CUT_SHORT)
 
 _REPLACE_LAST_ERROR = (
     DeadReason.TOO_OLD,
@@ -212,9 +214,12 @@ def _explain(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEviden
 
 def _may_have_arrived(delivery: DeliveryView, last: LastAttempt | None) -> bool:
     """Return whether the latest attempt succeeded, or Relay lost its result."""
+    if last is None and (error := _stored_error(delivery)):
+        is_rejected = delivery.dead_reason in (DeadReason.PERMANENT_FAILURE, DeadReason.TRANSFORMATION_FAILED)
+        return delivery.attempts > 0 and not is_rejected and _error_code(error) in (None, *_RESULT_LOST)
     if last is None or last.number < delivery.attempts:
         return delivery.attempts > 0
-    return last.succeeded or last.error_class in (ErrorClass.LEASE_EXPIRED, ErrorClass.CUT_SHORT)
+    return last.succeeded or last.error_class in _RESULT_LOST
 
 
 def _examine(receipt: ReceiptView, delivery: DeliveryView, facts: DeliveryEvidence) -> _Finding:
@@ -333,6 +338,8 @@ def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> tuple
         detail = mask_error(delivery.last_error, last.url if last else None)
         return f"The last try failed inside Relay{_aside(detail)}.", None
     ended = delivery.attempts - (delivery.status is DeliveryStatus.IN_FLIGHT and not delivery.awaits_ack)
+    if ended and last is None and (stored := _stored_error(delivery)):
+        return f'The last error was "{_shorten(stored)}".', _error_code(stored)
     if ended > (last.number if last else 0):
         return f"Attempt {ended} has no recorded result.", None
     if last is None:
@@ -340,6 +347,19 @@ def _describe_last_try(delivery: DeliveryView, facts: DeliveryEvidence) -> tuple
     attempt = "Attempt" if last.generation == delivery.generation else "Earlier, attempt"
     error = f"http_{last.status_code}" if last.status_code else last.error_class
     return f"{attempt} {last.number} {_result(delivery, last)}.", None if last.succeeded else error
+
+
+def _stored_error(delivery: DeliveryView) -> str:
+    """Return the last try's error from the delivery itself, which outlives the records of its attempts."""
+    error = mask_error(delivery.last_error) or ""
+    return error.partition("; last error: ")[2] if delivery.dead_reason in _REPLACE_LAST_ERROR else error
+
+
+def _error_code(stored: str) -> str | None:
+    code = stored.partition(" ")[0].removesuffix(":")
+    if code.isdecimal():
+        return f"http_{code}"
+    return code if code in set(ErrorClass) else None
 
 
 def _result(delivery: DeliveryView, last: LastAttempt) -> str:

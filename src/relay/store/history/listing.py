@@ -21,6 +21,7 @@ from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
 from relay.store.history import search
 from relay.store.history.all_tenants import AllTenantsScan
+from relay.store.history.failures import Failures
 from relay.store.history.lookup import Lookup
 from relay.store.history.receipts import (
     DeliveryView,
@@ -59,6 +60,7 @@ class History:
     def __init__(self, database: Database) -> None:
         self._database = database
         self.lookup = Lookup(database)
+        self.failures = Failures(database)
 
     async def receipts(
         self,

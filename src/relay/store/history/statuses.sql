@@ -22,7 +22,7 @@ cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 cross join lateral (
     select count(*) filter (where o.status = 'dead') as dead,
            count(*) filter (where o.received_at is not null and o.status <> 'dead') as received,
-           count(*) filter (where o.attempts > 0 and o.received_at is null and o.status <> 'dead') as retrying,
+           count(*) filter (where o.last_error is not null and o.received_at is null and o.status <> 'dead') as retrying,
            min(coalesce(o.last_error, o.dead_reason::text)) filter (where o.status = 'dead') as dead_error,
            min(o.last_error) filter (where o.received_at is null) as retry_error
     from (
@@ -31,7 +31,7 @@ cross join lateral (
           and d0.id between overlay(r.id::text placing '00000000' from 29)::uuid
                         and overlay(r.id::text placing 'ffffffff' from 29)::uuid
           and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
-          and (d0.attempts > 0 or d0.status = 'dead')
+          and (d0.attempts > 0 or d0.last_error is not null or d0.status = 'dead')
         order by d0.id limit 10000
     ) o
 ) d

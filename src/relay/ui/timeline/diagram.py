@@ -103,8 +103,9 @@ def _describe_sending(receipt: Json, deliveries: Sequence[Json], retrying: int) 
         is_unrouted = receipt["state"] == "open" and receipt["reason"]
         return "Not sent", "stopped" if is_unrouted else "ahead", "canceled" if receipt["deliveries"] else "no endpoint"
     unsent = [each for each in deliveries if each["boundary"] == "B3" and each["status"] != "delivered"]
+    dead = sum(map(is_dead, unsent))
     for passage, count, state in (
-        ("stopped", sum(map(is_dead, unsent)), "failed"),
+        ("stopped", dead + retrying if dead else 0, "failed"),
         ("retrying", retrying, "will retry"),
         ("ahead", sum(map(is_outstanding, unsent)), "pending"),
         ("ahead", len(unsent), "abandoned"),

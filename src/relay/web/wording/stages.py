@@ -125,6 +125,16 @@ def is_dead(delivery: Json) -> bool:
     return bool(delivery["status"] == "dead" and not delivery.get("discarded_at"))
 
 
+def is_failed(delivery: Json) -> bool:
+    """Return whether the delivery is a dead letter, or is unfinished and its last attempt failed.
+
+    This is the rule of the API's `failed` filters. Every list and count of failed deliveries uses it.
+    """
+    if delivery["status"] in ("pending", "in_flight"):
+        return delivery["last_error"] is not None and delivery["boundary"] == "B3"
+    return is_dead(delivery)
+
+
 def has_no_endpoint(delivery: Json) -> bool:
     return bool(delivery["endpoint_state"] == "removed")
 

@@ -112,7 +112,7 @@ def receipt_key(delivery: EndpointDelivery) -> UUID:
 
 def delivery_row(delivery: EndpointDelivery, payload_start: bytes | None) -> EventRow:
     """Build an event's row with the status of its delivery to this endpoint. An erased payload is None."""
-    status = wording.Status("Discarded", "wait") if delivery.discarded_at else wording.delivery_status(delivery)
+    status = wording.listed_status(delivery)
     note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
     received_at = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(receipt_key(delivery)))
     return EventRow(

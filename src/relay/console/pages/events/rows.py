@@ -99,5 +99,5 @@ def _status(status: EventStatus, limits: Collection[str], *, is_erased: bool) ->
 
 def _progress(status: EventStatus) -> str:
     text = f"{status.acked - status.canceled} of {status.expected} delivered"
-    others = ((status.dead, "failed"), (status.canceled, "canceled"))
+    others = ((status.dead + status.retrying, "failed"), (status.canceled, "canceled"))
     return ", ".join([text, *(f"{count} {name}" for count, name in others if count)])

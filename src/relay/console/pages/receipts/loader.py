@@ -24,7 +24,7 @@ from relay.ui import wording
 from relay.ui.payloads import MAX_TEXT_BYTES
 from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
-from relay.web.wording.stages import MAX_TIMELINES, is_outstanding
+from relay.web.wording.stages import MAX_TIMELINES, is_failed, is_outstanding
 
 FIELDS = ("consumer", "delivery", "attempt", "show", "start")
 
@@ -32,6 +32,7 @@ ROWS = 50
 """Deliveries per page."""
 
 DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
+    "failed": lambda each: is_failed(as_json(each)),
     "dead": lambda each: each.status == "dead",
     "missing": lambda each: is_outstanding(as_json(each)),
     "acked": lambda each: each.status == "delivered" and not each.canceled,

@@ -32,7 +32,7 @@ MAX_STEPS = 200
 BACK = "back"
 """The parameter that names the page to return to after an action."""
 
-_FILTER_LABELS = {"dead": "Failed", "missing": "Not delivered", "acked": "Delivered"}
+_FILTER_LABELS = {"failed": "Failed", "dead": "Not retried", "missing": "Not delivered", "acked": "Delivered"}
 
 
 class DeliveryRow(NamedTuple):

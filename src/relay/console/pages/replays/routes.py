@@ -39,7 +39,7 @@ async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         replays=(await list_replays(visit.client, endpoint_id, PageQuery(limit=KEPT, cursor=None))).data,
         replays_url=PATH,
         catalog=await event_type_choices(visit),
-        fields={name: visit.form.text(name) for name in _FIELDS},
+        fields={name: visit.form.text(name) or visit.query(name) or "" for name in _FIELDS},
         errors=errors or {},
     )
 
@@ -47,6 +47,7 @@ async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 async def start(visit: PageVisit) -> Response:
     form = visit.form
     body = {
+        **({"since": ids.EPOCH.isoformat()} if form.text("mode") == "failed" else {}),
         **{name: to_rfc3339(text) for name, text in form.filled("since", "until").items()},
         "types": form.text("types").replace(",", " ").split() or None,
         "mode": form.text("mode"),
@@ -83,7 +84,7 @@ def _redirect(visit: PageVisit, replay_id: str) -> Response:
 
 
 routes = [
-    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(show_list), methods=["GET"]),
+    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(show_list, "mode"), methods=["GET"]),
     Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(start, form_scope=Scope.SUPPORT), methods=["POST"]),
     Route(f"{PATH}/{{id}}", page_endpoint(show), methods=["GET"]),
     Route(f"{PATH}/{{id}}/cancel", page_endpoint(cancel, form_scope=Scope.SUPPORT), methods=["POST"]),

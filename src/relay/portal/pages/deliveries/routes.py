@@ -27,8 +27,8 @@ from relay.services.receipts.service import (
 )
 from relay.services.signals.charts import read_attempt_counts
 from relay.ui import payloads
-from relay.ui.wording import has_failed
 from relay.web.problems import ErrorCode, ProblemError
+from relay.web.wording.stages import is_failed
 
 _FILTERS = ("type", "search", "since", "until")
 _MAX_ENDPOINTS = 100
@@ -68,7 +68,7 @@ async def show_list(visit: Visit) -> Response:
         params["state"] = "failed"
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
-    failed = [row for row in rows if row.delivery and has_failed(row.delivery)]
+    failed = [row for row in rows if row.delivery and is_failed(dict(row.delivery))]
     return visit.render(
         "deliveries/list.html",
         rows=failed if only_failed else rows,

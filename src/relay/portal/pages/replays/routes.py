@@ -23,14 +23,17 @@ _DEFAULT_PERIOD = timedelta(days=7)
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     since = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
-    since = visit.query("since") or since.replace("+00:00", ":00Z")
-    values = {"mode": visit.query("mode"), "since": since, "until": "", **visit.form}
+    since = visit.query("since") or (
+        "" if visit.query("mode") == ReplayMode.FAILED else since.replace("+00:00", ":00Z")
+    )
+    values = {"mode": visit.query("mode"), "since": since, "until": visit.query("until") or "", **visit.form}
     return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
 
 async def start(visit: Visit) -> Response:
     mode = ReplayMode.FAILED if visit.form.get("mode") == ReplayMode.FAILED else ReplayMode.MISSING
-    body = {"mode": mode, "since": visit.form.get("since"), "until": visit.form.get("until") or None}
+    since = visit.form.get("since") or (ids.EPOCH.isoformat() if mode is ReplayMode.FAILED else "")
+    body = {"mode": mode, "since": since, "until": visit.form.get("until") or None}
     try:
         replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), parse_body(ReplayNew, body))
     except ProblemError as rejection:
