@@ -1,9 +1,14 @@
 """A restricted customer key signs as a vendor only with a secret that the customer supplied."""
 
+import hmac
+from contextlib import asynccontextmanager
 from importlib.resources import files
 
 import pytest
 
+from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.vendors.signing import CannotSign
+from relay.transports.http.request import prepare
 from tests.api.harness import ENDPOINTS, URL
 from tests.api.v1.test_customer_keys import restrict, use_own_key
 from tests.api.v1.test_endpoint_sources import OTHER_URL, SECRET, link, post
@@ -11,6 +16,7 @@ from tests.api.v1.test_portal_endpoints import change, destination, sign_in
 from tests.api.v1.test_replays import pending, replay
 from tests.api.v1.test_source_changes import SOURCES, create_source, patch
 from tests.api.v1.test_vendor_sources import rotate
+from tests.transports.samples import CLAIMED, ENTROPY
 
 OWN = "the-customers-own-long-secret-value"
 
@@ -131,3 +137,87 @@ async def test_customers_rotation_ends_the_copy_of_the_organizations_secret(harn
     await rotate(harness, source, secret=f"whsec_{OWN}")
     assert (await destination(harness, source["endpoint"])).secret.expose() == f"whsec_{OWN}"
     assert await harness.count("endpoints where previous_secret_expires_at > now()") == 0
+
+
+@asynccontextmanager
+async def without_endpoint_changes(harness):
+    """Leave the endpoint as a crash right after the source's commit would."""
+    columns = "secret_id, previous_secret_id, previous_secret_expires_at, sign_as_vendor"
+    (before,) = await harness.sql(f"select {columns} from endpoints")
+    yield
+    await harness.sql(f"update endpoints set ({columns}) = ($1, $2, $3, $4)", *before)
+
+
+async def stripe_signers(harness, source, *secrets):
+    """Return those of the secrets that sign a request to the source's handler."""
+    claimed = CLAIMED._replace(source=source["name"], forwarded=(VENDOR_MARK,), sign_with_previous=True)
+    prepared = prepare(await destination(harness, source["endpoint"]), user_agent="Relay/1", timeout_seconds=1)
+    sent = prepared.request(claimed, timestamp=1, entropy=ENTROPY)
+    signatures = {each: hmac.digest(f"whsec_{each}".encode(), b"1." + sent.body, "sha256").hex() for each in secrets}
+    return [each for each in secrets if signatures[each] in str(sent.headers)]
+
+
+@pytest.mark.parametrize(("method", "suffix"), [("PATCH", ""), ("POST", "/rotate")])
+async def test_outdated_copy_never_signs(harness, organization, code, method, suffix):
+    source = await create_source(harness, "pay", provider="stripe", secret=f"whsec_{SECRET}", forward_to=URL)
+    await use_own_key(harness, organization)
+    async with without_endpoint_changes(harness):
+        await harness.send(method, f"{SOURCES}/{source['id']}{suffix}", {"secret": f"whsec_{OWN}"})
+    assert await stripe_signers(harness, source, SECRET, OWN) == [OWN]
+    await rotate(harness, source, secret="whsec_next")
+    assert await stripe_signers(harness, source, SECRET, OWN, "next") == [OWN, "next"]
+
+
+@pytest.mark.parametrize("provider", ["token", "stripe"])
+async def test_copy_never_signs_for_a_later_source(harness, organization, code, provider):
+    source = await create_source(harness, "pay", provider="stripe", secret=f"whsec_{SECRET}", forward_to=URL)
+    await use_own_key(harness, organization)
+    await harness.send("DELETE", f"{SOURCES}/{source['id']}")
+    async with without_endpoint_changes(harness):
+        later = await create_source(harness, "pay", provider=provider)
+    await harness.send("DELETE", f"{SOURCES}/{later['id']}")
+    with pytest.raises(CannotSign):
+        await stripe_signers(harness, source)
+
+
+SCHEMES = [
+    ("hmac", "hmac", {"header": "X-Mac"}, {"header": "X-Mac", "signed_text": "a{body}"}),
+    ("api_key", "secret_header", "X-Key", "X-Other"),
+]
+
+
+@pytest.mark.parametrize(("provider", "option", "plain", "chosen"), SCHEMES)
+@pytest.mark.parametrize("origin", ["create", "change", "upgrade"])
+async def test_takeover_inherits_no_scheme(harness, organization, code, provider, option, plain, chosen, origin):
+    source = await create_source(harness, "shop", provider=provider, secret=SECRET, **{option: plain})
+    as_organization = [*harness.default_headers]
+    await use_own_key(harness, organization)
+    if origin == "create":
+        source = await create_source(harness, "own", provider=provider, **{option: chosen})
+    else:
+        await patch(harness, source, secret="first")
+        await patch(harness, source, **{option: chosen})
+    assert (await patch(harness, source, secret=OWN)).get("takeover_requires") is None
+    if origin == "upgrade":
+        await harness.sql("update sources set customer_owns_from = null, scheme_by_customer = false")
+        (backfill,) = files("relay.store").joinpath("migrations").glob("*_mark_secret_owners.backfill.sql")
+        await harness.sql(backfill.read_text(), None)
+    harness.default_headers[:] = as_organization
+    for method, suffix in (("PATCH", ""), ("POST", "/rotate")):
+        assert (await harness.send(method, f"{SOURCES}/{source['id']}{suffix}", {"secret": SECRET})).status == 422
+    assert (await patch(harness, source, **{option: chosen}))["takeover_requires"] == option
+    assert (await patch(harness, source, secret=SECRET, **{option: plain}))["takeover_requires"] is None
+    await rotate(harness, source, secret="next")
+
+
+@pytest.mark.parametrize("is_restricted", [True, False])
+async def test_takeover_keeps_a_trusted_scheme(harness, organization, is_restricted):
+    if is_restricted:
+        await restrict(harness, organization.id)
+    organization.act_in("ada")
+    source = await create_source(harness, "shop", provider="hmac", hmac={"header": "X-Mac"})
+    as_organization = [*harness.default_headers]
+    await use_own_key(harness, organization)
+    own = await patch(harness, source, secret=OWN, hmac={"header": "X-Mac" if is_restricted else "X-Other"})
+    harness.default_headers[:] = as_organization
+    assert (await patch(harness, source, secret=SECRET))["hmac"] == own["hmac"]

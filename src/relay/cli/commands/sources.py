@@ -241,7 +241,8 @@ def update(  # noqa: PLR0913 - one argument per option
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
     found = find_resource(relay, "source", source)
-    if "hmac" in body:
+    is_takeover = "secret" in body and found.get("takeover_requires")
+    if "hmac" in body and not is_takeover:
         body["hmac"] = (found.get("hmac") or {}) | body["hmac"]
     changed = relay.call("PATCH", f"{PATH}/{found['id']}", body=body)
     streams.mark_done("the source was changed")

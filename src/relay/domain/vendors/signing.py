@@ -54,6 +54,8 @@ class SigningSource:
     is_masked: bool = False
     # Earlier events were accepted with another account's secret: a deleted source's, or a restricted customer's.
     replaced_at: datetime | None = None
+    # Whether the handler's own secret is an earlier source's, and this source has none that can replace it.
+    has_orphaned_copy: bool = False
 
     @property
     def secrets(self) -> list[Secret]:

@@ -171,12 +171,13 @@ async def share_secret(
         elif not vendor.may_sign_at(config):
             warnings.append(await _stop_signing(ctx, endpoint, "the customer directs it, and the secret is yours"))
         elif follows_secret(config, vendor) and vendor.secret is not None and current.value != vendor.secret:
+            is_outdated = current.value != vendor.previous_secret  # It may still be the organization's.
             await _store(ctx).rotate_secret(
                 source.tenant,
                 endpoint.id,
                 secret_id=ctx.new_id(),
                 secret=vendor.secret,
-                overlap_seconds=overlap_seconds,
+                overlap_seconds=0.0 if is_outdated and ctx.is_restricted else overlap_seconds,
                 profile=config.signature,
             )
         else:

@@ -266,6 +266,10 @@ class SourceShown(ResponseModel):
         description="Whether a customer's own key has created, changed or rotated the source. Under "
         "`restrict_customer_keys`, the tenant's rate limit and `RELAY_MAX_PAYLOAD_BYTES` then apply to it."
     )
+    takeover_requires: str | None = Field(
+        description="The option that you must set along with a new `secret`, because a restricted customer chose it.",
+        examples=["hmac"],
+    )
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
@@ -289,6 +293,7 @@ class SourceShown(ResponseModel):
         if source.vendor is not None:
             fields |= vendor_fields(source.vendor, base_url, is_admin=is_admin)
             fields["size_limit_bytes"] = source.vendor.size_limit(limit)
+            fields["takeover_requires"] = None if is_restricted else source.vendor.takeover_requires
             if is_restricted and not source.vendor.by_customer:
                 # The customer's limits do not apply to this source, so its URL would be a way around them.
                 fields |= {"ingest_url": None, "verify_token": None}

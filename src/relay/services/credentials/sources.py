@@ -56,7 +56,12 @@ async def create_source(ctx: Context, new: SourceNew, base_url: str) -> SourceCr
             source, secret = await vendors.create(ctx, tenant, new.provider, new), None
     warnings = await forwarding.adopt_endpoints(ctx, source)
     return await _with_endpoints(
-        ctx, source, SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True, secret=secret), warnings
+        ctx,
+        source,
+        SourceCreated.of(
+            source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
+        ),
+        warnings,
     )
 
 
@@ -163,9 +168,10 @@ async def _create_forwarding(ctx: Context, tenant: str, new: SourceNew, url: str
     except Exception:
         await remove_source(ctx.client, source.id)
         raise
-    created = SourceCreated.of(source, base_url, ctx.deps.limits.payload, is_admin=True).model_copy(
-        update={"endpoint": endpoint}
+    created = SourceCreated.of(
+        source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted
     )
+    created.endpoint = endpoint
     return await _with_endpoints(ctx, source, created, warnings)
 
 

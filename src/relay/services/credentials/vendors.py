@@ -64,7 +64,9 @@ async def rotate(
         ctx,
         source_id,
         secret_version,
-        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap),
+        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(
+            source_id, secret, overlap, is_restricted=ctx.is_restricted
+        ),
     )
 
 

@@ -16,6 +16,7 @@ from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import LastDuplicate, LastEvent, LastRejection, NotKept, PayloadLimit
 from relay.domain.endpoints.source_link import VendorSecret
+from relay.domain.vendors.options import SCHEME_OPTIONS
 from relay.store.db.calls import read_row
 from relay.store.encryption.vault import DecryptionFailed, Vault
 
@@ -39,6 +40,14 @@ class VendorRow:
     by_customer: bool
     created_since_0_5: bool
     is_restricted: bool
+    scheme_by_customer: bool
+
+    @property
+    def takeover_requires(self) -> str | None:
+        """The option with which a restricted customer could expose or weaken its organization's secret, if any."""
+        if not (self.is_restricted and self.scheme_by_customer):
+            return None
+        return next((name for name in SCHEME_OPTIONS if self.overrides.get(name)), None)
 
     def size_limit(self, installation: PayloadLimit) -> int:
         own = self.overrides.get("max_payload_bytes")
@@ -114,4 +123,5 @@ def _read_vendor(row: asyncpg.Record, vault: Vault) -> VendorRow:
         row["by_customer"],
         row["created_since_0_5"],
         row["is_restricted"],
+        row["scheme_by_customer"],
     )

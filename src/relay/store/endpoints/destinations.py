@@ -90,6 +90,7 @@ class Destinations:
                 row["provider_since"],
                 row["is_removed"],
                 replaced_at=row["replaced_at"],
+                has_orphaned_copy=row["has_orphaned_copy"],
             )
             for row in rows
         }

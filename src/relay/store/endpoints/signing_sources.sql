@@ -10,13 +10,16 @@ select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as 
        (select max(o.removed_at) from sources o
         where o.tenant = e.tenant and o.name in (h.source, h.source || ':' || e.tenant) and o.removed_at is not null
           and o.provider is distinct from s.provider) as provider_since,
+       e.signature in ('stripe', 'github') and (s.provider is distinct from e.signature or s.secret_id is null)
+           and (select k.copied_from = h.source and k.created_at < s.created_at from secrets k where k.id = e.secret_id)
+               is true as has_orphaned_copy,
        source_replaced_at(e.tenant, h.source) as replaced_at, s.secret_id, s.previous_secret_id,
        (select c.ciphertext from secrets c where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())),
        (select p.ciphertext from secrets p
         where p.id = s.previous_secret_id and s.previous_secret_expires_at > now()
           and (s.customer_owns_from > now() and is_restricted_customer(e.tenant)) is not true) as previous_ciphertext
 from unnest($1::uuid[], $2::text[]) as h (id, source)
-cross join lateral (select e0.tenant, e0.public_only from endpoints e0 where e0.id = h.id offset 0) e
+cross join lateral (select e0.tenant, e0.public_only, e0.signature::text, e0.secret_id from endpoints e0 where e0.id = h.id offset 0) e
 left join lateral (
     select * from sources a
     where a.tenant = e.tenant and a.name in (h.source, h.source || ':' || e.tenant) and a.removed_at is null

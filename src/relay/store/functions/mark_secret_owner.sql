@@ -14,8 +14,13 @@ begin
         update sources s
         set customer_owns_from = case when is_own_source_change(new) is not true then null
                                       when s.customer_owns_from is null then coalesce(s.previous_secret_expires_at, now())
-                                      else now() end
+                                      else now() end,
+            scheme_by_customer = s.scheme_by_customer and is_own_source_change(new) is true
         where s.id = replace(new.subject, 'src_', '')::uuid and s.provider is not null;
+    end if;
+    if sets_source_scheme(new) and is_own_source_change(new) and new.at >= now() then
+        update sources s set scheme_by_customer = true
+        where s.id = replace(new.subject, 'src_', '')::uuid and s.customer_owns_from is not null;
     end if;
     return null;
 end $$;

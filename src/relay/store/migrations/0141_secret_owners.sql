@@ -1,11 +1,13 @@
 -- Whose account a vendor's secret belongs to.
--- functions: is_own_source_change, is_restricted_customer, mark_secret_owner, sets_source_secret
+-- functions: is_own_source_change, is_restricted_customer, mark_secret_owner, sets_source_scheme, sets_source_secret
 
 select lock_alone(array['sources'::regclass, 'secrets', 'audit']);
 
 alter table sources
     -- From this time, all of the source's secrets are a customer's own. Null if its organization set the current one.
     add column customer_owns_from timestamptz,
+    -- Whether the customer also chose how the source uses its secret.
+    add column scheme_by_customer boolean not null default false,
     -- When an organization last replaced its restricted customer's secret, which could have signed any earlier event.
     add column taken_over_at timestamptz,
     -- Whether this deleted source was created again with the same secret.

@@ -11,7 +11,7 @@ Each header name is sent once. The first of these that has it wins:
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from relay.domain.delivery.headers import QUERY_HEADER, SIGNATURE_HEADERS
 from relay.domain.delivery.lifecycle import ClaimedDelivery
@@ -20,13 +20,13 @@ from relay.domain.delivery.vendor_retries import VENDOR_MARK
 from relay.domain.egress.masking import MASK
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import STANDARD_PROFILES, Headers, Signer
+from relay.domain.endpoints.source_link import VENDOR_PROFILES
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
 from relay.domain.vendors.header_names import header_key, usual_spelling
 from relay.domain.vendors.schemes import Password
 from relay.domain.vendors.signing import CannotSign, SignedRequest, SigningSource, sign_as_vendor
 from relay.transports.redaction import Redactor, find_credentials
 
-_PROFILES_WITH_SOURCE_SECRET = (SignatureProfile.STRIPE, SignatureProfile.GITHUB)
 _GITHUB_LABELS = ("x-github-delivery", "x-github-event")
 _ENCODED_SIGNATURE = re.compile(r"[A-Za-z0-9+/]{27,}")
 _PADDED_SIGNATURE = re.compile(_ENCODED_SIGNATURE.pattern + "=*")
@@ -53,6 +53,16 @@ def redact_echo(result: SendResult, credentials: tuple[str, ...]) -> SendResult:
     return Redactor(find_credentials([*credentials, *signatures])).redact(result)
 
 
+def with_source_secrets(destination: Destination) -> Destination:
+    """Replace a handler's outdated copy of its source's secret. The stored copy changes only after the source has."""
+    source = destination.vendor
+    if source is None or source.options is None or source.secret is None or source.secret == destination.secret:
+        return destination
+    if destination.signature is not VENDOR_PROFILES.get(source.options.provider.name):
+        return destination
+    return replace(destination, secret=source.secret, previous_secret=None)
+
+
 @dataclass(frozen=True, slots=True)
 class Handler:
     """The vendor's side of an endpoint's requests."""
@@ -67,7 +77,8 @@ class Handler:
         source = destination.vendor
         if source is None:
             return None
-        if source.is_removed and not source.secret and destination.signature in _PROFILES_WITH_SOURCE_SECRET:
+        has_copy = destination.signature in VENDOR_PROFILES.values() and not source.has_orphaned_copy
+        if source.is_removed and not source.secret and has_copy:
             return None
         return cls(source, destination.oauth2 is not None, user_agent, destination.gets_vendor_query)
 
@@ -87,6 +98,9 @@ class Handler:
         if options is None or (source.is_removed and options.provider.needs_secret and not source.secret):
             remedy = "turn off sign_as_vendor to send its events"
             raise CannotSign(f"the vendor source {source.name} is deleted or unreadable; {remedy}", is_temporary=True)
+        if source.has_orphaned_copy:
+            remedy = "turn off sign_as_vendor" if source.secret else "set the new source's secret"
+            raise CannotSign(f"the endpoint has the secret of a deleted source; {remedy}", is_temporary=True)
         if not (VENDOR_MARK in claimed.forwarded if source.is_masked else self._is_from_source(claimed)):
             raise CannotSign(f"the event did not come from the vendor source {source.name}")
         signed = sign_as_vendor(

@@ -32,7 +32,7 @@ from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProf
 from relay.domain.endpoints.signing import Headers, Signer, create_signer, signed_endpoint_id
 from relay.domain.events import ordering_key
 from relay.domain.events.source_test import TEST_MARK
-from relay.transports.http.handler import Handler
+from relay.transports.http.handler import Handler, with_source_secrets
 from relay.transports.http.own_format import OwnFormat
 from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
@@ -109,6 +109,7 @@ def prepare(
 
     Raises `ValueError` if a secret is invalid for the signature profile.
     """
+    destination = with_source_secrets(destination)
     secrets = (destination.secret,)
     endpoint_id = signed_endpoint_id(destination.signature, destination.endpoint_id, destination.svix_id)
     is_imported = destination.hmac is not None
