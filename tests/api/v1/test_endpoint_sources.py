@@ -337,3 +337,33 @@ async def test_source_that_an_earlier_release_created_again_keeps_its_events(har
         vendor = (await destination(harness, handler)).vendor
         assert (vendor.replaced_at is None, vendor.provider_since) == (secret == SECRET, None)
         assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == (secret == SECRET)
+
+
+@pytest.mark.parametrize("is_migrated", [True, False])
+async def test_metadata_does_not_decide_who_gets_the_vendors_query(harness, code, is_migrated):
+    handler = code["endpoint"]
+    if is_migrated:
+        await edit_as_0_4_0(harness, "source = null, filter = null, metadata = metadata - 'relay.added'")
+    for metadata in ({}, GENERATED["metadata"]):
+        assert (await change(harness, handler, metadata=metadata)).json()["sign_as_vendor"]
+        assert (await destination(harness, handler)).gets_vendor_query is not is_migrated
+        await edit_as_0_4_0(harness, "filter = null")
+    for signs in (False, True):
+        await change(harness, handler, sign_as_vendor=signs)
+    assert (await destination(harness, handler)).gets_vendor_query
+
+
+@pytest.mark.parametrize(("days", "is_restored"), [(29, True), (31, False)])
+async def test_deleted_sources_secret_restores_its_events_for_a_month(harness, days, is_restored):
+    await authenticate(harness)
+    old = await create_source(harness, "code", provider="gitlab", secret=SECRET, forward_to=URL)
+    await post(harness, old, ("x-gitlab-token", SECRET))
+    await harness.send("DELETE", f"{SOURCES}/{old['id']}")
+    new = await create_source(harness, "code", provider="gitlab", secret="next")
+    await harness.sql("update sources set created_at = created_at - $1 * interval '1 day'", days)
+    await harness.database.execute("detach_source_secrets", 10, 0.0)
+    await rotate(harness, new, secret=SECRET)
+    await patch(harness, new, secret="next")
+    assert await replay(harness, await harness.create(source="code", sign_as_vendor=True)) == is_restored
+    await harness.database.execute("detach_source_secrets", 10, 0.0)
+    assert await harness.count("sources where removed_at is not null and secret_id is not null") == 0

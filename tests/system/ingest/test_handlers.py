@@ -278,3 +278,10 @@ async def test_waiting_event_of_a_deleted_source_is_not_sent_with_another_secret
     )
     (request,) = await echo.take(1)
     assert (request.body, request.headers["x-gitlab-token"]) == (b'"live"', "secret-of-live-mode")
+
+    source = connect(call, "gitlab", echo.url, secret="secret-of-live-mode")
+    call("POST", f"sources/{source['id']}/rotate", secret="secret-of-test-mode")
+    call("PATCH", f"sources/{source['id']}", secret="secret-of-live-mode")
+    call("POST", "dead-letters/redrive", consumer="gitlab")
+    (request,) = await echo.take(1)
+    assert (request.body, request.headers["x-gitlab-token"]) == (b'"test"', "secret-of-live-mode")

@@ -199,7 +199,7 @@ class Destination:
     external_id: str | None = None
     # Set if the endpoint has `sign_as_vendor`. It can change without a new revision.
     vendor: SigningSource | None = None
-    # False for a handler that was set up for 0.4.0. Its URL may be signed, or be compared as a whole.
+    # False for a handler that 0.4.0 created. Its URL may be signed, or be compared as a whole.
     gets_vendor_query: bool = True
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None

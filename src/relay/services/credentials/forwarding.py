@@ -37,7 +37,11 @@ from relay.web.problems import ErrorCode, ProblemError
 
 T = TypeVar("T")
 
-_EARLIER_EVENTS = "It no longer gets the earlier events, which a deleted source's or a customer's secret accepted."
+_EARLIER_EVENTS = (
+    "It no longer gets the events that the earlier secret accepted. Pending ones become `source_changed` dead letters. "
+    "If they are a deleted source's, rotate this source to that secret within 30 days, set the new secret again, and "
+    "re-drive them. Otherwise, resend them to an endpoint without `sign_as_vendor`."
+)
 
 
 def check_url(ctx: Context, url: str) -> str:

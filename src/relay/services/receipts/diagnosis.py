@@ -245,7 +245,7 @@ def _dead_letter(receipt: ReceiptView, delivery: DeliveryView, reason: DeadReaso
     if delivery.endpoint_removed:
         remedy = "Its endpoint was removed. Resend the missing events to any replacement, then discard it."
     elif reason is DeadReason.SOURCE_CHANGED:
-        remedy = "Resend the event to another endpoint if you need it, then discard it."
+        remedy = "If you need the event, resend it to an endpoint without `sign_as_vendor`. Then discard it."
     elif delivery.endpoint_state is EndpointState.ACTIVE:
         is_script = reason is DeadReason.TRANSFORMATION_FAILED
         remedy = "Fix the script, then resend it." if is_script else "Resend it to try again."

@@ -202,6 +202,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     ordering = c.ordering, on_dead_letter = c.on_dead_letter, credentials = c.credentials,
     adaptive_concurrency = c.adaptive_concurrency, max_in_flight_is_explicit = c.max_in_flight_is_explicit,
     breaker_holds = c.breaker_holds, source = c.source, sign_as_vendor = c.sign_as_vendor,
+    omits_vendor_query = e.omits_vendor_query and c.sign_as_vendor,
     hmac = c.hmac, event_id_header = c.event_id_header, event_type_header = c.event_type_header,
     config_secret_id = $4, is_masked = true,
     revision = e.revision + 1, updated_at = now()

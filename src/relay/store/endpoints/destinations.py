@@ -24,7 +24,6 @@ from relay.domain.endpoints.credentials import (
     restore_credentials,
 )
 from relay.domain.endpoints.handlers import HandlerDefaults
-from relay.domain.endpoints.implied_links import SECRET_SOURCE
 from relay.domain.endpoints.portal import external_id, has_customer_credentials
 from relay.domain.transformations.script import Script
 from relay.domain.vendors.options import VendorOptions
@@ -146,7 +145,7 @@ class Destinations:
             secret=self._decrypt(row["secret_id"], row["ciphertext"]),
             previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
             vendor=vendor,
-            gets_vendor_query=SECRET_SOURCE not in config.metadata,
+            gets_vendor_query=not row["omits_vendor_query"],
             headers=tuple(config.headers.items()),
             retry=endpoint_policy(self._default_retry, config),
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),

@@ -16,5 +16,6 @@ where e.id = any (array(
 -- index: endpoints_page
 update endpoints e
 set source = $3, sign_as_vendor = $4, filter = coalesce($5::text::jsonb, e.filter), is_link_checked = true,
+    omits_vendor_query = $4 and (e.omits_vendor_query or not e.sign_as_vendor),
     revision = e.revision + ((e.source, e.sign_as_vendor) is distinct from ($3::text, $4::boolean) or $5 is not null)::integer
 where e.tenant = $1 and e.id = $2 and e.removed_at is null;

@@ -110,6 +110,7 @@ returning e.id;
 -- index:
 -- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.
 -- A removed source keeps them for its handlers, until a new source of its name has a secret to compare them with.
+-- If that differs, they stay until the new source is 30 days old, so that its owner can still claim the earlier events.
 with obsolete as materialized (
     select s.id from sources s
     where (s.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
@@ -120,7 +121,8 @@ with obsolete as materialized (
           where e.tenant = s.tenant and e.removed_at is null and e.sign_as_vendor and e.source = source_name(s.name)
             and not exists (select from sources n
                             where n.tenant = s.tenant and n.name in (e.source, e.source || ':' || s.tenant)
-                              and n.removed_at is null and n.secret_id is not null)
+                              and n.removed_at is null and n.secret_id is not null
+                              and (s.is_continued or not n.created_since_0_5 or n.created_at < now() - interval '30 days'))
           offset 0))
     limit $1
     for no key update skip locked
