@@ -163,3 +163,10 @@ async def test_metadata_alone_grants_nothing(harness):
     for name in config["endpoints"]:
         assert await fields(harness, name, "source", "sign_as_vendor") == [None, False]
         assert "hunter" not in await signing_secret(harness, name)
+
+
+@pytest.mark.parametrize(("secret", "count"), [({}, 1), ({"secret": "***"}, 1), ({"secret": "s" * 32}, 0)])
+async def test_overlap_without_a_secret_gets_a_warning(harness, secret, count):
+    await harness.create(name="a", signature="github")
+    config = {"endpoints": {"a": {"overlap_seconds": 0, **secret}}}
+    assert len((await harness.send("POST", "/v1/config/apply", {"config": config})).json()["warnings"]) == count

@@ -127,6 +127,8 @@ async def plan_endpoints(
             if fields.setdefault("name", name) != name:
                 raise invalid_field("name", "The entry's key is the endpoint's name. Remove this field.")
             overlap = parse_body(SecretGiven, {"overlap_seconds": fields.pop("overlap_seconds", None)}).overlap_seconds
+            if overlap is not None and fields.get("secret") in (None, MASK):
+                plan.warnings.append(f"{name}: `overlap_seconds` has no effect without `secret`. Add the secret.")
             if name in existing:
                 config = await _plan_change(ctx, plan, tenant, existing[name], fields, overlap=overlap)
             else:
