@@ -1,6 +1,6 @@
 import pytest
 
-from relay.domain.durations import parse_duration, parse_seconds
+from relay.domain.durations import parse_duration, parse_form_duration, parse_seconds
 
 
 @pytest.mark.parametrize(
@@ -19,3 +19,7 @@ def test_only_an_option_in_seconds_takes_a_plain_number():
 def test_other_text_is_rejected(text):
     with pytest.raises(ValueError, match="duration"):
         parse_seconds(text)
+
+
+def test_a_form_ignores_case():
+    assert parse_form_duration("6M") == parse_form_duration("6 M") == 360

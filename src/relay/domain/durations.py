@@ -36,6 +36,11 @@ def parse_duration(text: str) -> float | None:
     return float(sum(Decimal(number) * _UNITS[unit] for number, unit in amounts))
 
 
+def parse_form_duration(text: str) -> float | None:
+    """Like `parse_duration`, but read "6M" as minutes, as the console's released forms do."""
+    return parse_duration(text.lower())
+
+
 def parse_seconds(text: str) -> float:
     """Parse a duration or a plain number of seconds. Raise `ValueError` if it is neither."""
     if (seconds := parse_duration(text)) is not None:

@@ -165,6 +165,8 @@ async def test_durations_are_shown_and_entered_with_units(harness: ConsoleHarnes
     current = await get_endpoint(harness, endpoint)
     names = ("disable_after_seconds", "timeout_seconds", "max_age_seconds")
     assert [current[name] for name in names] == [5400, 1.1, 90061]
+    await edit(browser, endpoint, max_age_seconds="6M")
+    assert (await get_endpoint(harness, endpoint))["max_age_seconds"] == 360
 
 
 async def test_editing_one_line_keeps_the_other_values(harness: ConsoleHarness, browser: Browser) -> None:

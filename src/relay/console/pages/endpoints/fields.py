@@ -15,7 +15,7 @@ from relay.console.pages.endpoints import advanced_fields, settings
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.delivery.headers import mask_headers
-from relay.domain.durations import parse_duration
+from relay.domain.durations import parse_form_duration
 from relay.domain.egress.masking import MASK, mask_endpoint_url, mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option
@@ -294,7 +294,7 @@ def _lines(form: Form, name: str) -> list[str]:
 def _number(name: str, text: str) -> float | int | str:
     """Parse a field's number or duration. Other text is returned unchanged, so that validation reports it."""
     if settings.is_duration(name):
-        seconds = parse_duration(text)
+        seconds = parse_form_duration(text)
         return text if seconds is None else seconds
     if _NUMBER.fullmatch(text):
         return float(text) if not text.lstrip("-").isdigit() else int(text)

@@ -20,7 +20,7 @@ from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import select_tenant
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.tenants import ALL_TENANTS, SETTINGS, Setting, TenantKind, nest_limits
-from relay.domain.durations import parse_duration
+from relay.domain.durations import parse_form_duration
 from relay.services.credentials import tenants
 from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
 from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
@@ -142,7 +142,7 @@ def _parse_field(name: str, text: str) -> object:
     if _is_text(name):
         return text or None
     if is_duration(name) and text:
-        if (seconds := parse_duration(text)) is None:
+        if (seconds := parse_form_duration(text)) is None:
             raise invalid_field(name, "Enter a number and a unit, such as 30 days.")
         return int(seconds) if seconds.is_integer() else seconds
     try:
