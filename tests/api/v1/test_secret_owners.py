@@ -143,9 +143,9 @@ async def test_customers_rotation_ends_the_copy_of_the_organizations_secret(harn
 async def without_endpoint_changes(harness):
     """Leave the endpoint as a crash right after the source's commit would."""
     columns = "secret_id, previous_secret_id, previous_secret_expires_at, sign_as_vendor"
-    (before,) = await harness.sql(f"select {columns} from endpoints")
+    (before,) = await harness.sql(f"select {columns} from endpoints")  # noqa: S608 - constant columns
     yield
-    await harness.sql(f"update endpoints set ({columns}) = ($1, $2, $3, $4)", *before)
+    await harness.sql(f"update endpoints set ({columns}) = ($1, $2, $3, $4)", *before)  # noqa: S608 - constant columns
 
 
 async def stripe_signers(harness, source, *secrets):

@@ -210,3 +210,13 @@ def test_update_adds_a_handler_that_the_list_finds_by_source(shell):
     assert [each["sign_as_vendor"] for each in json.loads(shell.run(*listing, "--json").stdout)] == [True]
     shell.run("endpoints", "update", "later", "--reset", "source")
     assert json.loads(shell.run(*listing, "--json").stdout) == []
+
+
+def test_a_conflict_suggests_no_command_that_would_cause_it(shell):
+    options = "--provider hmac --hmac-header sig --hmac-algorithm ed25519 --hmac-key-encoding hex"
+    options += f" --hmac-signed-text {{url}}{{body}} --forward-to {URL}"
+    output = shell.run("sources", "create", "public", "--text", *options.split()).stdout.decode()
+    assert "--sign-as-vendor" not in output
+    (conflict,) = sources(shell, f"create public-2 {options}")["endpoint"]["conflicts"]
+    assert conflict in output
+    assert not sources(shell, f"update public --forward-to {URL}")["endpoint"]["sign_as_vendor"]

@@ -3,6 +3,8 @@
 import re
 from urllib.parse import urlsplit
 
+import pytest
+
 from tests.support.asgi import call
 from tests.support.vendor_requests import signed_request
 
@@ -41,7 +43,7 @@ async def test_every_account_and_handler_is_linked_and_signed(harness, admin):
         page = await add_handler(admin, setup)
         assert (page.status, "vendors-secret" in page.markup) == (200, False)
     assert "url-error" in (await add_handler(admin, setup)).values("id")
-    assert (await add_handler(admin, setup, f"{URL}/2")).values("data-handler") == ["shopify-handler", "shopify"]
+    assert (await add_handler(admin, setup, f"{URL}/2")).values("data-handler") == ["shopify-2", "shopify"]
     assert (await add_handler(admin, await start(admin, "token"))).texts('id="signing-secret"')
     links = [(each["source"], each["sign_as_vendor"]) for each in await listed(harness, "endpoints")]
     assert links == [(name, True) for name in ("token", "shopify", "shopify", "github-2", "github")]
@@ -106,7 +108,7 @@ async def test_a_chat_is_not_a_handler(harness, admin):
     )
     form = (await admin.get(setup)).form("url")
     assert "past" in form
-    assert (await admin.post(setup, form | {"url": URL})).values("data-handler") == ["github-handler"]
+    assert (await admin.post(setup, form | {"url": URL})).values("data-handler") == ["github-2"]
 
 
 async def test_a_handler_is_added_without_the_vendors_signature_while_0_4_0_runs(harness, admin):
@@ -120,3 +122,24 @@ async def test_a_handler_is_added_without_the_vendors_signature_while_0_4_0_runs
     assert [(each["source"], each["sign_as_vendor"]) for each in await listed(harness, "endpoints")] == [
         ("shopify", False)
     ]
+
+
+async def test_suggested_name_avoids_an_unrelated_endpoint(harness, admin):
+    setup = await start(admin)
+    await save_secret(admin, setup, "right")
+    await harness.relay.create(name="github")
+    assert (await add_handler(admin, setup)).values("data-handler") == ["github-2"]
+
+
+@pytest.mark.parametrize("is_set_later", [False, True])
+async def test_source_that_is_created_again_with_another_secret_warns(harness, admin, is_set_later):
+    setup = await start(admin)
+    await save_secret(admin, setup, "right")
+    await add_handler(admin, setup)
+    await harness.relay.send("DELETE", f"/v1/sources/{setup.split('/')[-2]}")
+    if is_set_later:
+        page = await save_secret(admin, await start(admin), "other")
+    else:
+        path = f"{SOURCES}/new/github"
+        page = await admin.post(path, (await admin.get(path)).form("name") | {"secret": "other"})
+    assert len(page.texts("data-warning")) == 1

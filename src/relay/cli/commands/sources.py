@@ -167,7 +167,10 @@ def create(
 
 
 def _print_verification(streams: Streams, endpoint: Document) -> None:
-    if endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
+    if (conflicts := endpoint.get("conflicts")) and not endpoint["sign_as_vendor"]:
+        streams.line("\nThe requests lack the vendor's signature, so verify Relay's.")
+        streams.line(printable(f"With the vendor's signature, {', and '.join(conflicts)}."))
+    elif endpoint.get("sign_as_vendor") or endpoint["secret"] is None:
         streams.line("\nYour handler verifies Relay's requests as it does the vendor's.")
     else:
         enable = suggest("endpoints", "update", endpoint["id"], "--sign-as-vendor")

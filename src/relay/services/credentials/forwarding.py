@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Container, Mapping
 from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from itertools import chain, count
 from typing import TypeVar
-from uuid import UUID
 
+from relay.domain.auth.credentials import Scope
 from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
@@ -22,14 +22,13 @@ from relay.domain.endpoints.source_link import (
     with_prefix,
 )
 from relay.domain.endpoints.vendor_conflicts import describe_conflict, find_conflicts
-from relay.services.context import Context, command
+from relay.services.context import Context, query
 from relay.services.credentials.vendor_models import SourceEndpoint
 from relay.services.endpoints import handlers, service, validation
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointCreated, EndpointNew
 from relay.services.endpoints.rotation import generate_secret
 from relay.services.endpoints.source_rules import controls_secret
-from relay.services.parsing import invalid_field, not_found, parse_body
-from relay.store.auth.credentials import NoSuchSource
+from relay.services.parsing import invalid_field, parse_body
 from relay.store.auth.source_rows import SourceRow, VendorRow
 from relay.store.endpoints.config import EndpointStore, Rotation
 from relay.transports.registry import WEBHOOKS
@@ -56,13 +55,9 @@ async def create_first_endpoint(ctx: Context, source: SourceRow, url: str) -> So
     return await _despite_upgrade(partial(_create_endpoint, ctx, source, url))
 
 
-@command()
-async def create_handler(ctx: Context, source_id: UUID, url: str, name: str | None) -> EndpointCreated:
+async def create_handler(ctx: Context, source: SourceRow, url: str, name: str | None) -> EndpointCreated:
     """Create the endpoint that a new source's `forward_to` would, under any name."""
-    try:
-        source = await ctx.credentials.source(ctx.tenant, source_id)
-    except NoSuchSource:
-        raise not_found("source") from None
+    name = name or await suggest_name(ctx.client, source.name)
     return await _despite_upgrade(partial(_store_handler, ctx, source, url, name=name))
 
 
@@ -80,10 +75,18 @@ async def add_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpo
     """Give a source a handler at this URL, beside any others. Repeating this changes nothing."""
     if found := await _reuse_endpoint(ctx, source, url):
         return found
-    taken = {each.config.name async for each in service.all_endpoints(ctx, source.tenant)}
-    numbered = (f"{source.name}-{n}"[-MAX_NAME_LENGTH:] for n in count(2))
-    name = next(each for each in chain([source.name], numbered) if each not in taken)
-    return await _create_endpoint(ctx, source, url, name=name)
+    return await _create_endpoint(ctx, source, url, name=await suggest_name(ctx.client, source.name))
+
+
+@query(Scope.ADMIN)
+async def suggest_name(ctx: Context, source: str) -> str:
+    """Return a name for the source's next handler."""
+    return unused_name(source, {each.config.name async for each in service.all_endpoints(ctx, ctx.tenant)})
+
+
+def unused_name(name: str, taken: Container[str]) -> str:
+    numbered = (f"{name}-{n}"[-MAX_NAME_LENGTH:] for n in count(2))
+    return next(each for each in chain([name], numbered) if each not in taken)
 
 
 async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEndpoint | None:
@@ -93,15 +96,18 @@ async def _reuse_endpoint(ctx: Context, source: SourceRow, url: str) -> SourceEn
     found = [each for each in found if vendor and vendor.may_sign_at(each.config)]
     if not found:
         return None
-    change = parse_body(EndpointChange, {} if found[0].config.sign_as_vendor else {"sign_as_vendor": True})
+    conflicts = _source_conflicts(source)
+    change = parse_body(EndpointChange, {} if found[0].config.sign_as_vendor or conflicts else {"sign_as_vendor": True})
     shown = (await service.change_endpoint(ctx.client, found[0].id, change)).value
-    return SourceEndpoint(id=shown.id, signature=shown.signature, sign_as_vendor=True, secret=None)
+    return SourceEndpoint(
+        id=shown.id, signature=shown.signature, sign_as_vendor=shown.sign_as_vendor, conflicts=conflicts, secret=None
+    )
 
 
 async def _store_handler(ctx: Context, source: SourceRow, url: str, **overrides: object) -> EndpointCreated:
     assert source.vendor is not None, "only a vendor source accepts forward_to"
     fields = forwarding_fields(source.name, source.vendor.provider, url) | overrides
-    if _find_conflicts(EndpointConfig(name=source.name, url=url), source):
+    if _source_conflicts(source):
         fields["sign_as_vendor"] = False
     return (await service.create_endpoint(ctx.client, parse_body(EndpointNew, fields))).value
 
@@ -116,7 +122,11 @@ async def _create_endpoint(ctx: Context, source: SourceRow, url: str, **override
         raise invalid_field("forward_to", detail) from None
     secret = None if source.vendor and source.vendor.provider in VENDOR_PROFILES else created.secret
     return SourceEndpoint(
-        id=created.id, signature=created.signature, sign_as_vendor=created.sign_as_vendor, secret=secret
+        id=created.id,
+        signature=created.signature,
+        sign_as_vendor=created.sign_as_vendor,
+        conflicts=_source_conflicts(source),
+        secret=secret,
     )
 
 
@@ -194,6 +204,11 @@ async def share_secret(
 def _find_conflicts(config: EndpointConfig, source: SourceRow) -> list[str]:
     vendor = source.vendor
     return find_conflicts(config, stored_options(vendor.provider, vendor.overrides), vendor.secret) if vendor else []
+
+
+def _source_conflicts(source: SourceRow) -> list[str]:
+    """Return the conflicts that even a handler with the default settings has."""
+    return _find_conflicts(EndpointConfig(name=source.name, url=""), source)
 
 
 def _signs_for(config: EndpointConfig, source: SourceRow) -> bool:

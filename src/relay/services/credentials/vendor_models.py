@@ -80,7 +80,10 @@ class SourceEndpoint(ResponseModel):
 
     id: EndpointText
     signature: SignatureProfile
-    sign_as_vendor: bool = Field(description="False only while a process of an earlier release is running.")
+    sign_as_vendor: bool = Field(description="False if there are `conflicts`, or while an earlier release is running.")
+    conflicts: list[str] = Field(
+        description="The problems that `sign_as_vendor` causes with this source.", examples=[[]]
+    )
     secret: str | None = Field(
         description="The signing secret. It is null if it is the vendor's, or if the endpoint already existed."
     )

@@ -5,9 +5,8 @@ Every form names its source in the URL, so the tenant's other sources and endpoi
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from datetime import datetime, timedelta
-from itertools import count
 
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
@@ -26,13 +25,12 @@ from relay.domain.auth.credentials import Scope
 from relay.domain.vendors.option_fields import FIELDS, HMAC_FIELDS
 from relay.domain.vendors.providers import PROVIDERS, Provider
 from relay.services.credentials import sources
-from relay.services.credentials.forwarding import create_handler
+from relay.services.credentials.forwarding import suggest_name, unused_name
+from relay.services.credentials.handler_setup import add_handler
 from relay.services.credentials.models import SourceChange, SourceNew, SourceShown
 from relay.services.credentials.rejections import retry_rejections
 from relay.services.endpoints.fan_out import list_handlers
-from relay.services.parsing import invalid_field, not_found, parse_body
-from relay.services.replays.models import ReplayNew
-from relay.services.replays.service import create_replay
+from relay.services.parsing import not_found, parse_body
 from relay.ui.snippets import has_vendors_secret
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ProblemError
@@ -62,7 +60,7 @@ async def show_name(visit: PageVisit, errors: Mapping[str, str] | None = None) -
     provider = _chosen_provider(visit)
     if visit.visitor.is_anonymous:
         return await show_vendors(visit, errors)
-    name = _unused_name(provider.name, {each.name for each in await all_sources(visit)})
+    name = unused_name(provider.name, {each.name for each in await all_sources(visit)})
     values = submitted_values(visit.form) if errors else saved_values({"provider": provider.name, "name": name})
     return _page(visit, errors, provider=provider, values=values, hmac_options=HMAC_FIELDS, source_options=FIELDS)
 
@@ -74,7 +72,7 @@ async def create_source(visit: PageVisit) -> Response:
         created = await sources.create_source(visit.client, parse_body(SourceNew, body), base_url(visit.request.scope))
     except ProblemError as rejection:
         return await show_name(visit, form_errors(rejection, ("name", *OPTION_FIELDS)))
-    return RedirectResponse(_setup_url(created), 303)
+    return await _continue_setup(visit, created)
 
 
 async def show_setup(visit: PageVisit) -> Response:
@@ -107,22 +105,21 @@ async def show_steps(
         handlers=handlers,
         short_address=short_address,
         is_adding=is_adding,
-        values=_handler_values(visit, source, is_first=not handlers) if is_adding else {},
+        values=await _handler_values(visit, source, is_first=not handlers) if is_adding else {},
         result=None if is_adding else await load_result(visit, handlers[0].id, source),
         secrets={"secret": secret},
         has_public_url=bool(public_url(visit.request.scope)),
     )
 
 
-def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bool) -> Mapping[str, object]:
+async def _handler_values(visit: PageVisit, source: SourceShown, *, is_first: bool) -> Mapping[str, object]:
     if visit.form.has("url"):
         timing = {"opened_at": visit.form.text("opened_at"), "past": visit.form.has("past")}
         return {**endpoint_fields.submitted_values(visit.form, visit.client.deps), **timing}
     now = visit.deps.runtime.now()
     # Otherwise the application may have processed the past events already.
     past = is_first and now - datetime.fromisoformat(source.created_at) < NEW_SOURCE_AGE
-    taken = {each.name for each in source.endpoints}
-    name = _unused_name(f"{source.name}-handler", taken) if taken else source.name
+    name = await suggest_name(visit.client, source.name)
     return {"url": "", "name": name, "opened_at": now.isoformat(), "past": past}
 
 
@@ -135,33 +132,26 @@ async def _set_secret(visit: PageVisit, source: SourceShown) -> Response:
     source_id, base = visit.path_id(ids.SOURCE), base_url(visit.request.scope)
     try:
         change = parse_body(SourceChange, {"secret": visit.form.text("secret")})
-        await sources.change_source(visit.client, source_id, change, base, visit.form.text("seen"))
+        changed = await sources.change_source(visit.client, source_id, change, base, visit.form.text("seen"))
     except ProblemError as rejection:
         return await show_steps(visit, source, form_errors(rejection, ("secret",)))
     if await list_handlers(visit.client, source.name):
         await retry_rejections(visit.client, source_id, None, base)
-    return RedirectResponse(_setup_url(source), 303)
+    return await _continue_setup(visit, changed)
 
 
 async def _add_handler(visit: PageVisit, source: SourceShown) -> Response:
-    """Create a handler, and give it the events that arrived during the setup."""
-    form, handlers = visit.form, await list_handlers(visit.client, source.name)
+    form, source_id, base = visit.form, visit.path_id(ids.SOURCE), base_url(visit.request.scope)
     since = source.created_at if form.has("past") else form.text("opened_at")
     if errors := endpoint_fields.url_error(form):
         return await show_steps(visit, source, errors, is_adding=True)
     try:
-        if any(each.url == form.text("url") for each in handlers):
-            raise invalid_field("url", "A handler of this source already has this URL. It would get each event twice.")
-        missed = parse_body(ReplayNew, {"since": since, "mode": "missing"})
-        created = await create_handler(
-            visit.client, visit.path_id(ids.SOURCE), form.text("url"), form.text("name") or None
+        created = await add_handler(
+            visit.client, source_id, base, url=form.text("url"), name=form.text("name") or None, since=since
         )
     except ProblemError as rejection:
         errors = {name if name in ("url", "name") else "": text for name, text in errors_by_field(rejection).items()}
         return await show_steps(visit, source, errors, is_adding=True)
-    await create_replay(visit.client, ids.parse(ids.ENDPOINT, created.id), missed)
-    if not handlers:
-        await retry_rejections(visit.client, visit.path_id(ids.SOURCE), None, base_url(visit.request.scope))
     return await show_steps(visit, source, secret=None if has_vendors_secret(created) else created.secret)
 
 
@@ -180,8 +170,12 @@ def _setup_url(source: SourceShown) -> str:
     return f"{SOURCES}/{source.id}/setup"
 
 
-def _unused_name(name: str, taken: Collection[str]) -> str:
-    return name if name not in taken else next(each for n in count(2) if (each := f"{name}-{n}") not in taken)
+async def _continue_setup(visit: PageVisit, saved: SourceShown) -> Response:
+    """Return to the steps, unless the change has warnings that the source's page would not show."""
+    source = await sources.get_source(visit.client, ids.parse(ids.SOURCE, saved.id), base_url(visit.request.scope))
+    if warnings := [each for each in saved.warnings if each not in source.warnings]:
+        return visit.page("saved.html", title="Source saved", warnings=warnings, back=_setup_url(source))
+    return RedirectResponse(_setup_url(saved), 303)
 
 
 def _chosen_provider(visit: PageVisit) -> Provider:
