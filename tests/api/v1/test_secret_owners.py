@@ -11,7 +11,7 @@ from relay.domain.vendors.signing import CannotSign
 from relay.transports.http.request import prepare
 from tests.api.harness import ENDPOINTS, URL
 from tests.api.v1.test_customer_keys import restrict, use_own_key
-from tests.api.v1.test_endpoint_sources import OTHER_URL, SECRET, link, post
+from tests.api.v1.test_endpoint_sources import OTHER_URL, SECRET, edit_as_0_4_0, link, post
 from tests.api.v1.test_portal_endpoints import change, destination, sign_in
 from tests.api.v1.test_replays import pending, replay
 from tests.api.v1.test_source_changes import SOURCES, create_source, patch
@@ -178,6 +178,13 @@ async def test_copy_never_signs_for_a_later_source(harness, organization, code, 
     await harness.send("DELETE", f"{SOURCES}/{later['id']}")
     with pytest.raises(CannotSign):
         await stripe_signers(harness, source)
+
+
+async def test_own_secret_from_0_4_0_is_not_an_outdated_copy(harness, code):
+    source = await create_source(harness, "pay", provider="stripe", secret=f"whsec_{SECRET}", forward_to=URL)
+    await harness.create(name="own", signature="stripe", secret=f"whsec_{OWN}")
+    await edit_as_0_4_0(harness, "secret_id = (select secret_id from endpoints where name = 'own')")
+    assert await stripe_signers(harness, source, OWN) == [OWN]
 
 
 SCHEMES = [

@@ -220,3 +220,19 @@ def test_a_conflict_suggests_no_command_that_would_cause_it(shell):
     (conflict,) = sources(shell, f"create public-2 {options}")["endpoint"]["conflicts"]
     assert conflict in output
     assert not sources(shell, f"update public --forward-to {URL}")["endpoint"]["sign_as_vendor"]
+
+
+def test_a_takeover_keeps_none_of_the_customers_hmac_options(shell, shared_dsn):
+    def acting(issuer, *options):
+        key = issuer.run_json("keys", "create", *options)["secret"]
+        return Shell(**shell.environment | {"RELAY_API_KEY": key})
+
+    operator = acting(Shell(DATABASE_URL=shared_dsn, RELAY_SECRET_KEYS=EXAMPLE_KEY), "--local", "--scope", "operator")
+    tenant = operator.run_json("admin", "tenants", "create", "A", "--kind", "organization", "--restrict-customer-keys")
+    organization = acting(operator, "--scope", "admin", "--tenant", tenant["id"])
+    ada = organization.run_json("customers", "create", "Ada")["id"]
+    customer = acting(organization, "--scope", "admin", "--tenant", ada)
+    sources(customer, "create shop --provider hmac --hmac-header A --hmac-algorithm sha1")
+    update = "update shop --hmac-header B --secret-file -"
+    assert sources(customer, update, b"own")["hmac"]["algorithm"] == "sha1"
+    assert sources(organization, f"{update} --tenant {ada}", b"next")["hmac"].keys() == {"header"}

@@ -848,6 +848,7 @@ class SourceEndpoint(TypedDict):
     id: str
     signature: SignatureProfile
     sign_as_vendor: bool
+    conflicts: list[str]
     secret: str | None
 
 
@@ -879,6 +880,7 @@ class SourceCreated(TypedDict):
     size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
+    takeover_requires: str | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
@@ -914,6 +916,7 @@ class SourceShown(TypedDict):
     size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
+    takeover_requires: str | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None
@@ -971,6 +974,7 @@ class SourceChanged(TypedDict):
     size_limit_bytes: int | None
     keep_rejected: bool | None
     by_customer: bool | None
+    takeover_requires: str | None
     last_event: SourceLastEvent | None
     last_duplicate: SourceLastDuplicate | None
     last_rejection: SourceLastRejection | None

@@ -201,6 +201,8 @@ class Destination:
     vendor: SigningSource | None = None
     # False for a handler that 0.4.0 created. Its URL may be signed, or be compared as a whole.
     gets_vendor_query: bool = True
+    # False after an edit by an earlier release, which may have given a handler a secret of its own.
+    is_link_checked: bool = True
     # The revision of the endpoint's script, or None if it has no enabled script.
     transformation_revision: int | None = None
     # Whether the endpoint has ever had a script.

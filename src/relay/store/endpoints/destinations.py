@@ -146,6 +146,7 @@ class Destinations:
             previous_secret=self._decrypt_optional(row["previous_secret_id"], row["previous_ciphertext"]),
             vendor=vendor,
             gets_vendor_query=not row["omits_vendor_query"],
+            is_link_checked=row["is_link_checked"],
             headers=tuple(config.headers.items()),
             retry=endpoint_policy(self._default_retry, config),
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),

@@ -58,7 +58,8 @@ def with_source_secrets(destination: Destination) -> Destination:
     source = destination.vendor
     if source is None or source.options is None or source.secret is None or source.secret == destination.secret:
         return destination
-    if destination.signature is not VENDOR_PROFILES.get(source.options.provider.name):
+    is_copy = destination.is_link_checked and destination.signature is VENDOR_PROFILES.get(source.options.provider.name)
+    if not is_copy:
         return destination
     return replace(destination, secret=source.secret, previous_secret=None)
 
