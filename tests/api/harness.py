@@ -66,6 +66,7 @@ from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
+from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore
@@ -308,6 +309,7 @@ class Harness:
                 destinations=destinations,
                 receipts=receipts,
                 history=History(database),
+                search=EventSearch(database),
                 endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),

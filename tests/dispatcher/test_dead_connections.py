@@ -42,6 +42,7 @@ STATEMENTS = {
     Loop.ERASER: statements.text("any_due_in_erasures").encode(),
     Loop.POLLER: b"as reconciler",
     Loop.CONDENSER: b"insert into dead_letter_days",
+    Loop.INDEXER: b"delete from search_blocks",
     Loop.REPORTER: b"journal_default_partition_rows",
 }
 """A fragment of each loop's SQL."""

@@ -18,6 +18,7 @@ from tests.store.encryption.test_reencryption import OLD_VAULT, reencrypt
 from tests.store.erasure.test_payloads import ADA, about
 from tests.store.harness import TENANT, Harness, attempt, idempotency_key, new_id
 from tests.store.maintenance.test_retention import run_retention
+from tests.store.search.support import build_index
 from tests.store.table_policies import changed_tables, declared
 from tests.store.verification import redrive
 from tests.support.database import tables_containing
@@ -87,6 +88,7 @@ async def test_erasure_changes_only_the_declared_tables(harness, receipt):
         " from deliveries d where receipt_id = $1",
         receipt,
     )
+    await build_index(harness, block_events=1)
     async with changed_tables(harness) as changed:
         await ErasureStore(harness.database).start(TENANT, new_id(), ADA)
     assert changed - await declared(harness, "erasure", "update") == await declared(harness, "erasure", "clear")

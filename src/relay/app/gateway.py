@@ -96,6 +96,7 @@ from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
+from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore
@@ -349,6 +350,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
+        search=EventSearch(pools.api),
         event_types=EventTypeStore(pools.api),
         imports=ImportStore(pools.api),
         endpoints_health=EndpointHealthReader(pools.api),

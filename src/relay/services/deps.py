@@ -50,6 +50,7 @@ from relay.store.queue.pull import PullQueue
 from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
+from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
 from relay.store.svix.messages import MessageStore
@@ -96,6 +97,7 @@ class ServiceDeps:
     destinations: Destinations
     receipts: ReceiptReader
     history: History
+    search: EventSearch
     dead_letters: DeadLetters
     redrives: RedriveStore
     erasures: ErasureStore

@@ -94,11 +94,11 @@ async def client_for(ctx: Context, resource: UUID, tenant: str | None) -> Client
 
 
 async def _locate(ctx: Context, text: str) -> Located | None:
-    wanted = _uuid_in(text)
+    wanted = uuid_in(text)
     return None if wanted is None else await ctx.deps.history.lookup.by_id(visible_tenant(ctx), wanted)
 
 
-def _uuid_in(text: str) -> UUID | None:
+def uuid_in(text: str) -> UUID | None:
     """Parse the id of a receipt, event, endpoint or delivery, in Relay's format or Svix's."""
     for prefix in (ids.RECEIPT, ids.EVENT, ids.ENDPOINT):
         with suppress(ValueError):

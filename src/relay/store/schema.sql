@@ -1097,6 +1097,16 @@ CREATE TABLE public.schemas (
     CONSTRAINT schemas_version_check CHECK (((version >= 1) AND (version <= 999999999)))
 );
 
+CREATE TABLE public.search_blocks (
+    first_id uuid NOT NULL,
+    end_id uuid NOT NULL,
+    due_at timestamp with time zone,
+    lease_token uuid,
+    offsets integer[],
+    entries bytea
+);
+ALTER TABLE ONLY public.search_blocks ALTER COLUMN entries SET STORAGE EXTERNAL;
+
 CREATE TABLE public.secrets (
     id uuid NOT NULL,
     ciphertext bytea NOT NULL,
@@ -1467,6 +1477,9 @@ ALTER TABLE ONLY public.schema_migrations
 ALTER TABLE ONLY public.schemas
     ADD CONSTRAINT schemas_pkey PRIMARY KEY (tenant, type, version);
 
+ALTER TABLE ONLY public.search_blocks
+    ADD CONSTRAINT search_blocks_pkey PRIMARY KEY (first_id);
+
 ALTER TABLE ONLY public.secrets
     ADD CONSTRAINT secrets_pkey PRIMARY KEY (id);
 
@@ -1694,6 +1707,8 @@ CREATE INDEX replays_running ON public.replays USING btree (due_at) WHERE (statu
 CREATE INDEX replays_unfinished ON public.replays USING btree (next_step_at) WHERE ((status = 'running'::text) OR (listed IS NOT NULL));
 
 CREATE INDEX request_keys_expiry ON public.request_keys USING btree (expires_at);
+
+CREATE INDEX search_blocks_due ON public.search_blocks USING btree (due_at) WHERE (due_at IS NOT NULL);
 
 CREATE INDEX signed_requests_expiry ON public.signed_requests USING btree (expires_at);
 
@@ -1982,6 +1997,8 @@ CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.sources FOR EACH 
 
 CREATE TRIGGER gated_features AFTER INSERT OR UPDATE ON public.tenants FOR EACH ROW EXECUTE FUNCTION public.gate_row_features();
 
+CREATE TRIGGER journal_forgets_words AFTER UPDATE ON public.journal REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.forget_words();
+
 CREATE TRIGGER keys_logged AFTER INSERT OR DELETE OR UPDATE ON public.keys FOR EACH ROW EXECUTE FUNCTION public.log_cache_change();
 
 CREATE TRIGGER keys_truncated AFTER TRUNCATE ON public.keys FOR EACH STATEMENT EXECUTE FUNCTION public.log_cache_change();
@@ -1991,6 +2008,8 @@ CREATE TRIGGER order_is_kept AFTER UPDATE OF status, discarded_at ON public.deli
             WHEN (new.status = 'pending'::public.delivery_status) THEN (old.status = ANY (ARRAY['delivered'::public.delivery_status, 'dead'::public.delivery_status, 'void'::public.delivery_status]))
             ELSE ((new.order_key IS NOT NULL) AND (new.status <> 'in_flight'::public.delivery_status))
         END) EXECUTE FUNCTION public.keep_order();
+
+CREATE TRIGGER receipts_forget_words AFTER DELETE ON public.receipts REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.forget_words();
 
 CREATE TRIGGER receipts_release_payload AFTER UPDATE OF outcome, void_at ON public.receipts FOR EACH ROW WHEN ((new.is_payload_held AND ((new.outcome IS NOT NULL) OR (new.void_at IS NOT NULL)))) EXECUTE FUNCTION public.release_payload();
 

@@ -8,14 +8,12 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.auth.tenants import TenantStore
-from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import NEWEST, History
 from tests.support.asgi import call
 
 
-async def post(harness, event_id, body):
+async def post(harness, event_id, body, *more_headers):
     headers = [("Relay-Event-Type", "a.b"), ("Idempotency-Key", event_id), ("Content-Type", "application/octet-stream")]
-    reply = await call(harness.app, "POST", "/v1/events", headers=headers, body=body)
+    reply = await call(harness.app, "POST", "/v1/events", headers=[*headers, *more_headers], body=body)
     assert reply.status == 202, reply
     return reply.json()
 
@@ -45,32 +43,28 @@ async def test_search_matches_part_of_a_payload_or_event_id(harness):
         assert (await harness.get(f"/v1/receipts?search={bad}")).json()["code"] == "bad_filter"
 
 
-async def test_search_finds_text_that_spans_two_parts_of_a_large_payload(harness):
-    await post(harness, "id", b"needle".rjust(2**16))
-    assert await found(harness, search="needle") == {"id"}
-
-
-async def test_search_covers_a_week_unless_given_a_start(harness):
-    await post(harness, "old", b"needle")
-    until = (datetime.now(UTC) + timedelta(days=9)).date()
+async def test_search_has_no_default_range(harness):
+    await post(harness, "old", b"a Needle\nhere")
+    until = (datetime.now(UTC) + timedelta(days=90)).date()
     page = (await harness.get(f"/v1/receipts?search=needle&until={until}")).json()
-    assert (page["data"], page["searched_to"]) == ([], f"{until - timedelta(days=7)}T00:00:00.000Z")
-    assert await found(harness, search="needle", until=until, since="2020-01-01") == {"old"}
+    (receipt,) = page.pop("data")
+    assert receipt["match"] == {"field": "payload", "before": "a ", "text": "Needle", "after": " here"}
+    assert page == {"next_cursor": None, "searched_to": None, "incomplete": False}
+    assert await found(harness, search="needle", since=until) == set()
     assert await found(harness, search="needle", until="0001-01-01") == set()
 
 
-async def test_search_stops_at_its_byte_limit_and_continues(harness):
-    for number in range(5):
-        await post(harness, str(number), b"needle" + b"." * 94)
-    history, before, pages = History(harness.database), NEWEST, []
-    while before is not None:
-        page = await history.receipts(
-            "acct_default", ReceiptFilter(search="needle"), before=before, limit=50, search_bytes=200
-        )
-        pages.append([each.event_id for each in page.items])
-        before = page.next
-    assert [len(each) for each in pages] == [2, 2, 1]
-    assert sorted(each for page in pages for each in page) == list("01234")
+async def test_subject_and_relays_ids_match_exactly(harness):
+    await harness.create(name="ledger")
+    await post(harness, "other", b"1", ("Relay-Subject", "user-10"))
+    await post(harness, "wanted", b"1", ("Relay-Subject", "user-1"))
+    (receipt,) = (await harness.get("/v1/receipts?subject=user-1")).json()["data"]
+    for text in ("user-1", receipt["receipt_id"], receipt["deliveries"][0]["id"]):
+        assert await found(harness, search=text) == {"wanted"}
+    assert await found(harness, subject="user-1", tenant="*", consumer="ledger", search="1") == {"wanted"}
+    for other in ({"event_id": "other"}, {"type": "c.d"}, {"state": "failed"}, {"search": "user-10"}):
+        assert await found(harness, subject="user-1", **other) == set()
+    assert (await harness.get("/v1/receipts?subject=%00")).json()["code"] == "bad_filter"
 
 
 async def test_failed_selects_dead_retrying_and_unrouted_events(harness):

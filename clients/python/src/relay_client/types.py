@@ -701,6 +701,7 @@ class ListReceiptsQuery(TypedDict):
     cursor: NotRequired[str]
     state: NotRequired[Literal["open", "closed", "failed"]]
     search: NotRequired[str]
+    subject: NotRequired[str]
     type: NotRequired[str]
     source: NotRequired[str]
     event_id: NotRequired[str]

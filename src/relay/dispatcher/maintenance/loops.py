@@ -11,6 +11,7 @@ from relay.dispatcher.config import DispatcherConfig, DispatcherStores
 from relay.dispatcher.maintenance import (
     ack_timeouts,
     expiry,
+    indexer,
     jobs,
     partitions,
     pruner,
@@ -33,6 +34,7 @@ from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.ordering import OrderingStore
+from relay.store.search.index import WordIndex
 
 
 class Maintenance:
@@ -120,6 +122,9 @@ class Maintenance:
 
         roll_up = stats_rollup.StatsRollup(SignalRollup(stores.retention), config.condense_seconds, runtime.monotonic)
         yield MaintenanceLoop(Loop.CONDENSER, roll_up.step, stats_rollup.INTERVAL_SECONDS)
+
+        step = partial(indexer.build_block, WordIndex(stores.retention), runtime)
+        yield MaintenanceLoop(Loop.INDEXER, step, indexer.INTERVAL_SECONDS)
 
     def _on_queued(self) -> None:
         self._request_scan()

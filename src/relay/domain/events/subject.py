@@ -1,4 +1,4 @@
-"""An event's subject: the sender's name for the person or record that the event is about, used only for erasure.
+"""An event's subject: the sender's name for the person or record that the event is about, for erasure and search.
 
 A subject is hashed as soon as it is parsed. Error messages never include it.
 """

@@ -156,7 +156,7 @@ class ReceiptShown(ResponseModel):
     discarded: int = Field(description="How many of the event's dead letters were discarded.")
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
-    match: SearchMatch | None = Field(None, description="In the results of a `search`, why the event matched.")
+    match: SearchMatch | None = Field(default=None, description="In the results of a `search`, why the event matched.")
 
 
 class Diagnosis(ResponseModel):
@@ -184,7 +184,8 @@ class ReceiptPage(ResponseModel):
         None, description="With `search`, the time back to which every event has been examined."
     )
     incomplete: bool = Field(
-        False, description="Whether the page ended early, with events left to examine. Continue with `next_cursor`."
+        default=False,
+        description="Whether the page ended early, with events left to examine. Continue with `next_cursor`.",
     )
 
 

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection
-from datetime import datetime, timedelta
-from typing import Literal, NamedTuple
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from datetime import timedelta
+from typing import Annotated, Literal, NamedTuple
 from uuid import UUID
 
-from pydantic import Field
+from pydantic import AfterValidator, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import TEST_SOURCE
+from relay.domain.auth.tenants import AllTenants
+from relay.domain.events.subject import check_subject, subject_digest
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
     CONSUMER_HELP,
@@ -28,22 +30,31 @@ from relay.services.fields import (
 )
 from relay.services.parsing import bad_filter, not_found, parse_delivery_id
 from relay.services.receipts.diagnosis import Explanation, diagnose, explain_deliveries
-from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptDetail, ReceiptPage, ReceiptShown
+from relay.services.receipts.models import (
+    AckGiven,
+    AckShown,
+    DeliveryDetail,
+    ReceiptDetail,
+    ReceiptPage,
+    ReceiptShown,
+    SearchMatch,
+)
 from relay.services.receipts.outputs import show_transformations
 from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
+from relay.services.search import uuid_in
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history import search as event_search
 from relay.store.history.evidence import Evidence
 from relay.store.history.listing import MAX_DELIVERIES, NEWEST
 from relay.store.history.receipts import Payload, ReceiptView
 from relay.store.queue.acks import AckRequest
+from relay.store.search.events import Position
+from relay.store.search.matcher import Query
 from relay.web import paging, timestamps
 from relay.web.bodies import Disconnected
 from relay.web.problems import ErrorCode, reject
 
-SEARCH_RANGE = timedelta(days=7)
-"""How far back a search looks unless it has a start time."""
+_BY_POSITION = paging.CursorCodec(Position.to_bytes, Position.from_bytes)
 
 
 class ReceiptQuery(PageQuery):
@@ -60,10 +71,13 @@ class ReceiptQuery(PageQuery):
     search: FilterText | None = Field(
         None,
         description=(
-            "Only events whose id or payload contains this text, ignoring ASCII case. Without `since`, the search "
-            f"covers {SEARCH_RANGE.days} days. A page examines at most {sum(event_search.WINDOWS):,} events or "
-            f"{event_search.MAX_BYTES >> 20} MiB, and `searched_to` says how far back it looked."
+            "Only events whose ID or payload contains this text, ignoring ASCII case, or that have it as their "
+            "subject, receipt ID or delivery ID. If matches are rare, whole words come on earlier pages than parts "
+            "of words."
         ),
+    )
+    subject: Annotated[str, AfterValidator(check_subject)] | None = Field(
+        None, description="Filter by the exact `Relay-Subject` that the event was posted with."
     )
     type: TypePattern | None = Field(None, description=TYPE_HELP)
     source: FilterText | None = Field(None, description="Filter by the name of the source that sent the event.")
@@ -88,40 +102,74 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")
     is_open = None if params.state is None else params.state != "closed"
-    since = params.since
-    if params.search is not None and since is None:
-        since = max(params.until or ctx.deps.runtime.now(), ids.EPOCH) - SEARCH_RANGE
     matching = ReceiptFilter(
         open=is_open,
         type=params.type,
         event_id=params.event_id,
         consumer=params.consumer,
-        since=since,
+        since=params.since,
         until=params.until,
         failed=params.state == "failed",
-        search=params.search,
+        subject=None if params.subject is None else subject_digest(params.subject),
         source=source,
     )
     state = {"open": "True", "closed": "False", "failed": "failed"}.get(params.state or "")
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
-    optional = filter(None, [params.search, source and f"source={source}"])
-    listing = paging.Paginator("receipts", paging.BY_ID, (*bound_to, *optional))
-    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    optional = [params.search, source and f"source={source}", params.subject and f"subject={params.subject}"]
+    read_page = _list_page if params.search is None else _search_page
     tenant = await ctx.resolve_tenants(params.tenant)
     async with known_consumer(ctx, params.consumer, tenant if isinstance(tenant, str) else None):
-        page = await ctx.deps.history.receipts(
-            tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
-        )
+        page = await read_page(ctx, tenant, params, matching, (*bound_to, *filter(None, optional)))
+    page.incomplete = page.next_cursor is not None and len(page.data) < params.limit
+    return page
+
+
+async def _list_page(
+    ctx: Context,
+    tenant: str | AllTenants,
+    params: ReceiptQuery,
+    matching: ReceiptFilter,
+    bound_to: Sequence[str | None],
+) -> ReceiptPage:
+    listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
+    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    page = await ctx.deps.history.receipts(
+        tenant, matching, before=before, limit=params.limit, deliveries=params.deliveries
+    )
     return ReceiptPage(
         data=[_show(ctx, receipt) for receipt in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
-        searched_to=None if params.search is None else timestamps.write_optional(_reached(page.next) or since),
-        incomplete=page.next is not None and len(page.items) < params.limit,
+        searched_to=None,
     )
 
 
-def _reached(cursor: UUID | None) -> datetime | None:
-    return None if cursor is None else ids.EPOCH + timedelta(milliseconds=ids.unix_ms(cursor))
+async def _search_page(
+    ctx: Context,
+    tenant: str | AllTenants,
+    params: ReceiptQuery,
+    matching: ReceiptFilter,
+    bound_to: Sequence[str | None],
+) -> ReceiptPage:
+    assert params.search is not None, "other lists use _list_page"
+    listing = paging.Paginator("receipts", _BY_POSITION, bound_to)
+    start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
+    named = uuid_in(params.search)
+    within = tenant if isinstance(tenant, str) else tenant.organization
+    located = None if named is None else await ctx.deps.history.lookup.by_id(within, named)
+    wanted = Query(tenant, params.search, matching, None if located is None else located.id)
+    page = await ctx.deps.search.page(wanted, start, limit=params.limit, deliveries=params.deliveries)
+    reached = params.since
+    if page.next is not None:
+        searched_to = min(page.next.searched_to, ids.first_at(ctx.deps.runtime.now()))
+        reached = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(searched_to))
+    return ReceiptPage(
+        data=[
+            _show(ctx, receipt).model_copy(update={"match": SearchMatch(**match._asdict())})
+            for receipt, match in page.items
+        ],
+        next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        searched_to=timestamps.write_optional(reached),
+    )
 
 
 @query(portal=True)

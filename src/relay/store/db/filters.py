@@ -30,7 +30,7 @@ class UnknownConsumer(ValueError):
 class ReceiptFilter:
     """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
 
-    `failed` requires `open`. `search` is text in the event's id or payload.
+    `failed` requires `open`. `subject` is a subject's digest.
     """
 
     open: bool | None = None
@@ -40,8 +40,12 @@ class ReceiptFilter:
     since: datetime | None = None
     until: datetime | None = None
     failed: bool = False
-    search: str | None = None
+    subject: bytes | None = None
     source: str | None = None
+
+    @property
+    def is_only_time(self) -> bool:
+        return self == ReceiptFilter(since=self.since, until=self.until)
 
     def event_arguments(self) -> dict[str, Any]:
         """Return the named arguments of a filter by event id. An id that Relay generated contains its receipt's id."""

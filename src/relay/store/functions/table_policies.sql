@@ -44,6 +44,7 @@ language sql immutable as $$
         ('delivery_attempts',     'age',    'clear',  'event',    'stay',    null),
         ('past_generations',      'event',  null,     'event',    'stay',    null),
         ('event_subjects',        'event',  'clear',  'event',    'stay',    null),
+        ('search_blocks',         'unused', 'clear',  'custom',   'stay',    null),
         ('idempotency_keys',      'age',    null,     'first',    'stay',    null),
         ('request_keys',          'age',    'clear',  'last',     'stay',    null),
         ('signed_requests',       'age',    null,     'last',     'stay',    null),

@@ -43,9 +43,13 @@ class AllTenantsScan:
         (candidates,) = await on(self.connection).fetch(
             statement, before_id=before, from_id=self.first, window=window, **arguments
         )
+        return candidates["floor"], await self.matching(candidates["found"], limit)
+
+    async def matching(self, candidates: Sequence[UUID], limit: int) -> Sequence[UUID]:
+        """Return the first `limit` candidates that are the organization's and match the state, type and endpoint."""
         rows = await on(self.connection).fetch(
             "matching_candidates",
-            receipts=candidates["found"],
+            receipts=candidates,
             organization=self.organization,
             limit=limit,
             open=self.filters.open,
@@ -55,7 +59,7 @@ class AllTenantsScan:
         for row in rows:
             self.tenants.add(row["tenant"])
             self.endpoints.update(row["endpoints"] or ())
-        return candidates["floor"], [row["id"] for row in rows]
+        return [row["id"] for row in rows]
 
     def _choose_index(self, before: UUID, window: int) -> tuple[str, dict[str, Any]]:
         if self.filters.event_id is not None:

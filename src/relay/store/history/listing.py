@@ -19,7 +19,6 @@ from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
-from relay.store.history import search
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.failures import Failures
 from relay.store.history.lookup import Lookup
@@ -31,6 +30,7 @@ from relay.store.history.receipts import (
     past_generations,
     receipt_view,
 )
+from relay.store.history.subjects import subject_scan
 
 NEWEST = UUID(int=(1 << 128) - 1)
 
@@ -70,7 +70,6 @@ class History:
         before: UUID = NEWEST,
         limit: int,
         deliveries: int = MAX_DELIVERIES,
-        search_bytes: int = search.MAX_BYTES,
     ) -> Page[ReceiptView, UUID]:
         """List the tenant's receipts older than `before`, with up to `deliveries` deliveries each.
 
@@ -78,30 +77,11 @@ class History:
         """
         first = ids.first_at(filters.since) if filters.since else OLDEST
         before = min(before, ids.first_at(filters.until)) if filters.until else before
-        endpoints: Collection[UUID] | None
-        windows: Sequence[int] = WINDOWS
+        windows = (limit + 1,) if isinstance(tenant, str) and filters.is_only_time else WINDOWS
         async with self._database.snapshot() as connection:
-            if isinstance(tenant, str):
-                endpoints = await endpoints_named(connection, tenant, filters.consumer)
-                plan = _choose_scan(filters, endpoints)
-                scan, tenants = _window_scan(connection, plan, tenant, first), {tenant}
-                if plan.arguments == _NO_FILTERS:
-                    windows = (limit + 1,)
-            else:
-                customers = await customers_if_few(connection, tenant.organization)
-                scan = across = AllTenantsScan(connection, tenant.organization, customers, filters, first)
-                # Both sets grow as the scan runs.
-                tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
-            if filters.source is not None:
-                scan, windows = _only_from(scan, connection, filters.source), search.WINDOWS
-            if filters.failed:
-                scan, windows = _only_failed(scan, connection, endpoints), search.WINDOWS
-            if filters.search is not None:
-                caller = tenant if isinstance(tenant, str) else tenant.organization or "*"
-                scan = search.only_containing(scan, connection, caller, filters.search, search_bytes)
-                windows = search.WINDOWS
+            scan, tenants = await receipt_scan(connection, tenant, filters, first)
             page = await scan_page(scan, before, limit, windows)
-            return Page(await _load(connection, tenants, page.items, deliveries), page.next)
+            return Page(await load_receipts(connection, tenants, page.items, deliveries), page.next)
 
     async def sent_types(self, tenant: str, source: str, start: str, last: UUID) -> list[str]:
         """List the types that begin with `start` in a sample of a source's events. `last` is its newest known one."""
@@ -116,7 +96,28 @@ class History:
         return Page(views, views[-1].id if len(rows) > limit else None)
 
 
-_NO_FILTERS = {"open": None, "exact_type": None, "type_like": None}
+async def receipt_scan(
+    connection: Connection, tenant: str | AllTenants, filters: ReceiptFilter, first: UUID
+) -> tuple[WindowScan[UUID], Collection[str]]:
+    """Return a scan of the matching receipts down to `first`, and the tenants of those that it finds."""
+    endpoints: Collection[UUID] | None
+    if isinstance(tenant, str):
+        endpoints = await endpoints_named(connection, tenant, filters.consumer)
+        plan = _choose_scan(filters, endpoints)
+        scan, tenants = _window_scan(connection, plan, tenant, first), {tenant}
+        across = AllTenantsScan(connection, tenant, (), filters, first)
+    else:
+        customers = await customers_if_few(connection, tenant.organization)
+        scan = across = AllTenantsScan(connection, tenant.organization, customers, filters, first)
+        # Both sets grow as the scan runs.
+        tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
+    if filters.subject is not None:
+        scan = subject_scan(tenant, across)
+    if filters.source is not None:
+        scan = _only_from(scan, connection, filters.source)
+    if filters.failed:
+        scan = _only_failed(scan, connection, endpoints)
+    return scan, tenants
 
 
 def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanPlan:
@@ -175,7 +176,7 @@ def _only_from(scan: WindowScan[UUID], connection: Connection, source: str) -> W
     return read
 
 
-async def _load(
+async def load_receipts(
     connection: Connection, tenants: Collection[str], receipts: Sequence[UUID], max_deliveries: int
 ) -> tuple[ReceiptView, ...]:
     if not receipts:

@@ -29,6 +29,7 @@ class Loop(StrEnum):
     SEQUENCER = "sequencer"
     NOTIFIER = "notifier"
     POLLER = "poller"
+    INDEXER = "indexer"
 
 
 class Process(StrEnum):

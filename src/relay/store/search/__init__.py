@@ -1,0 +1,1 @@
+"""Search events, and maintain the word index that speeds this up."""

@@ -1,0 +1,211 @@
+"""Search events, one page at a time.
+
+A search reads events newest first for as long as its pages fill. Once a page does not, it makes several passes over the
+older events: for exact IDs, for the subject, for whole words, and for the rest. An event's content decides which pass
+returns it, so it appears once even if the index changes between pages.
+
+The last pass reads every event, and also returns the whole words that the index lacks, such as those of a late commit.
+
+A process examines one window at a time, and tenants take turns. Searches therefore leave the other connections free.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.events.search import Match
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreBusy
+from relay.store.db.fair_lock import FairLock
+from relay.store.db.filters import ReceiptFilter
+from relay.store.db.paging import Page
+from relay.store.history.listing import NEWEST, OLDEST, load_receipts
+from relay.store.history.receipts import ReceiptView
+from relay.store.search.index import IdRange, likely_ranges, millisecond_of
+from relay.store.search.matcher import Candidate, Matcher, Pass, Query
+
+PAGE_SECONDS = 2.0
+WAIT_SECONDS = 10.0
+
+
+@dataclass(frozen=True, slots=True)
+class SearchLimits:
+    """The bounds of one page."""
+
+    seconds: float = PAGE_SECONDS
+    windows: tuple[int, ...] = (200, 2_300)
+    """Number of events in each window of the first pass. The other passes repeat the last size."""
+    window_bytes: int = 4 * 1024 * 1024
+
+
+class Position(NamedTuple):
+    """Where a search continues. `split` is where its first pass ended, and each later one starts."""
+
+    before: UUID = NEWEST
+    current: Pass = Pass.RECENT
+    split: UUID = NEWEST
+
+    @property
+    def searched_to(self) -> UUID:
+        """The ID down to which every match has been returned."""
+        return self.before if self.current in (Pass.RECENT, Pass.REST) else self.split
+
+    def to_bytes(self) -> bytes:
+        """Encode the position. In the first pass, it is the same as any other list's."""
+        return self.before.bytes + (self.split.bytes + bytes([self.current]) if self.current else b"")
+
+    @classmethod
+    def from_bytes(cls, raw: bytes) -> Position:
+        before, rest = UUID(bytes=raw[:16]), raw[16:]
+        return cls(before, Pass(rest[-1]), UUID(bytes=rest[:-1])) if rest else cls(before)
+
+
+class EventSearch:
+    """The searches of one process."""
+
+    def __init__(self, database: Database, limits: SearchLimits | None = None) -> None:
+        self._database = database
+        self._limits = limits or SearchLimits()
+        self._turns = FairLock()
+
+    async def page(
+        self, query: Query, start: Position, *, limit: int, deliveries: int
+    ) -> Page[tuple[ReceiptView, Match], Position]:
+        """Return the next matches, newest first. Raise `UnknownConsumer` as a list does."""
+        if query.filters.until:
+            start = start._replace(before=min(start.before, ids.first_at(query.filters.until)))
+        clock = asyncio.get_running_loop().time
+        deadline = clock() + self._limits.seconds
+        async with self._turn(query.caller):
+            matcher = await Matcher.prepare(self._database, query, start.before)
+        walk = _Walk(self._database, query, matcher, self._limits, start, limit)
+        while True:
+            async with self._turn(query.caller):
+                await walk.step()
+                if walk.is_page_ready or (walk.at.current is not Pass.RECENT and clock() >= deadline):
+                    return await walk.page(deliveries)
+
+    @asynccontextmanager
+    async def _turn(self, caller: str) -> AsyncIterator[None]:
+        try:
+            async with asyncio.timeout(WAIT_SECONDS):
+                await self._turns.acquire(caller)
+        except TimeoutError:
+            raise StoreBusy("too many searches are in progress") from None
+        try:
+            yield
+        finally:
+            self._turns.release()
+
+
+class _Walk:
+    """The progress of one page."""
+
+    def __init__(
+        self, database: Database, query: Query, matcher: Matcher, limits: SearchLimits, start: Position, limit: int
+    ) -> None:
+        self.at = start
+        self.is_page_ready = False
+        self._database = database
+        self._query = query
+        self._matcher = matcher
+        self._limits = limits
+        self._limit = limit
+        self._first = ids.first_at(query.filters.since) if query.filters.since else OLDEST
+        self._windows = deque(limits.windows if start.current is Pass.RECENT else ())
+        # The parts of the current pass that remain to be read, down to `_planned_to`.
+        self._ranges: deque[IdRange] = deque()
+        self._planned_to = self._first
+        self._found: list[tuple[Position, Match]] = []
+        self._is_finished = False
+
+    async def step(self) -> None:
+        """Examine the next window."""
+        filters = self._filters()
+        if not self._ranges:
+            ranges, self._planned_to = await self._plan() if filters else ([], self._first)
+            self._ranges.extend(ranges)
+        if filters and self._ranges:
+            within = self._ranges.popleft()
+            events = self._windows.popleft() if self._windows else self._limits.windows[-1]
+            candidates, floor = await self._matcher.candidates(filters, within, events, self._limits.window_bytes)
+            await self._collect(candidates)
+            if floor > within.first:
+                self._ranges.appendleft(IdRange(within.first, floor))
+        if len(self._found) > self._limit:
+            self._found.pop()
+            self.at, self.is_page_ready = self._found[-1][0], True
+        else:
+            self._advance(self._ranges[0].end if self._ranges else self._planned_to)
+
+    def _advance(self, before: UUID) -> None:
+        current, split = self.at.current, self.at.split
+        if before > self._first:
+            self.at = Position(before, current, split)
+            if current is Pass.RECENT and not self._windows:
+                self.at = Position(before, Pass.RECEIPT, before)
+                self._ranges.clear()
+        elif current in (Pass.RECENT, Pass.REST):
+            self._is_finished = self.is_page_ready = True
+        else:
+            self.at = Position(split, Pass(current + 1), split)
+            self.is_page_ready = self.at.current is Pass.REST and bool(self._found)
+
+    def _filters(self) -> ReceiptFilter | None:
+        """Return the filters of the current pass, or None if it can find nothing."""
+        query, filters = self._query, self._query.filters
+        match self.at.current:
+            case Pass.RECEIPT if query.receipt is None:
+                return None
+            case Pass.EVENT_ID:
+                return replace(filters, event_id=query.text) if filters.event_id in (None, query.text) else None
+            case Pass.SUBJECT:
+                can_match = self._matcher.scope.subject_hashes and filters.subject in (None, query.subject)
+                return replace(filters, subject=query.subject) if can_match else None
+            case Pass.WORDS if not self._matcher.words:
+                return None
+            case _:
+                return filters
+
+    async def _plan(self) -> tuple[list[IdRange], UUID]:
+        within = IdRange(self._first, self.at.before)
+        if self.at.current is Pass.WORDS:
+            return await self._likely(within)
+        if self.at.current is Pass.RECEIPT and self._query.receipt is not None:
+            around = millisecond_of(self._query.receipt)
+            within = IdRange(max(within.first, around.first), min(within.end, around.end))
+        return [within], self._first
+
+    async def _likely(self, within: IdRange) -> tuple[list[IdRange], UUID]:
+        return await likely_ranges(self._database, self._matcher.words, self._matcher.owner, within)
+
+    async def _collect(self, candidates: list[Candidate]) -> None:
+        current, checked_to = self.at.current, NEWEST
+        likely: list[IdRange] = []
+        for event in candidates:
+            if len(self._found) > self._limit:
+                return
+            if (found := await self._matcher.match(event)) is None:
+                continue
+            (its_pass, match), receipt = found, event.receipt_id
+            if current is Pass.REST and its_pass is Pass.WORDS:
+                if receipt < checked_to:
+                    remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)
+                    likely, checked_to = await self._likely(remaining)
+                if not any(each.first <= receipt < each.end for each in likely):
+                    its_pass = Pass.REST
+            if current in (Pass.RECENT, its_pass):
+                self._found.append((self.at._replace(before=receipt), match))
+
+    async def page(self, deliveries: int) -> Page[tuple[ReceiptView, Match], Position]:
+        matches = {position.before: match for position, match in self._found}
+        async with self._database.snapshot() as connection:
+            receipts = await load_receipts(connection, self._matcher.scope.tenants, list(matches), deliveries)
+        return Page(tuple((each, matches[each.id]) for each in receipts), None if self._is_finished else self.at)

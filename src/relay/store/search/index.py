@@ -1,0 +1,125 @@
+"""Build and read the word index, which says where a search should look first.
+
+A block holds the words of the events in a range of receipt IDs. Blocks are adjacent, and their ranges never change.
+They grow outward from the time at which indexing began, so existing events are indexed newest first. Only full blocks
+are added.
+
+An erasure or deletion empties its blocks in the same transaction, and cancels their leases: see forget_words.sql. A
+search reads the events of an empty or missing block directly.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import date, datetime, timedelta
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.events import search
+from relay.store.db.calls import on
+from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
+from relay.store.search.entries import EVERYONE, BlockWords, hash_words
+
+BLOCK_EVENTS = 1024
+BLOCK_BYTES = 2 * 1024 * 1024
+
+SETTLE = timedelta(seconds=30)
+"""Newer events are not indexed, because events with lower IDs may still commit."""
+
+LEASE = timedelta(minutes=1)
+
+MILLISECOND = 1 << 80
+"""The number of IDs in a millisecond."""
+
+_LOOKUP_BLOCKS = 2_000
+_LOOKUP_WORDS = 8
+
+
+class IdRange(NamedTuple):
+    """Receipt IDs from `first` up to, but not including, `end`."""
+
+    first: UUID
+    end: UUID
+
+    def days(self) -> list[date]:
+        """Return the journal's days in the range, newest first."""
+        last = ids.day_of(self.end)
+        return [last - timedelta(days=n) for n in range((last - ids.day_of(self.first)).days + 1)]
+
+
+def millisecond_of(receipt: UUID) -> IdRange:
+    """Return the range around an ID. Ranges end on milliseconds, so that no cursor holds another tenant's ID."""
+    first = receipt.int - receipt.int % MILLISECOND
+    return IdRange(UUID(int=first), UUID(int=first + MILLISECOND))
+
+
+class Lease(NamedTuple):
+    """The right to build a block."""
+
+    first_id: UUID
+    end_id: UUID
+    lease_token: UUID
+
+
+@dataclass(frozen=True, slots=True)
+class WordIndex:
+    """Builds blocks. Several processes can do so at once."""
+
+    database: Database
+    block_events: int = BLOCK_EVENTS
+
+    async def claim(self, now: datetime) -> Lease | None:
+        """Lease a block that is due, or else a new one. Return None if there is neither. Raise `StoreBusy`."""
+        async with self.database.transaction() as connection:
+            lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
+            if lease is None and await self._add_block(connection, ids.first_at(now - SETTLE)):
+                lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
+            return lease
+
+    async def _add_block(self, connection: Connection, settled: UUID) -> bool:
+        sql, size = on(connection), (self.block_events, BLOCK_BYTES, search.INDEXED_BYTES)
+        (indexed,) = await sql.fetch("indexed_range")
+        bottom, top = indexed["first_id"] or settled, indexed["end_id"] or settled
+        if last := await sql.fetch_value("fill_block_upward", top, settled, *size):
+            block = IdRange(top, millisecond_of(last).end)
+        elif last := await sql.fetch_value("fill_block_downward", bottom, *size):
+            block = IdRange(millisecond_of(last).first, bottom)
+        else:
+            return False
+        await set_lock_timeout(connection)
+        await sql.execute("lock_search_blocks")
+        if await sql.fetch_one("indexed_range") != indexed:
+            return False  # Another process is adding blocks.
+        await sql.execute("insert_search_block", *block)
+        return True
+
+    async def read(self, lease: Lease) -> BlockWords:
+        words, block = BlockWords(), IdRange(lease.first_id, lease.end_id)
+        while True:
+            rows = await self.database.fetch(
+                "read_search_block", block.days(), *block, 2 * BLOCK_BYTES, search.INDEXED_BYTES
+            )
+            for _, organization, tenant, event_id, content_type, payload, _ in rows:
+                await words.add(organization, tenant, search.readable(event_id, content_type, payload))
+            if not rows or not rows[-1]["is_last"]:
+                return words
+            block = block._replace(end=rows[-1]["receipt_id"])
+
+    async def save(self, lease: Lease, words: BlockWords) -> None:
+        """Store a block's words, unless an erasure or another process has ended the lease."""
+        await self.database.execute("save_search_block", lease.first_id, lease.lease_token, *await words.encode())
+
+    async def prune(self) -> None:
+        """Delete a batch of the blocks that are older than every event."""
+        await self.database.execute("prune_search_blocks", _LOOKUP_BLOCKS)
+
+
+async def likely_ranges(
+    connection: Queryable, words: Collection[bytes], owner: bytes, within: IdRange, max_blocks: int = _LOOKUP_BLOCKS
+) -> tuple[list[IdRange], UUID]:
+    """Return the ranges in which the owner's events may have all the words, newest first, and the lowest ID covered."""
+    buckets, hashes = zip(*hash_words(sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]), strict=True)
+    rows = await on(connection).fetch("likely_ranges", *within, buckets, hashes, owner, EVERYONE, max_blocks)
+    return [IdRange(*row[:2]) for row in rows if row[0] < row[1]], rows[-1]["first_id"]

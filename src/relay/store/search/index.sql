@@ -1,0 +1,117 @@
+-- name: indexed_range
+-- parameters:
+-- index: search_blocks_pkey
+select (select b.first_id from search_blocks b order by b.first_id limit 1) as first_id,
+       (select b.end_id from search_blocks b order by b.first_id desc limit 1) as end_id;
+
+-- name: fill_block_upward
+-- parameters: from id, before id, events, bytes, bytes per payload
+-- index: receipts_pkey, journal_pkey
+-- Return the event that fills a block, or nothing. `octet_length` does not read a large payload.
+select s.id from (
+    select r.id, row_number() over w as events, sum(least(j.size, $5::integer)) over w as bytes
+    from (select r0.id, r0.journal_day from receipts r0 where r0.id >= $1::uuid and r0.id < $2::uuid
+          order by r0.id limit $3::bigint) r
+    left join lateral (
+        select octet_length(j0.payload) as size from journal j0
+        where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
+    ) j on true
+    window w as (order by r.id rows unbounded preceding)
+) s
+where s.events = $3 or s.bytes >= $4::bigint order by s.id limit 1;
+
+-- name: fill_block_downward
+-- parameters: before id, events, bytes, bytes per payload
+-- index: receipts_pkey, journal_pkey
+select s.id from (
+    select r.id, row_number() over w as events, sum(least(j.size, $4::integer)) over w as bytes
+    from (select r0.id, r0.journal_day from receipts r0 where r0.id < $1::uuid order by r0.id desc limit $2::bigint) r
+    left join lateral (
+        select octet_length(j0.payload) as size from journal j0
+        where j0.day = r.journal_day and j0.receipt_id = r.id offset 0
+    ) j on true
+    window w as (order by r.id desc rows unbounded preceding)
+) s
+where s.events = $2 or s.bytes >= $3::bigint order by s.id desc limit 1;
+
+-- name: lock_search_blocks
+-- parameters:
+-- index:
+-- Wait for the erasures in progress, which cannot see a new block.
+select pg_advisory_xact_lock(hashtext('search_blocks'));
+
+-- name: insert_search_block
+-- parameters: first id, end id
+-- index:
+insert into search_blocks (first_id, end_id, due_at) values ($1, $2, now());
+
+-- name: claim_search_block
+-- parameters: lease interval
+-- index: search_blocks_due, search_blocks_pkey
+update search_blocks b set due_at = now() + $1::interval, lease_token = gen_random_uuid()
+where b.first_id = (select b0.first_id from search_blocks b0 where b0.due_at <= now()
+                    order by b0.due_at limit 1 for update skip locked)
+returning b.first_id, b.end_id, b.lease_token;
+
+-- name: read_search_block
+-- parameters: days date[], first id, end id, bytes, bytes per payload
+-- index: journal_pkey, tenants_pkey
+-- Read newest first, in the order of the lateral join. `is_last` marks the event that reaches the limit.
+select s.receipt_id, coalesce((select nullif(t.parent, '') from tenants t where t.id = s.tenant), s.tenant),
+       s.tenant, s.event_id, s.content_type, substring(s.payload for $5::integer), s.total >= $4::bigint as is_last
+from (
+    select j.*, sum(j.size) over (rows unbounded preceding) as total from unnest($1::date[]) as d (day)
+    cross join lateral (
+        select j0.receipt_id, j0.tenant, j0.event_id, j0.content_type, j0.payload,
+               least(octet_length(j0.payload), $5::integer) as size
+        from journal j0 where j0.day = d.day and j0.receipt_id >= $2::uuid and j0.receipt_id < $3::uuid
+        order by j0.receipt_id desc offset 0
+    ) j
+) s
+where s.total - s.size < $4::bigint;
+
+-- name: save_search_block
+-- parameters: first id, lease token, offsets, entries
+-- index: search_blocks_pkey
+update search_blocks b set due_at = null, lease_token = null, offsets = $3, entries = $4
+where b.first_id = $1 and b.lease_token = $2;
+
+-- name: prune_search_blocks
+-- parameters: max
+-- index: search_blocks_pkey, receipts_pkey
+with oldest as materialized (
+    select coalesce((select r.id from receipts r order by r.id limit 1), 'ffffffff-ffff-ffff-ffff-ffffffffffff') as id
+)
+delete from search_blocks b where b.first_id = any (array(
+    select b0.first_id from search_blocks b0
+    where b0.first_id < (select o.id from oldest o) and b0.end_id <= (select o.id from oldest o)
+    order by b0.first_id limit $1 for update skip locked
+));
+
+-- name: likely_ranges
+-- parameters: first id, end id, buckets integer[], hashes bytea[], owner tag, tag of common words, max blocks
+-- index: search_blocks_pkey
+-- Return the gaps between the blocks that lack a word. The last row starts at the lowest ID covered, and can be empty.
+with seen as materialized (
+    select b.first_id, b.end_id, b.entries is not null and exists (
+        select from unnest($3::integer[], $4::bytea[]) as w (bucket, hash)
+        cross join lateral (
+            select substring(b.entries from b.offsets[w.bucket + 1] + 1
+                             for b.offsets[w.bucket + 2] - b.offsets[w.bucket + 1]) as entries offset 0
+        ) e
+        where position(w.hash || $5::bytea in e.entries) = 0 and position(w.hash || $6::bytea in e.entries) = 0
+    ) as lacks_word
+    from search_blocks b
+    where b.first_id < $2::uuid and b.first_id >= coalesce(
+        (select b0.first_id from search_blocks b0 where b0.first_id <= $1::uuid order by b0.first_id desc limit 1), $1)
+    order by b.first_id desc limit $7::bigint
+), skipped as (
+    select s.first_id, s.end_id, false as is_floor from seen s where s.lacks_word and s.end_id > $1
+    union all
+    select null, greatest($1, (select s.first_id from seen s order by s.first_id desc offset $7 - 1)), true
+)
+select g.first_id, g.end_id from (
+    select k.end_id as first_id, lag(k.first_id, 1, $2) over (order by k.end_id desc) as end_id, k.is_floor
+    from skipped k
+) g
+where g.first_id < g.end_id or g.is_floor order by g.first_id desc;

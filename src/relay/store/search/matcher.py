@@ -1,0 +1,162 @@
+"""Examine one window of events for a search. PostgreSQL discards most of them, and the rest are checked here."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import IntEnum
+from typing import NamedTuple
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
+from relay.domain.events import search
+from relay.domain.events.search import Match
+from relay.domain.events.subject import InvalidSubject, subject_digest
+from relay.store.db.database import Database
+from relay.store.db.filters import ReceiptFilter
+from relay.store.history.listing import receipt_scan
+from relay.store.journal.payload_memory import turn
+from relay.store.search.entries import Pacer, owner_tag
+from relay.store.search.index import IdRange, millisecond_of
+
+_SAMPLE_EVENTS = 100
+_DIRECT_SHARE = 0.5
+"""If the caller has this share of the events, reading the journal in order costs less than looking up each event."""
+
+
+class Pass(IntEnum):
+    """The passes of a search, in order. Cursors hold these numbers."""
+
+    RECENT = 0
+    RECEIPT = 1
+    EVENT_ID = 2
+    SUBJECT = 3
+    WORDS = 4
+    REST = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Query:
+    """A search. `receipt` is the event that the text identifies, if the text is one of Relay's IDs."""
+
+    tenant: str | AllTenants
+    text: str
+    filters: ReceiptFilter
+    receipt: UUID | None = None
+
+    @property
+    def caller(self) -> str:
+        return self.tenant if isinstance(self.tenant, str) else self.tenant.organization or "*"
+
+    @property
+    def subject(self) -> bytes | None:
+        try:
+            return subject_digest(self.text)
+        except InvalidSubject:
+            return None
+
+
+class Scope(NamedTuple):
+    """The tenants that a search covers, and the stored hashes of its text as their subject."""
+
+    tenants: list[str]
+    organization: str | None
+    subject_hashes: list[bytes]
+    share: float
+
+
+class Candidate(NamedTuple):
+    """An event that may match. `payload` is None if it is large."""
+
+    receipt_id: UUID
+    event_id: str
+    content_type: str
+    size: int
+    payload: bytes | None
+    has_subject: bool
+    is_visible: bool
+    is_last: bool
+
+
+class Matcher:
+    """Finds the matches of one query."""
+
+    def __init__(self, database: Database, query: Query, scope: Scope) -> None:
+        self.scope = scope
+        self.words = search.words(search.tokens(query.text.encode()))
+        owners = [scope.organization, query.tenant]
+        self.owner = owner_tag(*(each for each in owners if isinstance(each, str)))
+        self._database = database
+        self._query = query
+        self._spellings = {in_form: search.spellings(query.text, in_form=in_form) for in_form in (False, True)}
+        self._pacer = Pacer()
+
+    @classmethod
+    async def prepare(cls, database: Database, query: Query, before: UUID) -> Matcher:
+        within = (query.tenant, None) if isinstance(query.tenant, str) else (None, query.tenant.organization)
+        (scope,) = await database.fetch("search_scope", *within, query.subject, before, _SAMPLE_EVENTS, into=Scope)
+        return cls(database, query, scope)
+
+    async def candidates(
+        self, filters: ReceiptFilter, within: IdRange, events: int, max_bytes: int
+    ) -> tuple[list[Candidate], UUID]:
+        """Examine the range's newest events. Return those that may match, and the lowest ID covered."""
+        receipts: Sequence[UUID] | None = None
+        if self.scope.share >= _DIRECT_SHARE and filters.is_only_time:
+            ((newest, oldest, is_full),) = await self._database.fetch("search_window", *within, events)
+            floor = millisecond_of(oldest).first if is_full else None
+            days = IdRange(oldest, newest).days() if newest else []
+        else:
+            async with self._database.snapshot() as connection:
+                scan, _ = await receipt_scan(connection, self._query.tenant, filters, within.first)
+                floor, receipts = await scan(within.end, events, events)
+            if len(receipts) >= events:
+                floor = receipts[-1]
+            days = [ids.day_of(each) for each in receipts]
+        floor = max(floor or within.first, within.first)
+        if not days:
+            return [], floor
+        found = await self._database.fetch(
+            "search_events",
+            into=Candidate,
+            receipts=receipts,
+            days=days,
+            first_id=floor,
+            end_id=within.end,
+            tenants=self.scope.tenants if receipts is None else (),
+            spellings=self._spellings[True],
+            subject_hashes=self.scope.subject_hashes,
+            receipt=self._query.receipt,
+            max_bytes=max_bytes,
+            small_bytes=search.INDEXED_BYTES,
+        )
+        return found, found[-1].receipt_id if found and found[-1].is_last else floor
+
+    async def match(self, event: Candidate) -> tuple[Pass, Match] | None:
+        """Return the pass that the event belongs to and why it matches, or None if it does not."""
+        text = self._query.text
+        if not event.is_visible:
+            return None
+        if event.receipt_id == self._query.receipt:
+            return Pass.RECEIPT, Match("event_id", "", text, "")
+        if event.event_id == text:
+            return Pass.EVENT_ID, Match("event_id", "", text, "")
+        if event.has_subject:
+            return Pass.SUBJECT, Match("subject", "", text, "")
+        if event.payload is not None:
+            return await self._match_text(event, event.payload)
+        async with turn(self._query.caller, event.size):
+            day = ids.day_of(event.receipt_id)
+            payload = await self._database.fetch_value("read_searched_payload", day, event.receipt_id)
+            return None if payload is None else await self._match_text(event, payload)
+
+    async def _match_text(self, event: Candidate, payload: bytes) -> tuple[Pass, Match] | None:
+        found = search.find("event_id", event.event_id.encode(), self._spellings[False])
+        for start in range(0, len(payload), search.INDEXED_BYTES):
+            await self._pacer.pause()
+            found = found or search.find("payload", payload, self._spellings[search.is_form(event.content_type)], start)
+        if found is None:
+            return None
+        words = search.words(search.tokens(search.readable(event.event_id, event.content_type, payload)))
+        return Pass.WORDS if self.words and self.words <= words else Pass.REST, found

@@ -1,0 +1,72 @@
+-- name: search_scope
+-- parameters: tenant or null, organization or null, subject digest, before id, sample size
+-- index: tenants_pkey, tenants_of_parent, event_subjects_of_subject, receipts_pkey
+-- Describe a tenant, an organization with its customers, or all tenants. `share` is their part of the recent events.
+with scope as materialized (
+    select t.id from tenants t where t.id = coalesce($1::text, $2::text)
+    union all
+    select t.id from tenants t where t.parent <> '' and t.parent = $2 and (t.removed_at is null) is true
+    union all
+    select t.id from tenants t where coalesce($1, $2) is null and t.removed_at is null
+)
+select array(select s.id from scope s) as tenants,
+       coalesce((select nullif(t.parent, '') from tenants t where t.id = coalesce($1, $2)), $1, $2) as organization,
+       array(select h.hash from (select subject_hash(s.id, $3::bytea) as hash from scope s offset 0) h
+             where (select true from event_subjects e where e.subject_hash = h.hash limit 1)) as subject_hashes,
+       (select coalesce(avg((r.tenant in (select s.id from scope s))::integer), 0)::float8
+        from (select r0.tenant from receipts r0 where r0.id < $4::uuid order by r0.id desc limit $5::bigint) r) as share;
+
+-- name: search_window
+-- parameters: first id, end id, events
+-- index: receipts_pkey
+select s.ids[1] as newest, s.ids[cardinality(s.ids)] as oldest, cardinality(s.ids) = $3::bigint as is_full from (
+    select array(select r.id from receipts r where r.id >= $1::uuid and r.id < $2::uuid
+                 order by r.id desc limit $3::bigint) as ids
+    offset 0
+) s;
+
+-- name: search_events
+-- parameters: receipts, days, first_id, end_id, tenants, spellings, subject_hashes, receipt, max_bytes, small_bytes
+-- index: journal_pkey, receipts_pkey, event_subjects_pkey
+-- Return the events that may match, newest first, in the order of the lateral joins. Examine the given receipts, each
+-- with its day, or if they are null, the tenants' events in a range. `is_last` marks the event that reaches `max_bytes`.
+--
+-- A payload may not be valid text, so it is compared in its escaped form. Large payloads are left to the caller.
+with event as (
+    select j.* from unnest($receipts::uuid[], $days::date[]) as w (id, day)
+    cross join lateral (
+        select j0.receipt_id, j0.event_id, j0.content_type, j0.payload from journal j0
+        where j0.day = w.day and j0.receipt_id = w.id offset 0
+    ) j
+    where $receipts is not null
+    union all
+    select j.receipt_id, j.event_id, j.content_type, j.payload from unnest($days) as d (day)
+    cross join lateral (
+        select j0.receipt_id, j0.event_id, j0.content_type, j0.payload, j0.tenant from journal j0
+        where j0.day = d.day and j0.receipt_id >= $first_id::uuid and j0.receipt_id < $end_id::uuid
+        order by j0.receipt_id desc offset 0
+    ) j
+    where $receipts is null and (j.tenant in (select unnest($tenants::text[]))) is true
+), sized as (
+    select e.*, octet_length(e.payload) as size, sum(octet_length(e.payload)) over (rows unbounded preceding) as total,
+           cardinality($subject_hashes::bytea[]) > 0 and (
+               select s.subject_hash = any ($subject_hashes) from event_subjects s where s.receipt_id = e.receipt_id
+           ) is true as has_subject
+    from event e
+)
+select s.receipt_id, s.event_id, s.content_type, s.size, s.has_subject, s.total >= $max_bytes::bigint as is_last,
+       case when s.size <= $small_bytes::integer then s.payload end as payload,
+       (select r.void_at is null from receipts r where r.id = s.receipt_id) is true as is_visible
+from sized s
+where case
+    when s.total - s.size >= $max_bytes then false
+    when s.total >= $max_bytes or s.size > $small_bytes or s.has_subject or s.receipt_id = $receipt::uuid then true
+    else lower(encode(convert_to(s.event_id, 'UTF8') || s.payload, 'escape') collate "C") like any (array(
+        select '%' || regexp_replace(encode(w.bytes, 'escape'), '[\\%_]', '\\\&', 'g') || '%'
+        from unnest($spellings::bytea[]) as w (bytes)))
+end;
+
+-- name: read_searched_payload
+-- parameters: journal day, receipt
+-- index: journal_pkey
+select j.payload from journal j where j.day = $1 and j.receipt_id = $2;

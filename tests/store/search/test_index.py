@@ -1,0 +1,100 @@
+"""The word index narrows a search to its caller's blocks, and forgets erased events."""
+
+import pytest
+
+from relay.domain.events.search import INDEXED_BYTES
+from relay.store.db.errors import StoreBusy
+from relay.store.history.listing import NEWEST, OLDEST
+from relay.store.search.entries import COMMON_TENANTS, hash_words, owner_tag
+from relay.store.search.index import IdRange, WordIndex, likely_ranges
+from tests.store.harness import TENANT
+from tests.store.search.support import LATER, add_customers, build_index, event_at, pages, receipt_at
+
+ADDRESS = b"ada@example.com"
+
+
+async def likely(harness, word, *owner, count=12):
+    """Return the numbers of the events that a search would read first."""
+    ranges, end = [], NEWEST
+    while end > OLDEST:
+        more, end = await likely_ranges(harness.database, [word], owner_tag(*owner), IdRange(OLDEST, end), 2)
+        ranges += more
+    return [n for n in range(count) for each in ranges if each.first <= receipt_at(n) < each.end]
+
+
+async def is_stored(harness, word):
+    ((_, hashed),) = hash_words([word])
+    return any(hashed in (entries or b"") for (entries,) in await harness.sql("select entries from search_blocks"))
+
+
+@pytest.fixture
+async def ada(harness):
+    await harness.append(*(event_at(n, ADDRESS if n == 9 else b"word%d" % n) for n in range(12)))
+    return [receipt_at(9)]
+
+
+async def test_only_the_callers_words_select_a_block(harness):
+    user, neighbor = await add_customers(harness, 2)
+    await harness.append(*(event_at(n, ADDRESS, user) if n == 5 else event_at(n, tenant=neighbor) for n in range(12)))
+    await build_index(harness)
+    for owner in ([], [TENANT], [TENANT, user]):
+        assert await likely(harness, ADDRESS, *owner) == [4, 5, 6, 7]
+    for owner in (["acct_other"], [TENANT, neighbor], [TENANT, TENANT]):
+        assert await likely(harness, ADDRESS, *owner) == []
+
+
+async def test_common_word_is_stored_once_for_all_its_tenants(harness):
+    customers = await add_customers(harness, COMMON_TENANTS)
+    await harness.append(*(event_at(n, b"paid", each) for n, each in enumerate(customers)))
+    await build_index(harness, COMMON_TENANTS)
+    assert await harness.value("select octet_length(entries) from search_blocks") == 7
+    assert await likely(harness, b"paid", TENANT, customers[0], count=1) == [0]
+
+
+async def test_large_payloads_fill_a_block_sooner(harness):
+    await harness.append(*(event_at(n, (b"word%d" % n).ljust(2 * INDEXED_BYTES)) for n in range(32)))
+    await build_index(harness, 1024)
+    assert await likely(harness, b"word3", count=32) == list(range(16))
+
+
+@pytest.mark.parametrize(
+    "call", ["erase_events($1)", "clear_payloads($1, '{}')", "delete_events($1)"], ids=["erased", "expired", "deleted"]
+)
+async def test_address_is_forgotten_at_once_and_after_a_rebuild(harness, ada, call):
+    await build_index(harness)
+    assert await is_stored(harness, ADDRESS)
+    await harness.sql(f"select {call}", ada)
+    for _ in range(2):
+        assert not await is_stored(harness, ADDRESS)
+        assert await pages(harness, ADDRESS.decode()) == [[]]
+        assert await likely(harness, b"word8") == [8, 9, 10, 11]
+        await build_index(harness)
+    assert await is_stored(harness, b"word8")
+
+
+async def test_erasure_cancels_a_build_that_has_read_the_payload(harness, ada):
+    index = WordIndex(harness.database, 4)
+    lease = await index.claim(LATER)
+    words = await index.read(lease)
+    await harness.sql("select erase_events($1)", ada)
+    await index.save(lease, words)
+    assert not await is_stored(harness, ADDRESS)
+
+
+async def test_no_block_is_added_during_an_erasure(harness, ada):
+    async with harness.database.transaction() as connection:
+        await connection.execute("select erase_events($1)", ada)
+        with pytest.raises(StoreBusy):
+            await build_index(harness)
+    assert await harness.count_rows("search_blocks") == 0
+
+
+@pytest.mark.usefixtures("ada")
+async def test_blocks_are_pruned_with_their_events(harness):
+    await build_index(harness)
+    await harness.sql("select delete_receipts($1)", [receipt_at(n) for n in range(5)])
+    await WordIndex(harness.database).prune()
+    assert [each for (each,) in await harness.sql("select entries is null from search_blocks order by first_id")] == [
+        True,
+        False,
+    ]
