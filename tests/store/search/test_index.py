@@ -5,7 +5,7 @@ import pytest
 from relay.domain.events.search import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
 from relay.store.history.listing import NEWEST, OLDEST
-from relay.store.search.entries import COMMON_TENANTS, hash_words, owner_tag
+from relay.store.search.entries import COMMON_TENANTS, entries_of
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
 from tests.store.harness import TENANT
 from tests.store.search.support import LATER, add_customers, build_index, event_at, pages, receipt_at
@@ -17,13 +17,13 @@ async def likely(harness, word, *owner, count=12):
     """Return the numbers of the events that a search would read first."""
     ranges, end = [], NEWEST
     while end > OLDEST:
-        more, end = await likely_ranges(harness.database, [word], owner_tag(*owner), IdRange(OLDEST, end), 2)
+        more, end = await likely_ranges(harness.database, [word], owner, IdRange(OLDEST, end), 2)
         ranges += more
     return [n for n in range(count) for each in ranges if each.first <= receipt_at(n) < each.end]
 
 
 async def is_stored(harness, word):
-    ((_, hashed),) = hash_words([word])
+    ((_, hashed),) = entries_of([word], [TENANT, TENANT])
     return any(hashed in (entries or b"") for (entries,) in await harness.sql("select entries from search_blocks"))
 
 
@@ -47,7 +47,7 @@ async def test_common_word_is_stored_once_for_all_its_tenants(harness):
     customers = await add_customers(harness, COMMON_TENANTS)
     await harness.append(*(event_at(n, b"paid", each) for n, each in enumerate(customers)))
     await build_index(harness, COMMON_TENANTS)
-    assert await harness.value("select octet_length(entries) from search_blocks") == 7
+    assert await harness.value("select octet_length(entries) from search_blocks") == 5
     assert await likely(harness, b"paid", TENANT, customers[0], count=1) == [0]
 
 

@@ -7,7 +7,7 @@ Words never decide whether an event matches. They only decide how soon a search 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Literal, NamedTuple
 from urllib.parse import quote, quote_plus, unquote_to_bytes
 
@@ -83,7 +83,7 @@ def tokens(text: bytes) -> set[bytes]:
     return set(text.translate(_SPACE_OUT).split())
 
 
-def words(runs: set[bytes]) -> set[bytes]:
+def words(runs: Collection[bytes]) -> set[bytes]:
     """Return tokens without their outer punctuation, and the numbers within them: `ord_1042.` has two words."""
     numbers = filter(bytes.isdigit, b" ".join(runs).translate(_SPACE_JOINERS).split())
     return {word for each in (*runs, *numbers) if len(word := each.strip(_JOINERS)) >= MIN_WORD_BYTES}

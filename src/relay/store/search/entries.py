@@ -1,8 +1,9 @@
 """Encode the words of a block of events.
 
-An entry has three hashes: of a word, of the organization and of the tenant that used it. A search looks for the prefix
-that its caller may read, so other tenants' words change neither its cursors nor its duration. To save space, a word
-that many of the block's tenants use has one entry for all of them.
+An entry has five bytes: two of a word's hash, one for the organization and two for the tenant that used it. The rest of
+the hash selects a bucket. A search looks for the prefix that its caller may read, so other tenants' words affect its
+cursors and duration only through chance collisions. To save space, a word that many of the block's tenants use has one
+entry for all of them.
 
 The hashes have no key: they lie beside the payloads, and are deleted with them. A change to them or to the rules for
 words needs a new table, because earlier releases keep using this one.
@@ -12,18 +13,20 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter, defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from hashlib import blake2b
 from itertools import accumulate
 from zlib import crc32
 
 from relay.domain.events import search
 
-BUCKETS = 64
 COMMON_TENANTS = 8
 """A word is common once this many tenants use it in one block."""
 
-EVERYONE = bytes(4)
+EVERYONE = ("", "")
+"""The owner of common words."""
 
+_BUCKET_TOKENS = 48
 _SLICE_SECONDS = 0.002
 _SLICE_TOKENS = 2_000
 
@@ -40,14 +43,15 @@ class Pacer:
             self._since = asyncio.get_running_loop().time()
 
 
-def owner_tag(*names: str) -> bytes:
-    """Hash an organization, or an organization and one of its tenants."""
-    return b"".join(crc32(each.encode()).to_bytes(4)[:2] for each in names)
-
-
-def hash_words(words: Iterable[bytes]) -> list[tuple[int, bytes]]:
-    """Return each word's bucket and hash."""
-    return [(each % BUCKETS, (each >> 8).to_bytes(3)) for each in map(crc32, words)]
+def entries_of(words: Iterable[bytes], owner: Sequence[str]) -> list[tuple[int, bytes]]:
+    """Return each word's bucket and entry. `owner` is an organization and a tenant; omit them to get a prefix."""
+    organization, tenant = (blake2b(each.encode()).digest() for each in (*owner, *EVERYONE)[:2])
+    tag, length = int.from_bytes(tenant[:2]), (2, 3, 5)[len(owner)]
+    # The organization's byte varies with the word, so that no two organizations collide on every word.
+    return [
+        (each >> 16, ((each & 0xFFFF) << 24 | organization[each & 63] << 16 | tag).to_bytes(5)[:length])
+        for each in map(crc32, words)
+    ]
 
 
 class BlockWords:
@@ -64,15 +68,15 @@ class BlockWords:
     async def encode(self) -> tuple[list[int], bytes]:
         """Return the buckets' offsets and their entries."""
         common = await self._common()
-        buckets = [bytearray() for _ in range(BUCKETS)]
         shared = search.words(common)
-        for bucket, word in hash_words(shared):
-            buckets[bucket] += word + EVERYONE
-        for owner, tokens in self._tokens.items():
-            tag, own = owner_tag(*owner), list(tokens - common)
+        by_owner = {owner: list(tokens - common) for owner, tokens in self._tokens.items()} | {EVERYONE: list(common)}
+        count = sum(map(len, by_owner.values())) // _BUCKET_TOKENS + 1
+        buckets = [bytearray() for _ in range(count)]
+        for owner, own in by_owner.items():
             for start in range(0, len(own), _SLICE_TOKENS):
-                for bucket, word in hash_words(search.words(set(own[start : start + _SLICE_TOKENS])) - shared):
-                    buckets[bucket] += word + tag
+                words = search.words(own[start : start + _SLICE_TOKENS])
+                for bucket, entry in entries_of(words if owner == EVERYONE else words - shared, owner):
+                    buckets[bucket % count] += entry
                 await self._pacer.pause()
         return list(accumulate(map(len, buckets), initial=0)), b"".join(buckets)
 

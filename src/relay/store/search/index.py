@@ -10,7 +10,7 @@ search reads the events of an empty or missing block directly.
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import NamedTuple
@@ -20,7 +20,7 @@ from relay.domain import ids
 from relay.domain.events import search
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, Queryable, set_lock_timeout
-from relay.store.search.entries import EVERYONE, BlockWords, hash_words
+from relay.store.search.entries import EVERYONE, BlockWords, entries_of
 
 BLOCK_EVENTS = 1024
 BLOCK_BYTES = 2 * 1024 * 1024
@@ -117,9 +117,15 @@ class WordIndex:
 
 
 async def likely_ranges(
-    connection: Queryable, words: Collection[bytes], owner: bytes, within: IdRange, max_blocks: int = _LOOKUP_BLOCKS
+    connection: Queryable,
+    words: Collection[bytes],
+    owner: Sequence[str],
+    within: IdRange,
+    max_blocks: int = _LOOKUP_BLOCKS,
 ) -> tuple[list[IdRange], UUID]:
     """Return the ranges in which the owner's events may have all the words, newest first, and the lowest ID covered."""
-    buckets, hashes = zip(*hash_words(sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]), strict=True)
-    rows = await on(connection).fetch("likely_ranges", *within, buckets, hashes, owner, EVERYONE, max_blocks)
+    longest = sorted(sorted(words), key=len, reverse=True)[:_LOOKUP_WORDS]
+    buckets, own = zip(*entries_of(longest, owner), strict=True)
+    common = [entry for _, entry in entries_of(longest, EVERYONE)]
+    rows = await on(connection).fetch("likely_ranges", *within, buckets, own, common, max_blocks)
     return [IdRange(*row[:2]) for row in rows if row[0] < row[1]], rows[-1]["first_id"]

@@ -89,26 +89,26 @@ delete from search_blocks b where b.first_id = any (array(
 ));
 
 -- name: likely_ranges
--- parameters: first id, end id, buckets integer[], hashes bytea[], owner tag, tag of common words, max blocks
+-- parameters: first id, end id, buckets integer[], the caller's entries bytea[], common entries bytea[], max blocks
 -- index: search_blocks_pkey
 -- Return the gaps between the blocks that lack a word. The last row starts at the lowest ID covered, and can be empty.
 with seen as materialized (
     select b.first_id, b.end_id, b.entries is not null and exists (
-        select from unnest($3::integer[], $4::bytea[]) as w (bucket, hash)
+        select from unnest($3::integer[], $4::bytea[], $5::bytea[]) as w (bucket, own, common)
+        cross join lateral (select w.bucket % (cardinality(b.offsets) - 1) + 1 as n) i
         cross join lateral (
-            select substring(b.entries from b.offsets[w.bucket + 1] + 1
-                             for b.offsets[w.bucket + 2] - b.offsets[w.bucket + 1]) as entries offset 0
+            select substring(b.entries from b.offsets[i.n] + 1 for b.offsets[i.n + 1] - b.offsets[i.n]) as entries offset 0
         ) e
-        where position(w.hash || $5::bytea in e.entries) = 0 and position(w.hash || $6::bytea in e.entries) = 0
+        where position(w.own in e.entries) = 0 and position(w.common in e.entries) = 0
     ) as lacks_word
     from search_blocks b
     where b.first_id < $2::uuid and b.first_id >= coalesce(
         (select b0.first_id from search_blocks b0 where b0.first_id <= $1::uuid order by b0.first_id desc limit 1), $1)
-    order by b.first_id desc limit $7::bigint
+    order by b.first_id desc limit $6::bigint
 ), skipped as (
     select s.first_id, s.end_id, false as is_floor from seen s where s.lacks_word and s.end_id > $1
     union all
-    select null, greatest($1, (select s.first_id from seen s order by s.first_id desc offset $7 - 1)), true
+    select null, greatest($1, (select s.first_id from seen s order by s.first_id desc offset $6 - 1)), true
 )
 select g.first_id, g.end_id from (
     select k.end_id as first_id, lag(k.first_id, 1, $2) over (order by k.end_id desc) as end_id, k.is_floor

@@ -17,7 +17,7 @@ from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import receipt_scan
 from relay.store.journal.payload_memory import turn
-from relay.store.search.entries import Pacer, owner_tag
+from relay.store.search.entries import Pacer
 from relay.store.search.index import IdRange, millisecond_of
 
 _SAMPLE_EVENTS = 100
@@ -85,8 +85,7 @@ class Matcher:
     def __init__(self, database: Database, query: Query, scope: Scope) -> None:
         self.scope = scope
         self.words = search.words(search.tokens(query.text.encode()))
-        owners = [scope.organization, query.tenant]
-        self.owner = owner_tag(*(each for each in owners if isinstance(each, str)))
+        self.owner = [each for each in (scope.organization, query.tenant) if isinstance(each, str)]
         self._database = database
         self._query = query
         self._spellings = {in_form: search.spellings(query.text, in_form=in_form) for in_form in (False, True)}
