@@ -1570,7 +1570,19 @@ CREATE INDEX deliveries_dead_of_all ON public.deliveries USING btree (dead_at, i
 
 CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, dead_reason, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
+CREATE INDEX deliveries_failed ON public.deliveries USING btree (tenant, id) WHERE 
+CASE
+    WHEN (status = 'dead'::public.delivery_status) THEN (discarded_at IS NULL)
+    ELSE ((last_error IS NOT NULL) AND (status <> 'delivered'::public.delivery_status))
+END;
+
 CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
+
+CREATE INDEX deliveries_late ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE 
+CASE
+    WHEN ((status = 'delivered'::public.delivery_status) AND (attempts = 1)) THEN ((last_error IS NOT NULL) OR public.is_claimed_late(id, claimed_at))
+    ELSE NULL::boolean
+END;
 
 CREATE INDEX deliveries_leased ON public.deliveries USING btree (endpoint_id, id, lease_until) WHERE (status = 'in_flight'::public.delivery_status);
 
@@ -1639,6 +1651,10 @@ CREATE INDEX event_subjects_of_subject ON public.event_subjects USING btree (sub
 CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (expires_at);
 
 CREATE INDEX idempotency_keys_long_lived ON public.idempotency_keys USING btree (receipt_id) WHERE ((expires_at AT TIME ZONE 'UTC'::text) > (journal_day + '47:55:00'::interval));
+
+CREATE INDEX journal_source ON ONLY public.journal USING btree (public.source_key(tenant, source), public.time_slot(receipt_id));
+
+CREATE INDEX journal_default_source ON public.journal_default USING btree (public.source_key(tenant, source), public.time_slot(receipt_id));
 
 CREATE UNIQUE INDEX keys_name ON public.keys USING btree (tenant, name) WHERE (revoked_at IS NULL);
 
@@ -1757,6 +1773,8 @@ ALTER INDEX public.delivery_attempts_pkey ATTACH PARTITION public.delivery_attem
 ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.journal_default_partition_number_day_key;
 
 ALTER INDEX public.journal_pkey ATTACH PARTITION public.journal_default_pkey;
+
+ALTER INDEX public.journal_source ATTACH PARTITION public.journal_default_source;
 
 CREATE STATISTICS public.acks_counted_fence ON public.passes_upgrade_fence() FROM public.acks_counted;
 ALTER STATISTICS public.acks_counted_fence SET STATISTICS 0;

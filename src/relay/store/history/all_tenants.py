@@ -11,13 +11,12 @@ from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
 
-from relay.domain import ids
 from relay.store.db.calls import on
 from relay.store.db.database import Connection
 from relay.store.db.filters import ReceiptFilter, type_match
 
 MAX_MERGED = 25_000
-"""Maximum number of entries that one batch reads from an index, shared equally by a small organization's tenants."""
+"""Maximum number of entries that one batch reads from an index, shared equally by the tenants."""
 
 
 @dataclass(slots=True)
@@ -39,7 +38,7 @@ class AllTenantsScan:
     async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
         if before <= self.first:
             return None, ()
-        statement, arguments = self._choose_index(before, window)
+        statement, arguments = self._choose_index(window)
         (candidates,) = await on(self.connection).fetch(
             statement, before_id=before, from_id=self.first, window=window, **arguments
         )
@@ -61,13 +60,11 @@ class AllTenantsScan:
             self.endpoints.update(row["endpoints"] or ())
         return [row["id"] for row in rows]
 
-    def _choose_index(self, before: UUID, window: int) -> tuple[str, dict[str, Any]]:
+    def _choose_index(self, window: int) -> tuple[str, dict[str, Any]]:
         if self.filters.event_id is not None:
             return "candidate_receipts_of_event", {"organization": self.organization, **self.filters.event_arguments()}
         if self.customers is None:
             return "candidate_receipts", {}
         tenants = [self.organization, *self.customers]
         merge = {"tenants": tenants, "share": min(window, self.max_merged // len(tenants))}
-        if self.filters.open:
-            return "candidate_open_receipts_of_tenants", {**merge, "last_delivery": ids.last_delivery_before(before)}
         return "candidate_receipts_of_tenants", merge

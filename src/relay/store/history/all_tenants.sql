@@ -40,59 +40,16 @@ select s.found[$window::integer] as floor, s.found from (
 -- name: candidate_receipts_of_tenants
 -- parameters: before_id, from_id, window, tenants, share
 -- index: receipts_page
--- Merge up to `share` receipts of each tenant. The scan ends where the first tenant uses up its share.
-with seen as materialized (
+with entries as (
     select r.id, r.n from unnest($tenants::text[]) as t (id)
     cross join unnest(array(
         select r0.id from receipts r0
         where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
         order by r0.tenant desc, r0.id desc limit $share::bigint
     )) with ordinality as r (id, n)
-    order by r.id desc limit $window::bigint
-), floor as materialized (
-    select greatest((select s.id from seen s where s.n = $share order by s.id desc limit 1),
-                    (select s.id from seen s order by s.id desc offset $window - 1)) as id
 )
+-- include: merge_entries
 select f.id as floor, array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found
-from floor f;
-
--- name: candidate_open_receipts_of_tenants
--- parameters: before_id, from_id, window, tenants, share, last_delivery
--- index: deliveries_owed, deliveries_leased, receipts_unrouted_page or receipts_unrouted, receipts_pkey
--- Merge the tenants' unfinished deliveries and unrouted events in the same way. A delivery id differs from its receipt
--- id only in the last eight hex digits.
-with seen as materialized (
-    select overlay(u.id::text placing '00000000' from 29)::uuid as id, u.n from (
-        select d.id, d.n from unnest($tenants::text[]) as t (id)
-        cross join unnest(array(
-            select d0.id from deliveries d0
-            where (d0.tenant, d0.id) <= (t.id, $last_delivery::uuid) and (d0.tenant, d0.id) >= (t.id, $from_id::uuid)
-              and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null and d0.lease_token is null
-            order by d0.tenant desc, d0.id desc limit $share::bigint
-        )) with ordinality as d (id, n)
-        union all
-        select r.id, r.n from unnest($tenants::text[]) as t (id)
-        cross join unnest(array(
-            select r0.id from receipts r0
-            where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
-              and r0.unrouted_at is not null
-            order by r0.tenant desc, r0.id desc limit $share
-        )) with ordinality as r (id, n)
-        union all
-        select d.id, 0 from leased_between($from_id, $last_delivery) d where d.tenant = any ($tenants)
-        order by id desc limit $window::bigint
-    ) u
-), floor as materialized (
-    select greatest((select s.id from seen s where s.n = $share order by s.id desc limit 1),
-                    (select s.id from seen s order by s.id desc offset $window - 1)) as id
-)
-select f.id as floor,
-       array(select distinct r.id from seen s
-             cross join lateral (
-                 select r0.id from receipts r0
-                 where r0.id between s.id and overlay(s.id::text placing 'ffffffff' from 29)::uuid offset 0
-             ) r
-             where r.id < $before_id and s.id >= coalesce(f.id, $from_id) order by r.id desc) as found
 from floor f;
 
 -- name: matching_candidates

@@ -21,6 +21,7 @@ from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.failures import Failures
+from relay.store.history.filter_indexes import IndexedScan
 from relay.store.history.lookup import Lookup
 from relay.store.history.receipts import (
     DeliveryView,
@@ -113,6 +114,8 @@ async def receipt_scan(
         tenants, endpoints = across.tenants, None if filters.consumer is None else across.endpoints
     if filters.subject is not None:
         scan = subject_scan(tenant, across)
+    else:
+        scan = IndexedScan(connection, tenant, filters, first, scan, across.matching)
     if filters.source is not None:
         scan = _only_from(scan, connection, filters.source)
     if filters.failed:

@@ -1,0 +1,125 @@
+"""Find the receipts of a rare state, type or source through that filter's index, in one tenant or many.
+
+A general scan fills a page quickly if matches are common, and an index does if they are rare. Nothing tells in advance
+which filter is rare, so the general scan and each filter's index take turns. Each of them finds every match in the
+range that it covers, and the next one continues from there.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Any
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
+from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX
+from relay.store.db.calls import on
+from relay.store.db.database import Connection
+from relay.store.db.filters import ReceiptFilter, type_match
+from relay.store.db.paging import WindowScan
+from relay.store.history.all_tenants import MAX_MERGED
+
+MAX_KEYS = 50_000
+"""Maximum number of tenants whose indexes are probed, and of all tenants' types that are compared with a pattern."""
+
+
+class _Index(Enum):
+    STATE = auto()
+    TYPE = auto()
+    SOURCE = auto()
+
+
+_STATEMENTS = {
+    _Index.STATE: "candidate_open_receipts",
+    _Index.TYPE: "candidate_receipts_of_types",
+    _Index.SOURCE: "candidate_receipts_of_sources",
+}
+
+
+@dataclass
+class IndexedScan:
+    """A `WindowScan` down to the receipt `first`. Its calls must share a snapshot, and go from newer to older receipts.
+
+    `matching` takes an index's candidates and a limit, and applies the filters that `general` applies.
+    """
+
+    connection: Connection
+    scope: str | AllTenants
+    filters: ReceiptFilter
+    first: UUID
+    general: WindowScan[UUID]
+    matching: Callable[[Sequence[UUID], int], Awaitable[Sequence[UUID]]]
+    max_merged: int = MAX_MERGED
+    max_keys: int = MAX_KEYS
+
+    def __post_init__(self) -> None:
+        self._turns = deque(_turns(self.scope, self.filters))
+        self._keys: dict[_Index, Sequence[object] | None] = {}
+
+    async def __call__(self, before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+        if before <= self.first:
+            return None, ()
+        index = self._turns[0]
+        self._turns.rotate(-1)
+        if index is not None and index not in self._keys:
+            self._keys[index] = await self._find_keys(index)
+        if index is None or (keys := self._keys[index]) is None:
+            return await self.general(before, window, limit)
+        arguments: dict[str, Any] = {"before_id": before, "from_id": self.first, "window": window}
+        if index is _Index.STATE:
+            arguments |= {"last_delivery": ids.last_delivery_before(before), "only_failed": self.filters.failed}
+        while True:
+            share = self._share(keys, window)
+            (row,) = await on(self.connection).fetch(_STATEMENTS[index], keys=keys, share=share, **arguments)
+            keys = self._keys[index] = row["keys"]
+            # If most keys had no entries, the others get further with a second try.
+            if row["floor"] is None or self._share(keys, window) < 2 * share:
+                return row["floor"], await self.matching(row["found"], limit)
+
+    def _share(self, keys: Sequence[object], window: int) -> int:
+        return max(1, min(window, self.max_merged // max(len(keys), 1)))
+
+    async def _find_keys(self, index: _Index) -> Sequence[object] | None:
+        """Return the index's keys for the filter, or None if there are too many."""
+        fetch = on(self.connection).fetch_value
+        if isinstance(self.scope, str):
+            tenants = [self.scope]
+        else:
+            tenants = await fetch("tenants_in_scope", self.scope.organization, self.max_keys + 1)
+        source, match = self.filters.source, type_match(self.filters.type)
+        keys: Sequence[object] | None
+        if len(tenants) > self.max_keys:
+            keys = None
+        elif index is _Index.STATE:
+            keys = tenants
+        elif index is _Index.SOURCE:
+            # A test event's source is shown without its prefix.
+            keys = await fetch("keys_of_sources", tenants, [source, f"{EXAMPLE_SOURCE_PREFIX}{source}"])
+        elif match.exact is not None:
+            keys = await fetch("keys_of_type", tenants, match.exact)
+        else:
+            keys = await fetch("keys_of_type_pattern", tenants, match.like, self.max_keys)
+        return keys
+
+
+def _turns(scope: str | AllTenants, filters: ReceiptFilter) -> list[_Index | None]:
+    """Return the order in which the indexes are used. None stands for the general scan."""
+    turns: list[_Index | None] = [None]
+    if filters.event_id is not None:
+        return turns
+    match = type_match(filters.type)
+    if filters.open:
+        # Few receipts are open, and only a single tenant's general scan skips the others.
+        turns = [None, _Index.STATE] if isinstance(scope, str) else [_Index.STATE, None]
+    if filters.source is not None:
+        turns.append(_Index.SOURCE)
+    if match.exact is not None:
+        turns.append(_Index.TYPE)
+    elif match.like is not None:
+        # Finding a pattern's types is expensive, so the general scan gets two more turns first.
+        turns += [None, None, _Index.TYPE]
+    return turns

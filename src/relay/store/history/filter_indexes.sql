@@ -1,0 +1,142 @@
+-- The indexes of single filters. Each has one range of entries per key, and a key belongs to one tenant.
+--
+-- A candidate_* statement merges the ranges of some keys, and returns a row like those in all_tenants.sql. `keys` holds
+-- the keys that had entries.
+
+-- name: tenants_in_scope
+-- parameters: organization, limit
+-- index: tenants_of_parent
+-- Return the organization and its customers, or every tenant if it is null.
+select array(
+    select $1::text where $1 is not null
+    union all
+    select t.id from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null
+    union all
+    select t.id from tenants t where $1 is null and t.removed_at is null
+    limit $2);
+
+-- name: keys_of_type
+-- parameters: tenants text[], type
+-- index:
+select array(select distinct type_key(t.id, $2) from unnest($1::text[]) as t (id));
+
+-- name: keys_of_type_pattern
+-- parameters: tenants text[], like pattern, max keys
+-- index: receipts_type
+-- Skip from key to key through the whole index. Return null if it has too many keys. Two tenants can share a hash, so
+-- the row under a key does not tell whose events it has.
+with recursive kind as (
+    (select type_key(r.tenant, r.type) as key, r.tenant, r.type, 1 as steps from receipts r
+     order by type_key(r.tenant, r.type) limit 1)
+    union all
+    select n.key, n.tenant, n.type, k.steps + 1 from kind k
+    cross join lateral (
+        select type_key(r.tenant, r.type) as key, r.tenant, r.type from receipts r
+        where type_key(r.tenant, r.type) > k.key order by type_key(r.tenant, r.type) limit 1
+    ) n
+    where k.steps <= $3::integer
+)
+select array(select k.key from kind k
+             where k.type like $2 and (hashtext(k.tenant) in (select hashtext(unnest($1::text[])))) is true)
+where (select count(*) from kind) <= $3;
+
+-- name: keys_of_sources
+-- parameters: tenants text[], sources text[]
+-- index: journal_source
+-- Reading a key probes every day's partition. So first skip from key to key, to leave out those without events. Stop
+-- if that takes more steps than it can save.
+with recursive used as (
+    select source_key('', s.name) >> 32 << 32 as key, source_key('', s.name) | 4294967295 as last, 0 as steps
+    from unnest($2::text[]) as s (name)
+    union all
+    select n.key, u.last, u.steps + 1 from used u
+    cross join lateral (
+        select source_key(j.tenant, j.source) as key from journal j
+        where source_key(j.tenant, j.source) > u.key and source_key(j.tenant, j.source) <= u.last
+        order by source_key(j.tenant, j.source) limit 1
+    ) n
+    where u.steps < cardinality($1::text[])
+)
+select array(
+    select distinct source_key(t.id, s.name) from unnest($1) as t (id), unnest($2) as s (name)
+    where (select max(u.steps) from used u) = cardinality($1) or source_key(t.id, s.name) in (select u.key from used u));
+
+-- name: candidate_receipts_of_types
+-- parameters: before_id, from_id, window, keys, share
+-- index: receipts_type
+-- See walk_receipts_of_type.
+with entries as materialized (
+    select k.key, r.id, r.n from unnest($keys::bigint[]) as k (key)
+    cross join unnest(array(
+        select r0.id from receipts r0
+        where type_key(r0.tenant, r0.type) = k.key
+          and time_slot(r0.id) between time_slot($from_id) and time_slot($before_id)
+          and uuid_cmp(r0.id, $before_id) < 0 and uuid_cmp(r0.id, $from_id) >= 0
+        order by time_slot(r0.id) desc, r0.id desc limit $share::bigint
+    )) with ordinality as r (id, n)
+)
+-- include: merge_entries
+select f.id as floor, array(select e.key from entries e where e.n = 1) as keys,
+       array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found
+from floor f;
+
+-- name: candidate_receipts_of_sources
+-- parameters: before_id, from_id, window, keys, share
+-- index: journal_source
+with entries as materialized (
+    select k.key, r.id, r.n from unnest($keys::bigint[]) as k (key)
+    cross join unnest(array(
+        select j.receipt_id from journal j
+        where source_key(j.tenant, j.source) = k.key
+          and time_slot(j.receipt_id) between time_slot($from_id) and time_slot($before_id)
+          and uuid_cmp(j.receipt_id, $before_id) < 0 and uuid_cmp(j.receipt_id, $from_id) >= 0
+        order by time_slot(j.receipt_id) desc, j.receipt_id desc limit $share::bigint
+    )) with ordinality as r (id, n)
+)
+-- include: merge_entries
+select f.id as floor, array(select e.key from entries e where e.n = 1) as keys,
+       array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found
+from floor f;
+
+-- name: candidate_open_receipts
+-- parameters: before_id, from_id, window, keys, share, last_delivery, only_failed
+-- index: deliveries_owed, deliveries_failed, deliveries_leased, receipts_unrouted_page or receipts_unrouted, receipts_pkey
+-- Merge unrouted events with unfinished or failed deliveries. The keys are tenants. A delivery id differs from its
+-- receipt id only in the last eight hex digits.
+with entries as materialized (
+    select u.key, overlay(u.id::text placing '00000000' from 29)::uuid as id, u.n from (
+        select t.id as key, d.id, d.n from unnest($keys::text[]) as t (id)
+        cross join unnest(case when $only_failed::boolean then array(
+            select d0.id from deliveries d0
+            where (d0.tenant, d0.id) <= (t.id, $last_delivery::uuid) and (d0.tenant, d0.id) >= (t.id, $from_id::uuid)
+              and case when d0.status = 'dead' then d0.discarded_at is null
+                       else d0.last_error is not null and d0.status <> 'delivered' end
+            order by d0.tenant desc, d0.id desc limit $share::bigint
+        ) else array(
+            select d0.id from deliveries d0
+            where (d0.tenant, d0.id) <= (t.id, $last_delivery) and (d0.tenant, d0.id) >= (t.id, $from_id)
+              and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null and d0.lease_token is null
+            order by d0.tenant desc, d0.id desc limit $share
+        ) end) with ordinality as d (id, n)
+        union all
+        select t.id, r.id, r.n from unnest($keys::text[]) as t (id)
+        cross join unnest(array(
+            select r0.id from receipts r0
+            where (r0.tenant, r0.id) < (t.id, $before_id::uuid) and (r0.tenant, r0.id) >= (t.id, $from_id::uuid)
+              and r0.unrouted_at is not null
+            order by r0.tenant desc, r0.id desc limit $share
+        )) with ordinality as r (id, n)
+        union all
+        select d.tenant, d.id, 0 from leased_between($from_id, $last_delivery) d
+        where not $only_failed and (d.tenant in (select unnest($keys))) is true
+    ) u
+)
+-- include: merge_entries
+select f.id as floor, array(select distinct e.key from entries e where e.n <= 1) as keys,
+       array(select distinct r.id from seen s
+             cross join lateral (
+                 select r0.id from receipts r0
+                 where r0.id between s.id and overlay(s.id::text placing 'ffffffff' from 29)::uuid offset 0
+             ) r
+             where r.id < $before_id and s.id >= coalesce(f.id, $from_id) order by r.id desc) as found
+from floor f;
