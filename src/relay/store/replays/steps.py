@@ -1,6 +1,7 @@
 """Carry out replays in short steps.
 
 A replay first lists the events of its period, which an index can find only by receipt ID. A dry run needs no list.
+A replay of failures reads only the events that its endpoint has not acknowledged.
 
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
 crash neither skips nor repeats an event.
@@ -10,11 +11,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Any
 from uuid import UUID
 
 import asyncpg
 
-from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayStatus
+from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events.routing import Rule
 from relay.domain.telemetry.events import ReceiptsRedriven
@@ -45,6 +47,12 @@ class _Progress:
     counted: int = 0
     expired: int = 0
     wait_seconds: float = 0.0
+
+
+def _candidates(replay: Replay, after: UUID) -> dict[str, Any]:
+    """Return the arguments of fragments/replay_candidates.sql."""
+    endpoint = replay.endpoint_id if replay.spec.mode is ReplayMode.FAILED else None
+    return {"tenant": replay.tenant, "undelivered_to": endpoint, "after": after, "last": replay.last_receipt}
 
 
 class ReplaySteps(JobSteps):
@@ -84,7 +92,7 @@ class ReplaySteps(JobSteps):
             return await self._count_page(connection, replay, rule, after)
         key = (replay.tenant, replay.id)
         if after != replay.last_receipt and not await on(connection).fetch_value(
-            "list_replay_events", *key, after, replay.last_receipt, LISTED_PAGES * self._page_size
+            "list_replay_events", replay=replay.id, limit=LISTED_PAGES * self._page_size, **_candidates(replay, after)
         ):
             return _Progress(ReplayStatus.RUNNING, replay.reached)
         page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
@@ -95,9 +103,7 @@ class ReplaySteps(JobSteps):
         )
 
     async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> _Progress:
-        page = await on(connection).fetch(
-            "receipts_to_replay", replay.tenant, after, replay.last_receipt, self._page_size
-        )
+        page = await on(connection).fetch("receipts_to_replay", limit=self._page_size, **_candidates(replay, after))
         examined, counted, expired = await self._examine(connection, replay, rule, page)
         reached = page[examined - 1]["id"] if examined else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING

@@ -23,31 +23,29 @@ cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id of
 where p.id = $2;
 
 -- name: receipts_to_replay
--- parameters: tenant, after receipt, last receipt, limit
--- index: receipts_page
-select r.id, r.type from receipts r
-where (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) <= ($1, $3::uuid)
-order by r.tenant, r.id limit $4;
+-- parameters: tenant, undelivered_to, after, last, limit
+-- index: receipts_page, deliveries_to_pending, deliveries_leased, deliveries_to_dead
+-- include: replay_candidates
+select c.id, c.type from candidates c order by c.id;
 
 -- name: list_replay_events
--- parameters: tenant, replay, after receipt, last receipt, limit
--- index: receipts_page, journal_pkey, replays_pkey
+-- parameters: tenant, undelivered_to, after, last, limit, replay
+-- index: receipts_page, deliveries_to_pending, deliveries_leased, deliveries_to_dead, journal_pkey, replays_pkey
 -- Copy the next receipts to the replay's list, and return whether the list is complete.
-with copied as (
+-- include: replay_candidates
+, copied as (
     insert into replay_events (tenant, replay_id, receipt_id, number)
-    select r.tenant, $2, r.id,
+    select $tenant, $replay, c.id,
            -- Receipt IDs are random within a millisecond, so only the journal has the order.
-           coalesce((select j.number from journal j where j.day = r.journal_day and j.receipt_id = r.id), 0)
-    from receipts r
-    where (r.tenant, r.id) > ($1, $3::uuid) and (r.tenant, r.id) <= ($1, $4::uuid)
-    order by r.tenant, r.id limit $5
+           coalesce((select j.number from journal j where j.day = c.journal_day and j.receipt_id = c.id), 0)
+    from candidates c
     returning receipt_id
 )
 update replays p
-set listed = coalesce((select c.receipt_id from copied c order by c.receipt_id offset $5 - 1), $4),
+set listed = coalesce((select c.receipt_id from copied c order by c.receipt_id offset $limit - 1), $last),
     total = coalesce(p.total, p.examined) + (select count(*) from copied)
-where p.id = $2
-returning p.listed = $4;
+where p.id = $replay
+returning p.listed = $last;
 
 -- name: next_replay_events
 -- parameters: tenant, replay, limit, reached receipt

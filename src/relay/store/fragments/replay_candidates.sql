@@ -1,0 +1,19 @@
+-- The next receipts that a replay examines. With `undelivered_to`, only those that this endpoint has not acknowledged.
+with candidates as (
+    (select r.id, r.type, r.journal_day from receipts r
+     where $undelivered_to::uuid is null
+       and (r.tenant, r.id) > ($tenant::text, $after::uuid) and (r.tenant, r.id) <= ($tenant, $last::uuid)
+     order by r.tenant, r.id limit $limit::bigint)
+    union all
+    (select d.receipt_id, (select r.type from receipts r where r.id = d.receipt_id), d.journal_day
+     from unnest(array['pending', 'in_flight', 'dead']::delivery_status[]) as s (status)
+     cross join lateral (
+         select d0.receipt_id, d0.journal_day from deliveries_to($undelivered_to, s.status) d0
+         where d0.id between overlay($after::text placing '00000000' from 29)::uuid
+                         and overlay($last::text placing 'ffffffff' from 29)::uuid
+           and d0.receipt_id > $after and d0.receipt_id <= $last
+         order by d0.endpoint_id, d0.id limit $limit
+     ) d
+     where $undelivered_to is not null
+     order by d.receipt_id limit $limit)
+)
