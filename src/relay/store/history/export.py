@@ -22,6 +22,7 @@ from relay.store.db.filters import endpoints_named
 
 _FIRST_ID = UUID(int=0)
 _CLOCK_MARGIN = timedelta(minutes=5)  # A delivery's id has the gateway's time, and an attempt has the database's.
+_DELIVERY_PAGES = 20  # Each read sorts the deliveries from before the period, so it takes many ids at once.
 
 
 class ExportedAttempt(NamedTuple):
@@ -67,11 +68,18 @@ class ExportReader:
         self, scope: str | AllTenants, only: list[UUID] | None, since: datetime, until: datetime
     ) -> AsyncIterator[list[ExportedAttempt]]:
         """Yield pages of attempts, some of them empty. The caller has checked that `only` has endpoints in `scope`."""
-        before = ids.first_at(until + _CLOCK_MARGIN)
         async for endpoints in self._endpoints(scope, only):
-            async for deliveries in self._children("export_deliveries", endpoints, {"id": _FIRST_ID}, before):
-                async for rows in self._children("export_attempts", _ids(deliveries), {"at": ids.EPOCH}, since, until):
+            async for deliveries in self._deliveries(endpoints, since, until):
+                async for rows in self._children("export_attempts", deliveries, {"at": ids.EPOCH}, since, until):
                     yield read_rows(rows, ExportedAttempt)
+
+    async def _deliveries(self, endpoints: list[UUID], since: datetime, until: datetime) -> AsyncIterator[list[UUID]]:
+        earliest = max(since, ids.EPOCH) - _CLOCK_MARGIN
+        period = (ids.first_at(earliest), ids.first_at(until + _CLOCK_MARGIN), earliest, until)
+        after = {"id": _FIRST_ID}
+        async for rows in self._children("export_deliveries", endpoints, after, *period, pages=_DELIVERY_PAGES):
+            for start in range(0, max(len(rows), 1), self._page_size):
+                yield _ids(rows[start : start + self._page_size])
 
     async def _endpoints(self, scope: str | AllTenants, only: list[UUID] | None) -> AsyncIterator[list[UUID]]:
         if only is not None:
@@ -94,13 +102,13 @@ class ExportReader:
             after = rows[-1]["id"]
 
     async def _children(
-        self, statement: str, parents: Sequence[object], after: Mapping[str, object], *filters: object
+        self, statement: str, parents: Sequence[object], after: Mapping[str, object], *filters: object, pages: int = 1
     ) -> AsyncIterator[list[asyncpg.Record]]:
         """Yield the pages of one level. `after` maps the columns that order a parent's rows to their lowest values."""
         while True:
-            rows = await self._in_turn(statement, parents, *after.values(), *filters, self._page_size)
+            rows = await self._in_turn(statement, parents, *after.values(), *filters, pages * self._page_size)
             yield rows
-            if len(rows) < self._page_size:
+            if len(rows) < pages * self._page_size:
                 return
             parents, after = parents[rows[-1]["n"] - 1 :], {column: rows[-1][column] for column in after}
 

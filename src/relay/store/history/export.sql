@@ -33,20 +33,23 @@ cross join lateral (
 order by w.n, e.name, e.id limit $4;
 
 -- name: export_deliveries
--- parameters: endpoints uuid[], after id, before id, limit
--- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead
+-- parameters: endpoints uuid[], after id, from id, before id, claimed since, claimed until, limit
+-- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, deliveries_late
+-- Return the deliveries of the period's events, and the older ones that may have an attempt in the period.
 -- One statement reads all statuses, so a delivery whose status changes is neither skipped nor repeated.
 select w.n, d.id from unnest($1::uuid[]) with ordinality as w (id, n)
+cross join lateral (select case when w.n = 1 then $2::uuid else '00000000-0000-0000-0000-000000000000' end as id) after
 cross join lateral (
+    select d0.id from irregular_deliveries(w.id, $5, $6) d0 where after.id < $3::uuid and d0.id > after.id and d0.id < $3
+    union all
     select d1.id from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
     cross join lateral (
-        select d0.id from deliveries_to(w.id, s.status) d0
-        where d0.id > case when w.n = 1 then $2::uuid else '00000000-0000-0000-0000-000000000000' end and d0.id < $3
-        order by d0.endpoint_id, d0.id limit $4
+        select d0.id from deliveries_to(w.id, s.status) d0 where d0.id > after.id and d0.id >= $3 and d0.id < $4
+        order by d0.endpoint_id, d0.id limit $7
     ) d1
-    order by d1.id limit $4
+    order by id limit $7
 ) d
-order by w.n, d.id limit $4;
+order by w.n, d.id limit $7;
 
 -- name: export_attempts
 -- parameters: deliveries uuid[], after time, not before, until time, limit
