@@ -104,3 +104,23 @@ def test_resend_ignores_subscriptions_and_lists_in_time_order(api, app, receiver
     assert listed(api, "attempt/endpoint/hook", iterator=newest["id"]) == [oldest]
     assert listed(api, "attempt/endpoint/hook", iterator=f"-{oldest['id']}") == [newest]
     assert error_of(api.get(f"/app/ada/msg/wanted/attempt/{newest['id']}")) == (404, "not_found")
+
+
+def test_sdk_filters_by_tag(sdk, svix, api, app, receiver):
+    add_endpoint(api, receiver.url(), "hook")
+    tagged = svix.message.create(app, sdk.api.MessageIn(event_type="invoice.paid", payload={}, tags=["eu", "user_1"]))
+    post(api, "other", tags=["user_12"])
+    post(api, "invalid", tags={"user_1": 1})
+    wait_for(api, 3, "attempt/endpoint/hook")
+    assert tagged.tags == svix.message.get(app, tagged.id).tags == ["eu", "user_1"]
+    attempts, options = svix.message_attempt, sdk.api
+    for tag, expected in {"user_1": [tagged.id], "unused": [], "\0": []}.items():
+        for page in (
+            svix.message.list(app, options.MessageListOptions(tag=tag)),
+            attempts.list_attempted_messages(app, "hook", options.MessageAttemptListAttemptedMessagesOptions(tag=tag)),
+            attempts.list_by_endpoint(app, "hook", options.MessageAttemptListByEndpointOptions(tag=tag)),
+            attempts.list_by_msg(app, tagged.id, options.MessageAttemptListByMsgOptions(tag=tag)),
+        ):
+            assert ([getattr(each, "msg_id", each.id) for each in page.data], page.done) == (expected, True)
+    svix.message.expunge_content(app, tagged.id)
+    assert svix.message.get(app, tagged.id).tags is None

@@ -41,8 +41,8 @@ def test_ignored_sdk_parameters_are_documented(api, app, receiver):
         api.get(path).raise_for_status()
         for name in ("tenant", *(each.name for each in fields(getattr(load_sdk(2).api, options)))):
             response = api.get(path, params={name: "not valid!"})
-            # `task` accepts any text, and then matches nothing.
-            if response.is_success and (name != "task" or response.json()["data"]):
+            # `task` and `tag` accept any text, and then match nothing.
+            if response.is_success and (name not in ("task", "tag") or response.json()["data"]):
                 ignored.add(name)
     assert ignored == documented("Svix API parameters")
 

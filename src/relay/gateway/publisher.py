@@ -11,6 +11,7 @@ from relay.domain.events.ordering_key import nearest_ordering_key, with_ordering
 from relay.domain.events.routing import EXAMPLE_SOURCE_PREFIX, InvalidEventType, check_event_type
 from relay.domain.events.subject import nearest_subject, subject_digest
 from relay.domain.runtime import Runtime
+from relay.domain.svix.tags import tags_as_headers
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.domain.transformations.params import params_as_headers
 from relay.gateway.append.appender import Appender
@@ -54,7 +55,8 @@ class JournalPublisher:
             message.content_type,
             message.payload,
             with_ordering_key(
-                params_as_headers(message.script_params), nearest_ordering_key(message.ordering_key or b"")
+                params_as_headers(message.script_params) + tags_as_headers(message.tags),
+                nearest_ordering_key(message.ordering_key or b""),
             ),
             subject_digest=subject_digest(subject) if subject else None,
             payload_retention_seconds=message.payload_retention_seconds,

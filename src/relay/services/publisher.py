@@ -50,6 +50,7 @@ class NewMessage(NamedTuple):
     ordering_key: bytes | None = None
     payload_retention_seconds: int | None = None
     script_params: dict[str, object] | None = None
+    tags: tuple[str, ...] = ()
 
 
 class Published(NamedTuple):

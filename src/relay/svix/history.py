@@ -16,6 +16,7 @@ from pydantic import Field
 from relay.domain import ids as uuids
 from relay.domain.events.unicode import allow_lone_surrogates
 from relay.domain.svix import ids
+from relay.domain.svix.tags import storable_tag
 from relay.store.db import paging as stored
 from relay.store.svix.messages import Message, Selection
 from relay.svix.errors import invalid
@@ -49,6 +50,7 @@ class HistoryQuery(ListQuery, ContentQuery):
     """The parameters of a list that is ordered by time. `before` and `after` are both exclusive."""
 
     channel: Channel | None = None
+    tag: str | None = None
     before: Timestamp | None = None
     after: Timestamp | None = None
 
@@ -85,7 +87,7 @@ class Listing:
                     ("query", "iterator"), "Use the iterator or prevIterator of an earlier page of this list."
                 )
             low, high = (max(low, start), high) if page.ascending else (low, min(high, start))
-        return cls(prefix, page, replace(every, low=low, high=high))
+        return cls(prefix, page, replace(every, low=low, high=high, tag=storable_tag(query.tag) if query.tag else None))
 
     def respond(self, found: stored.Page[T, UUID], show: Callable[[T], dict[str, Any]]) -> HttpResponse:
         document = self.page.envelope([show(item) for item in found.items])
@@ -94,6 +96,8 @@ class Listing:
             # A filtered page can end early, so the list may continue from a row that is not shown.
             cursor = ids.encode(self.prefix, found.next)
             document |= {"prevIterator": f"-{cursor}"} if self.page.is_backward else {"iterator": cursor}
+            # A client that follows a null iterator would start again, and never finish.
+            document["iterator"] = document["iterator"] or document["prevIterator"]
         return respond(document)
 
 
@@ -117,6 +121,7 @@ def message_out(message: Message, payload: object = None) -> dict[str, Any]:
         "eventType": message.type,
         "payload": _payload_out(message.payload) if payload is None else payload,
         "channels": message.channels or None,
+        **({"tags": message.tags} if message.tags else {}),
         "id": ids.encode(ids.MESSAGE, message.id),
         "timestamp": id_time(message.id),
     }

@@ -80,6 +80,7 @@ class MessageOut(_Out):
     event_type: str
     payload: dict[str, Any]
     channels: list[str] | None
+    tags: list[str] | None = None
     timestamp: datetime
 
 

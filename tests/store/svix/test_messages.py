@@ -2,13 +2,10 @@
 
 import asyncio
 from dataclasses import replace
-from datetime import UTC, datetime
 
 import pytest
 
-from relay.domain import ids
 from relay.store.journal.append import AppendResult, Journal
-from relay.store.svix.attempts import AttemptFilter, AttemptStore
 from relay.store.svix.messages import MessageStore, Selection
 from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
 
@@ -63,21 +60,3 @@ async def test_pages_that_end_early_skip_nothing(harness, is_ascending, by_endpo
             break
         selection = replace(selection, **{"low" if is_ascending else "high": page.next})
     assert pages == [wanted[:2], [wanted[2]], [], [wanted[3]]]
-
-
-async def test_endpoints_attempts_continue_beyond_one_requests_deliveries(harness):
-    endpoint = await harness.add_endpoint()
-    receipts = [new_id(unix_ms=ids.unix_ms(new_id()) - seconds * 10_000) for seconds in range(1, 8)]
-    await harness.append(*(event(to=[endpoint], receipt=receipt) for receipt in receipts))
-    claimed = (await harness.claim()).deliveries
-    sent_at = {each: datetime.fromtimestamp(ids.unix_ms(each) / 1000, UTC) for each in receipts}
-    for receipt, at in sent_at.items():
-        await harness.sql("update deliveries set claimed_at = $2 where receipt_id = $1", receipt, at)
-    await harness.record(*(attempt(each)._replace(claimed_at=sent_at[each.receipt_id]) for each in claimed))
-
-    store, selection, found = AttemptStore(harness.database, max_deliveries=4), Selection(limit=2), []
-    while selection.high is not None:
-        page = await store.list(TENANT, selection, AttemptFilter(endpoint=endpoint))
-        found += [each.receipt_id for each in page.items]
-        selection = replace(selection, high=page.next)
-    assert found == receipts

@@ -5,7 +5,7 @@ The cost of a read is bounded regardless of the size of the backlog or the histo
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -17,8 +17,8 @@ from relay.store.db.calls import on, read_rows
 from relay.store.db.database import Database
 from relay.store.queue.limited_backlogs import LimitedBacklog, read_limited_backlogs
 
-MAX_STATS_DELIVERIES = 10_000
-"""Maximum number of deliveries of each status whose attempts `count_attempts` counts."""
+STATS_BATCH = 10_000
+"""Maximum number of deliveries of each status whose attempts one statement counts."""
 
 MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
@@ -134,11 +134,17 @@ class EndpointHealthReader:
     async def with_vendor_dead_letters(self, tenant: str, limit: int) -> list[str]:
         return [row[0] for row in await self._database.fetch("with_vendor_dead_letters", tenant, limit)]
 
-    async def count_attempts(self, tenant: str, endpoint: UUID, first: UUID, before: UUID) -> dict[str, int]:
-        """Count the attempts of a range of deliveries. Only the newest ones of each status are read."""
-        row = await self._database.fetch_one("count_attempts", tenant, endpoint, first, before, MAX_STATS_DELIVERIES)
-        assert row is not None, "an aggregate returns one row"
-        return dict(row)
+    async def count_attempts(
+        self, tenant: str, endpoint: UUID, first: UUID, before: UUID, batch: int = STATS_BATCH
+    ) -> dict[str, int]:
+        """Count the attempts of a range of deliveries. No connection is held between batches."""
+        totals: Counter[str] = Counter()
+        while True:
+            (row,) = await self._database.fetch("count_attempts", tenant, endpoint, first, before, batch)
+            totals.update({name: count for name, count in row.items() if name != "floor"})
+            if row["floor"] is None:
+                return dict(totals)
+            before = row["floor"]
 
     async def _read(
         self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool

@@ -34,9 +34,19 @@ order by e.id desc limit $4;
 -- name: count_attempts
 -- parameters: tenant, endpoint, lowest delivery, delivery to stop before, deliveries of each status
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, delivery_attempts_pkey
--- Count the attempts of the endpoint's newest deliveries. Most succeed at once, and their attempts are not read.
+-- Count the attempts of a batch of the endpoint's newest deliveries. `floor` is the lowest one, or null at the end.
+-- Most succeed at once, and their attempts are not read.
 -- The hour before the journal day allows for a gateway whose clock is ahead.
-select coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
+with floor as materialized (
+    select d.id from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+    cross join lateral (
+        select d0.id from deliveries_to($2::uuid, s.status) d0 where d0.id >= $3::uuid and d0.id < $4::uuid
+        order by d0.endpoint_id desc, d0.id desc offset $5::bigint - 1 limit 1
+    ) d
+    order by d.id desc limit 1
+)
+select (select f.id from floor f) as floor,
+       coalesce(sum(case when d.succeeded_at_once then 1 else a.succeeded end), 0)::bigint as success,
        count(*) filter (where s.status = 'pending' and d.attempts = 0) as pending,
        count(*) filter (where s.status = 'in_flight') as sending,
        coalesce(sum(a.failed), 0)::bigint as fail
@@ -44,7 +54,7 @@ from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[
 cross join lateral (
     select d0.id, d0.tenant, d0.attempts, d0.journal_day,
            s.status = 'delivered' and d0.attempts = 1 and d0.last_error is null as succeeded_at_once
-    from deliveries_to($2::uuid, s.status) d0 where d0.id >= $3::uuid and d0.id < $4::uuid
+    from deliveries_to($2::uuid, s.status) d0 where d0.id >= coalesce((select f.id from floor f), $3) and d0.id < $4
     order by d0.endpoint_id desc, d0.id desc limit $5
 ) d
 cross join lateral (

@@ -1,26 +1,36 @@
-"""List attempts by message or endpoint, and erase their responses."""
+"""List attempts by message or endpoint, and erase their responses.
+
+Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's list therefore goes through
+time in batches. A batch reads the deliveries of its period's events, and the irregular ones that may also have an
+attempt in it. See functions/irregular_deliveries.sql.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
-from datetime import datetime
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
 from typing import NamedTuple
 from uuid import UUID
 
+from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.store.auth import audit
 from relay.store.db.calls import on
 from relay.store.db.database import Database
-from relay.store.db.paging import Page
-from relay.store.svix.messages import LAST_ID, Selection
+from relay.store.db.paging import Page, scan_page
+from relay.store.svix.messages import Selection, receipts_if_few
 
-MAX_DELIVERIES = 2_500
-"""Number of an endpoint's latest deliveries in each status whose attempts one request examines."""
+WINDOWS = (200, 1_000, 5_000, 20_000)
+"""Approximate number of deliveries in each successive batch that is examined to fill one page."""
 
 ERASED_RESPONSE = "EXPUNGED"
 
-_CLOCK_MARGIN = 1_000 << 80  # One second in an ID.
+_MARGIN = timedelta(minutes=2)
+"""The longest time between an attempt and its claim, or the ID of its regular delivery. It covers a default lease."""
+
+_MILLISECOND = timedelta(milliseconds=1)
+_LAST_MS = 1 << 47  # An ID can hold a later time than `datetime` can.
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,31 +73,74 @@ class AttemptedEndpoint(NamedTuple):
 class AttemptStore:
     """The attempts of all tenants. All methods can raise `StoreUnavailable`."""
 
-    def __init__(self, database: Database, *, max_deliveries: int = MAX_DELIVERIES) -> None:
+    def __init__(self, database: Database, *, windows: Sequence[int] = WINDOWS) -> None:
         self._database = database
-        self._max_deliveries = max_deliveries
+        self._windows = windows
 
     async def list(self, tenant: str, selection: Selection, wanted: AttemptFilter) -> Page[Attempt, UUID]:
-        attempts = await self._database.fetch(
+        receipts: Sequence[UUID] | None
+        if wanted.receipt is None:
+            receipts = await receipts_if_few(self._database, tenant, selection.types)
+        else:
+            receipts = [wanted.receipt]
+        found: dict[UUID, Attempt] = {}
+
+        async def scan(cursor: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
+            batch = replace(selection, low=cursor) if selection.is_ascending else replace(selection, high=cursor)
+            end = await self._end_of_batch(batch, wanted, window) if receipts is None else None
+            if end is not None:
+                batch = replace(batch, high=end) if selection.is_ascending else replace(batch, low=end)
+            attempts = await self._read(tenant, replace(batch, limit=limit), wanted, receipts)
+            found.update((each.id, each) for each in attempts)
+            return end, [each.id for each in attempts]
+
+        start = selection.low if selection.is_ascending else selection.high
+        page = await scan_page(scan, start, selection.limit, self._windows)
+        return Page(tuple(found[each] for each in page.items), page.next)
+
+    async def _end_of_batch(self, rest: Selection, wanted: AttemptFilter, window: int) -> UUID | None:
+        """Return an ID that no attempt has, about `window` deliveries into `rest`. Return None if it has fewer."""
+        since, until = _time_of(rest.low) + _MILLISECOND, _time_of(rest.high) - _MILLISECOND
+        (row,) = await self._database.fetch(
+            "end_of_attempt_batch",
+            endpoint=wanted.endpoint,
+            low_id=ids.first_at(since),
+            high_id=ids.first_at(until),
+            since=since,
+            until=until,
+            is_ascending=rest.is_ascending,
+            window=window,
+            with_regular=wanted.is_success is not False,
+        )
+        ends = [ids.first_at(each) for each in (*row["times"], *map(_time_of, row["ids"]))]
+        return min(ends, default=None) if rest.is_ascending else max(ends, default=None)
+
+    async def _read(
+        self, tenant: str, batch: Selection, wanted: AttemptFilter, receipts: Sequence[UUID] | None
+    ) -> Sequence[Attempt]:
+        since, until = _time_of(batch.low), _time_of(batch.high) + _MILLISECOND
+        return await self._database.fetch(
             "list_attempts",
             tenant=tenant,
-            low_id=selection.low,
-            high_id=selection.high,
-            is_ascending=selection.is_ascending,
-            limit=selection.limit + 1,
-            types=selection.types,
-            channel=selection.channel,
-            receipt=wanted.receipt,
+            low_id=batch.low,
+            high_id=batch.high,
+            since=since,
+            until=until,
+            is_ascending=batch.is_ascending,
+            limit=batch.limit,
+            types=batch.types,
+            channel=batch.channel,
+            tag=batch.tag,
+            receipts=receipts,
             endpoint=wanted.endpoint,
             is_success=wanted.is_success,
             status_class=wanted.status_class,
-            max_deliveries=self._max_deliveries,
-            # A delivery's ID has the gateway's time, which may be ahead of the database's.
-            last_delivery=UUID(int=min(selection.high.int + _CLOCK_MARGIN, LAST_ID.int)),
+            claimed_since=since - _MARGIN,
+            first_delivery=ids.first_at(since - _MARGIN),
+            last_delivery=ids.first_at(until + _MARGIN),
+            with_regular=wanted.is_success is not False,
             into=Attempt,
         )
-        limit = selection.limit
-        return Page(tuple(attempts[:limit]), attempts[limit - 1].id if len(attempts) > limit else None)
 
     async def endpoints(self, tenant: str, receipt: UUID, selection: Selection) -> Sequence[AttemptedEndpoint]:
         """List the endpoints that a message was sent to, except removed ones."""
@@ -98,3 +151,7 @@ class AttemptStore:
         async with self._database.transaction() as connection:
             await on(connection).execute("erase_response", tenant, attempt.delivery_id, attempt.at, ERASED_RESPONSE)
             await audit.append(connection, author, tenant, AuditAction.RESPONSE_ERASE, str(attempt.delivery_id))
+
+
+def _time_of(value: UUID) -> datetime:
+    return ids.EPOCH + min(ids.unix_ms(value), _LAST_MS) * _MILLISECOND

@@ -1,44 +1,87 @@
 -- Lists of attempts, in the order of their times. See functions/attempts_of.sql.
 
+-- name: end_of_attempt_batch
+-- parameters: endpoint, low_id, high_id, since, until, is_ascending, window, with_regular
+-- index: deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, deliveries_late
+-- Return the time or id at which each kind of delivery fills the window. This only sizes a batch of list_attempts.
+with troubled as not materialized (
+    select d.claimed_at from deliveries d
+    where d.endpoint_id = $endpoint::uuid and d.claimed_at between $since and $until
+      and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
+), late as not materialized (
+    select d.claimed_at from deliveries d
+    where d.endpoint_id = $endpoint and d.claimed_at between $since and $until
+      and case when d.status = 'delivered' and d.attempts = 1
+               then d.last_error is not null or is_claimed_late(d.id, d.claimed_at) end
+)
+select array((select * from troubled where $is_ascending::boolean order by 1 offset $window limit 1)
+             union all (select * from troubled where not $is_ascending order by 1 desc offset $window limit 1)
+             union all (select * from late where $is_ascending order by 1 offset $window limit 1)
+             union all (select * from late where not $is_ascending order by 1 desc offset $window limit 1)) as times,
+       array(select d.id from unnest(array['delivered', 'dead']::delivery_status[]) as s (status)
+             cross join lateral (
+                 (select d0.id from deliveries_to($endpoint, s.status) d0
+                  where $is_ascending and d0.id between $low_id and $high_id
+                  order by d0.endpoint_id, d0.id offset $window limit 1)
+                 union all
+                 (select d0.id from deliveries_to($endpoint, s.status) d0
+                  where not $is_ascending and d0.id between $low_id and $high_id
+                  order by d0.endpoint_id desc, d0.id desc offset $window limit 1)
+             ) d
+             where $with_regular::boolean or s.status = 'dead') as ids;
+
 -- name: list_attempts
--- parameters: tenant, low_id, high_id, is_ascending, limit, types, channel, receipt, endpoint, is_success,
---             status_class, max_deliveries, last_delivery
--- index: deliveries_pkey, deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, deliveries_troubled, delivery_attempts_pkey, journal_pkey
--- List the attempts of one event, optionally to one endpoint, or else those of one endpoint.
---
--- Attempts have no index by endpoint, because every delivery would pay for it. An endpoint's attempts are those of its
--- latest deliveries in each status, and of the deliveries that it most recently failed or repeated.
+-- parameters: tenant, low_id, high_id, since, until, is_ascending, limit, types, channel, tag, receipts, endpoint,
+--             is_success, status_class, claimed_since, first_delivery, last_delivery, with_regular
+-- index: deliveries_pkey, deliveries_leased, deliveries_to_delivered, deliveries_troubled, deliveries_late, journal_pkey
+-- List the attempts of some events, optionally to one endpoint, or else those of one endpoint. The times enclose the ids.
 with candidates as (
-    select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null as is_late
-    from deliveries d
-    where d.id between overlay($receipt::uuid::text placing '00000000' from 29)::uuid
-                   and overlay($receipt::text placing 'ffffffff' from 29)::uuid
-      and d.receipt_id = $receipt and ($endpoint::uuid is null or d.endpoint_id is not distinct from $endpoint)
-    union
-    select d.* from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
+    select d.id from unnest($receipts::uuid[]) as r (id)
     cross join lateral (
-        select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null
-        from deliveries_to($endpoint, s.status) d where $receipt is null and d.id <= $last_delivery::uuid
-        order by d.endpoint_id desc, d.id desc limit $max_deliveries
+        select d0.id from deliveries d0
+        where d0.id between overlay(r.id::text placing '00000000' from 29)::uuid
+                        and overlay(r.id::text placing 'ffffffff' from 29)::uuid
+          and d0.receipt_id = r.id and ($endpoint::uuid is null or d0.endpoint_id is not distinct from $endpoint)
+        offset 0
     ) d
     union
-    (select d.id, d.receipt_id, d.endpoint_id, d.tenant, d.journal_day, d.owed_by is not null from deliveries d
-     where $receipt is null and d.endpoint_id = $endpoint
-       and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
-     order by d.claimed_at desc limit $max_deliveries)
+    (select d.id from deliveries d
+     where $receipts is null and $with_regular::boolean and d.status = 'delivered' and d.endpoint_id = any (array[$endpoint])
+       and d.id between $first_delivery::uuid and $last_delivery::uuid
+       -- Most rows hold their only attempt, which saves looking it up.
+       and (d.success_at between $since and $until
+            and ($status_class::integer is null or d.success_status_code / 100 * 100 = $status_class)) is not false
+     order by d.endpoint_id, d.id offset 0)
+    union
+    select d.id from irregular_deliveries($endpoint, $claimed_since, $until) d
+    where $receipts is null and d.id <= $last_delivery
+), attempted as (
+    select attempt_id(c.id, a.at) as id, c.id as delivery_id from candidates c
+    cross join lateral (
+        select a0.at from all_attempts a0
+        where a0.delivery_id = c.id and a0.at between $since and $until and a0.outcome_class <> 'deferred'
+          and ($is_success::boolean is null or (a0.outcome_class = 'success') = $is_success)
+          and ($status_class is null or coalesce(a0.status_code, 0) / 100 * 100 = $status_class)
+        offset 0
+    ) a
+), chosen as materialized (
+    select a.id, a.delivery_id, d.receipt_id, d.endpoint_id, d.journal_day, d.owed_by is not null as is_late
+    from (
+        select *, case when $is_ascending::boolean then id end as ascending_id from attempted
+        where id > $low_id::uuid and id < $high_id::uuid order by ascending_id, id desc offset 0
+    ) a
+    cross join lateral (select d0.* from deliveries d0 where d0.id = a.delivery_id offset 0) d
+    where d.tenant = $tenant and ($types::text[] is null and $channel::text is null and $tag::text is null or exists (
+        select from journal j
+        where j.day = d.journal_day and j.receipt_id = d.receipt_id and ($types is null or j.type = any ($types))
+          and ($channel is null or $channel = any (j.channels)) and ($tag is null or $tag = any (tags_of(j.forwarded)))
+        offset 0))
+    order by a.ascending_id, a.id desc limit $limit
 )
-select a.*, c.id as delivery_id, c.receipt_id, c.endpoint_id
-from candidates c
-cross join lateral attempts_of(c.id, c.journal_day, c.is_late) a
-where c.tenant = $tenant and a.id > $low_id::uuid and a.id < $high_id::uuid
-  and ($is_success::boolean is null or a.is_success = $is_success)
-  and ($status_class::integer is null or coalesce(a.status_code, 0) / 100 * 100 = $status_class)
-  and ($types::text[] is null and $channel::text is null or exists (
-      select from journal j
-      where j.day = c.journal_day and j.receipt_id = c.receipt_id and ($types is null or j.type = any ($types))
-        and ($channel is null or $channel = any (j.channels))
-      offset 0))
-order by case when $is_ascending::boolean then a.id end, a.id desc limit $limit;
+select a.*, c.delivery_id, c.receipt_id, c.endpoint_id from chosen c
+cross join lateral attempts_of(c.delivery_id, c.journal_day, c.is_late) a
+where a.id = c.id
+order by case when $is_ascending then a.id end, a.id desc;
 
 -- name: attempted_endpoints
 -- parameters: tenant, receipt, low endpoint id, high endpoint id, is ascending, limit

@@ -21,6 +21,9 @@ from relay.store.journal import payload_memory
 MAX_PAGE_BYTES = 16 * 1024 * 1024
 """Payload bytes after which a page ends."""
 
+MAX_RARE = 1_000
+"""A list reads the events of its types directly if the tenant has at most this many."""
+
 UPGRADE_CHECK_SECONDS = 1.0
 
 FIRST_ID, LAST_ID = UUID(int=0), UUID(int=(1 << 128) - 1)
@@ -32,7 +35,7 @@ ALL_STATUSES = ("pending", "in_flight", "delivered", "dead")
 class Selection:
     """The first `limit` rows between the IDs `low` and `high`, which are both excluded.
 
-    `types` and `channel` apply to the row's event.
+    `types`, `channel` and `tag` apply to the row's event.
     """
 
     limit: int
@@ -41,6 +44,7 @@ class Selection:
     is_ascending: bool = False
     types: Sequence[str] | None = None
     channel: str | None = None
+    tag: str | None = None
 
 
 class Message(NamedTuple):
@@ -57,6 +61,7 @@ class Message(NamedTuple):
     payload: bytes | None
     status: str | None = None
     next_attempt: datetime | None = None
+    tags: Sequence[str] | None = None
 
 
 class MessageStore:
@@ -103,7 +108,8 @@ class MessageStore:
     ) -> Page[Message, UUID]:
         """List a tenant's messages, or those with an attempted delivery to `endpoint` that has one of `statuses`."""
         if endpoint is None:
-            walk = partial(self._database.fetch, "walk_messages")
+            receipts = await receipts_if_few(self._database, tenant, selection.types)
+            walk = partial(self._database.fetch, "walk_messages", receipts=receipts)
         else:
             walk = partial(self._database.fetch, "walk_endpoint_messages", endpoint=endpoint, statuses=statuses)
         is_ascending = selection.is_ascending
@@ -118,6 +124,7 @@ class MessageStore:
                 limit=limit,
                 types=selection.types,
                 channel=selection.channel,
+                tag=selection.tag,
             )
             return row["reached"], row["found"]
 
@@ -134,6 +141,14 @@ class MessageStore:
         rows = await self._database.fetch("read_messages", tenant, page.items, max_bytes, endpoint)
         is_cut_short = bool(rows) and len(rows) < rows[0]["found"]
         return Page(tuple(map(_message, rows)), rows[-1]["id"] if is_cut_short else page.next)
+
+
+async def receipts_if_few(database: Database, tenant: str, types: Sequence[str] | None) -> Sequence[UUID] | None:
+    """Return all of the tenant's receipts of these types. Return None if there are many, or if `types` is None."""
+    if types is None:
+        return None
+    found: Sequence[UUID] = await database.fetch_value("receipts_of_types", tenant, set(types), MAX_RARE + 1)
+    return found if len(found) <= MAX_RARE else None
 
 
 def _message(row: asyncpg.Record) -> Message:

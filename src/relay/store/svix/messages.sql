@@ -5,32 +5,40 @@
 -- null at the end. Only the branch for the requested direction runs.
 
 -- name: walk_messages
--- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel
+-- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, tag, receipts
 -- index: receipts_page, journal_pkey
+-- If `receipts` is not null, scan only those.
 with seen as materialized (
     select r.*, row_number() over () as scan_order from (
         (select r.id, r.type, r.journal_day, r.void_at from receipts r
-         where $is_ascending::boolean and (r.tenant, r.id) > ($tenant, $low_id::uuid)
+         where $receipts::uuid[] is null and $is_ascending::boolean and (r.tenant, r.id) > ($tenant, $low_id::uuid)
            and (r.tenant, r.id) < ($tenant, $high_id::uuid)
          order by r.tenant, r.id limit $window)
         union all
         (select r.id, r.type, r.journal_day, r.void_at from receipts r
-         where not $is_ascending and (r.tenant, r.id) > ($tenant, $low_id::uuid)
+         where $receipts is null and not $is_ascending and (r.tenant, r.id) > ($tenant, $low_id::uuid)
            and (r.tenant, r.id) < ($tenant, $high_id::uuid)
          order by r.tenant desc, r.id desc limit $window)
+        union all
+        (select r.id, r.type, r.journal_day, r.void_at from unnest($receipts) as w (id)
+         cross join lateral (select r0.* from receipts r0 where r0.id = w.id offset 0) r
+         where w.id > $low_id and w.id < $high_id
+         order by case when $is_ascending then w.id end, w.id desc limit $window)
     ) r
 )
 select (select s.id from seen s where s.scan_order = $window::bigint) as reached,
        array(select s.id from (select * from seen order by scan_order offset 0) s
              cross join lateral (
-                 select j0.channels from journal j0 where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
+                 select j0.channels, j0.forwarded from journal j0
+                 where j0.day = s.journal_day and j0.receipt_id = s.id offset 0
              ) j
              where s.void_at is null and ($types::text[] is null or s.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
+               and ($tag::text is null or $tag = any (tags_of(j.forwarded)))
              order by s.scan_order limit $limit) as found;
 
 -- name: walk_endpoint_messages
--- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, endpoint, statuses
+-- parameters: tenant, low_id, high_id, is_ascending, window, limit, types, channel, tag, endpoint, statuses
 -- index: deliveries_to_pending, deliveries_leased, deliveries_to_delivered, deliveries_to_dead, journal_pkey, delivery_attempts_pkey
 -- A delivery id differs from its receipt id only in the last eight hex digits. Deliveries without an attempt are
 -- omitted.
@@ -53,7 +61,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
        array(select s.receipt_id
              from (select * from seen where scan_order <= $window::bigint order by scan_order offset 0) s
              cross join lateral (
-                 select j0.tenant, j0.type, j0.channels from journal j0
+                 select j0.tenant, j0.type, j0.channels, j0.forwarded from journal j0
                  where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
              ) j
              cross join lateral (
@@ -62,6 +70,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
              ) a
              where j.tenant = $tenant and ($types::text[] is null or j.type = any ($types))
                and ($channel::text is null or $channel = any (j.channels))
+               and ($tag::text is null or $tag = any (tags_of(j.forwarded)))
              order by s.scan_order limit $limit) as found;
 
 -- name: read_messages
@@ -69,7 +78,7 @@ select (select s.receipt_id from seen s where s.scan_order = $window::bigint) as
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return messages in the given order until their payloads reach the size limit. `found` counts those beyond the limit
 -- too. With an endpoint, also return the state of the delivery to it.
-select m.found, m.id, m.event_id, m.type, m.channels,
+select m.found, m.id, m.event_id, m.type, m.channels, tags_of(m.forwarded) as tags,
        case when $3::bigint is not null then m.payload end as payload, d.status::text,
        case when d.status = 'pending' then nullif(d.due_at, parked_at()) end as next_attempt
 from (
@@ -81,7 +90,7 @@ from (
         where r0.id = w.id and r0.tenant is not distinct from $1 and r0.void_at is null offset 0
     ) r
     cross join lateral (
-        select j0.event_id, j0.type, j0.channels, j0.payload
+        select j0.event_id, j0.type, j0.channels, j0.forwarded, j0.payload
         from journal j0 where j0.day = r.journal_day and j0.receipt_id = w.id offset 0
     ) j
 ) m
@@ -95,6 +104,17 @@ left join lateral (
 ) d on true
 where $3 is null or m.bytes_before < $3
 order by m.ordinal;
+
+-- name: receipts_of_types
+-- parameters: tenant, types text[], limit
+-- index: receipts_type
+select array(
+    select r.id from unnest($2::text[]) as t (type)
+    cross join lateral (
+        select r0.id, r0.tenant from receipts r0 where type_key(r0.tenant, r0.type) = type_key($1, t.type)
+        order by time_slot(r0.id) desc offset 0
+    ) r
+    where r.tenant = $1 limit $3);
 
 -- name: receipt_of_event
 -- parameters: tenant, event id

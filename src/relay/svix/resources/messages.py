@@ -16,6 +16,7 @@ from relay.domain.auth.tenants import MAX_PAYLOAD_RETENTION_SECONDS
 from relay.domain.events.routing import check_event_type
 from relay.domain.events.unicode import replace_lone_surrogates
 from relay.domain.svix import ids
+from relay.domain.svix.tags import read_tags
 from relay.domain.telemetry.events import RequestServed
 from relay.services.context import Client
 from relay.services.erasure import erase_payload
@@ -71,6 +72,7 @@ class MessageIn(Body):
     ]
     event_id: Annotated[Identifier, not_an_id(ids.MESSAGE)] | None = None
     channels: Annotated[list[Channel], AfterValidator(_check_channels)] | None = None
+    tags: Annotated[tuple[str, ...], PlainValidator(lambda raw: read_tags(bytes(raw)), Any)] = ()
     payload_retention_period: Annotated[int, Field(ge=5, le=90)] | None = None
     payload_retention_hours: Any = None
     transformations_params: _TransformationsParams | None = None
@@ -85,7 +87,7 @@ class MessageIn(Body):
         return None if days is None else days * 86_400
 
 
-_RAW_FIELDS = ("payload", "data")
+_RAW_FIELDS = ("payload", "data", "tags")
 _FIELDS = {field.alias: Any for field in MessageIn.model_fields.values()} | dict.fromkeys(_RAW_FIELDS, msgspec.Raw)
 _decode_fields = msgspec.json.Decoder(TypedDict("_Fields", _FIELDS, total=False)).decode  # type: ignore[operator]  # Built at run time.
 _split_fields = msgspec.json.Decoder(TypedDict("_Split", dict.fromkeys(_FIELDS, msgspec.Raw), total=False)).decode  # type: ignore[operator]  # As above.
@@ -145,6 +147,7 @@ async def create_message(request: Request) -> HttpResponse:
         request.headers.get(b"relay-ordering-key"),
         given.retention_seconds,
         script_params if script_params and await deps.messages.may_store_script_params(arrived) else None,
+        given.tags,
     )
     try:
         client, published = await _publish(request, new, given.application)
@@ -156,7 +159,8 @@ async def create_message(request: Request) -> HttpResponse:
         if earlier is None:
             raise not_found("message")
         return respond(message_out(earlier), 202)
-    message = Message(published.receipt_id, new.event_id, new.type, new.channels, new.payload if with_content else None)
+    payload = new.payload if with_content else None
+    message = Message(published.receipt_id, new.event_id, new.type, new.channels, payload, tags=new.tags)
     is_checked = with_content and raw_payload is None
     return respond(message_out(message, msgspec.Raw(new.payload) if is_checked else None), 202)
 

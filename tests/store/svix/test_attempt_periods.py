@@ -1,0 +1,82 @@
+"""Lists, exports and counts find every attempt, however long after its event it was made."""
+
+import random
+from dataclasses import replace
+from datetime import timedelta
+from itertools import product
+
+import pytest
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.history.export import ExportReader
+from relay.store.svix.attempts import AttemptFilter, AttemptStore
+from relay.store.svix.messages import FIRST_ID, LAST_ID, MessageStore, Selection
+from tests.store.harness import TENANT, attempt, event, new_id, with_type
+
+ACK, RETRY, DEAD = DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER
+HISTORIES = ([ACK], [ACK], [ACK], [RETRY, ACK], [RETRY, RETRY, DEAD], [DEAD], [RETRY], [RETRY, None])
+
+
+@pytest.fixture
+async def endpoint(harness):
+    """An endpoint with an event every ten minutes, and prompt, late and repeated attempts. The first type is rare."""
+    endpoint, choose = await harness.add_endpoint(), random.Random(1).choice
+    start = ids.unix_ms(new_id()) - 86_400_000
+    for number, history in enumerate(HISTORIES * 4):
+        receipt = new_id(unix_ms=start + number * 600_000)
+        new = with_type(event(to=[endpoint], receipt=receipt), "common" if number else "rare")
+        await harness.append(new)
+        at = new.envelope.received_at - timedelta(seconds=2)
+        for move in history:
+            at += timedelta(seconds=choose([1, 1, 29, 40, 3_601, 14_401]))
+            await harness.sql("update deliveries set due_at = now() where receipt_id = $1", receipt)
+            (claimed,) = (await harness.claim()).deliveries
+            await harness.sql("update deliveries set claimed_at = $2 where id = $1", claimed.id, at)
+            if move is not None:
+                dead = DeadReason.EXHAUSTED if move is DEAD else None
+                await harness.record(attempt(claimed, move, delay=3_600, dead=dead)._replace(claimed_at=at))
+    return endpoint
+
+
+async def stored(harness):
+    return await harness.value(
+        "select array(select (at, delivery_id, outcome_class = 'success') from all_attempts"
+        " where outcome_class <> 'deferred' order by attempt_id(delivery_id, at))"
+    )
+
+
+async def test_pages_equal_a_plain_scan(harness, endpoint):
+    store, every = AttemptStore(harness.database, windows=(1, 2)), await stored(harness)
+    for is_ascending, is_success, start in product((True, False), (None, True, False), (0, 20)):
+        since = every[start][0]
+        selection, found = Selection(4, low=ids.first_at(since), is_ascending=is_ascending), []
+        while selection.low and selection.high:
+            page = await store.list(TENANT, selection, AttemptFilter(endpoint=endpoint, is_success=is_success))
+            found += [(each.at, each.delivery_id, each.is_success) for each in page.items]
+            selection = replace(selection, **{"low" if is_ascending else "high": page.next})
+        expected = [each for each in every if each[0] >= since and is_success in (None, each[2])]
+        assert found == (expected if is_ascending else expected[::-1])
+
+
+async def test_rare_type_is_on_the_first_page(harness, endpoint):
+    rare = Selection(5, types=["rare"])
+    attempts = await AttemptStore(harness.database, windows=(2,)).list(TENANT, rare, AttemptFilter(endpoint=endpoint))
+    messages = await MessageStore(harness.database, windows=(2,)).list(TENANT, rare, with_payload=False)
+    assert [(len(page.items), page.next) for page in (attempts, messages)] == [(1, None)] * 2
+
+
+async def test_export_equals_a_plain_scan(harness, endpoint):
+    every = await stored(harness)
+    for first, last in ((0, -1), (10, 20), (25, 28), (-8, -1)):
+        since, until = every[first][0], every[last][0]
+        pages = ExportReader(harness.database, page_size=1).attempts(TENANT, [endpoint], since, until)
+        found = [(each.at, each.delivery_id, each.is_success) async for page in pages for each in page]
+        assert sorted(found) == sorted(each for each in every if since <= each[0] < until)
+
+
+async def test_counts_continue_beyond_one_batch(harness, endpoint):
+    for batch in (1, 3, 100):
+        counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID, batch)
+        assert counts == {"success": 16, "fail": 28, "pending": 0, "sending": 4}
