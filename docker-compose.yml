@@ -93,7 +93,7 @@ services:
     image: relay-gateway
     env_file: *env-file
     environment: {<<: *settings, RELAY_API_KEY_FILE: /keys/api.key} # For: docker compose exec gateway relay ...
-    volumes: ["keys:/keys:ro"]
+    volumes: ["keys:/keys:ro", "spool:/var/tmp"] # Large vendor requests wait on disk. The spool needs no backup.
     ports: ["${GATEWAY_ADDRESS:-127.0.0.1:8080}:8080"]
     networks: [inner, receivers]
     stop_grace_period: 40s
@@ -176,6 +176,7 @@ networks:
 
 volumes:
   keys: {}
+  spool: {}
   postgres: {}
   prometheus: {}
   grafana: {}

@@ -121,7 +121,7 @@ class StackInImage(ComposeStack):
     def __init__(self, installation, postgres, image):
         super().__init__(installation, postgres, directories=False)
         self._image = image
-        new_volume(self.keys)
+        self._volumes = {"keys": new_volume(self.keys), "spool": new_volume(self.keys.with_name("spool"))}
 
     def environment(self, name):
         # Leave out the default image's wrapper, which the targets that Compose builds do not use.
@@ -135,7 +135,7 @@ class StackInImage(ComposeStack):
 
     def _mounts(self, name):
         for mount in self.services[name].get("volumes", []):
-            source = mount["source"] if mount["type"] == "bind" else self.keys
+            source = mount["source"] if mount["type"] == "bind" else self._volumes[mount["source"]]
             yield f"-v={source}:{mount['target']}:{'ro' if mount.get('read_only') else 'rw'}"
 
 
