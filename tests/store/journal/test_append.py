@@ -345,3 +345,21 @@ async def test_event_without_deliveries_is_revived_as_it_was(harness, is_unwante
     assert (voided, revived.result) == ({receipt: "void"}, AppendResult.REVIVED)
     (row,) = await harness.sql("select outcome::text, unrouted_at is null from receipts")
     assert tuple(row) == (outcome, is_unwanted)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pooled", [False, True])
+async def test_large_event_outlasts_the_pools_timeout(harness: Harness, database_dsn: str, pooled: bool) -> None:
+    added = event(to=await harness.add_endpoints(1), payload=bytes(25 * 1024 * 1024))
+    versions = await harness.versions()
+    database = await Database.connect(database_dsn, name="appends", size=1, timeout=4, pooled=pooled)
+    try:
+        async with harness.database.transaction() as blocker:
+            await blocker.execute("lock table receipts")
+            appending = asyncio.create_task(Journal(database, key_retention_seconds=60).append(versions, [added]))
+            await blocker.execute("select pg_sleep(5)")
+        assert [each.result for each in await appending] == [AppendResult.APPENDED]
+        async with database.connection() as connection:
+            assert await connection.fetchval("show statement_timeout") == "4s"
+    finally:
+        await database.close()

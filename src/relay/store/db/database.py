@@ -132,6 +132,10 @@ class Database(StatementRunner):
         self._setup_sql = setup_sql
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
 
+    @property
+    def timeout(self) -> float:
+        return self._timeout
+
     @classmethod
     async def connect(
         cls,
@@ -234,6 +238,15 @@ class Database(StatementRunner):
             async with self._acquire(timeout) as connection, transaction(connection):
                 await record_timeline(connection)
                 yield connection
+
+    @asynccontextmanager
+    async def long_transaction(self, seconds: float) -> AsyncIterator[Connection]:
+        """Like `transaction`, but with its own time limit. Also pass `seconds` as a slow statement's `timeout`."""
+        patient = copy.copy(self)
+        patient._timeout = seconds
+        async with patient.transaction() as connection:
+            await connection.execute(f"set local statement_timeout = {math.ceil(seconds * 1000)}")
+            yield connection
 
     @asynccontextmanager
     async def shared_transaction(self) -> AsyncIterator[Connection]:

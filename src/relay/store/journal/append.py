@@ -27,6 +27,9 @@ from relay.store.db.database import Database
 from relay.store.db.errors import StoreBusy, WriteRejected
 from relay.store.queue.claims import LeaseOffer
 
+MIN_BYTES_PER_SECOND = 1024 * 1024
+"""An append has time to store its largest payload at this rate, even beyond the pool's time limit."""
+
 
 @dataclass(slots=True)
 class IdempotencyKey:
@@ -168,21 +171,24 @@ class Journal:
         seconds = min(lifetimes, default=self._key_retention_seconds)
         single: Sequence[asyncpg.Record] = ()
         rows: Sequence[asyncpg.Record] = ()
-        async with _release_if_unknown(offer, group), self._database.connection() as connection:
+        needed = max((len(event.envelope.payload) for event in group), default=0) / MIN_BYTES_PER_SECOND
+        timeout = needed if needed > self._database.timeout else None
+        borrowed = self._database.long_transaction(timeout) if timeout else self._database.connection()
+        async with _release_if_unknown(offer, group), borrowed as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(group[0]):
                 arguments = _one_event_arguments(versions, group[0], customers, seconds)
                 arguments |= offer.arguments() if offer else {}
                 name = "append_and_lease" if offer else "append_one_event"
                 one_event = statements.bind(name, **arguments, quorum=quorum, lock_timeout=lock_timeout)
-                single = await connection.fetch(*one_event)
+                single = await connection.fetch(*one_event, timeout=timeout)
             if not single:
                 arguments = _batch_arguments(versions, group, customers, seconds)
                 longer = [each if each > seconds else None for each in lifetimes]
                 arguments["longer_key_seconds"] = longer if any(longer) else None
                 arguments |= {"quorum": quorum, "lock_timeout": lock_timeout, "rules_mark": rules_mark}
-                rows = await connection.fetch(*statements.bind("append_events", **arguments))
+                rows = await connection.fetch(*statements.bind("append_events", **arguments), timeout=timeout)
         if single:
-            # Through a pooler, the commit comes at the end of the block above, so the leases are valid only now.
+            # The commit can come at the end of the block above, so the leases are valid only now.
             if offer:
                 offer.accept(single, group[0].envelope.payload)
             number, lsn_before, timeline = single[0][:3]
