@@ -7,6 +7,7 @@ from importlib.resources import files
 import pytest
 
 from relay.domain.delivery.vendor_retries import VENDOR_MARK
+from relay.domain.endpoints.source_link import INHERITED_SCHEME
 from relay.domain.vendors.signing import CannotSign
 from relay.transports.http.request import prepare
 from tests.api.harness import ENDPOINTS, URL
@@ -187,6 +188,12 @@ async def test_own_secret_from_0_4_0_is_not_an_outdated_copy(harness, code):
     assert await stripe_signers(harness, source, OWN) == [OWN]
 
 
+async def mark_owners_again(harness):
+    await harness.sql("update sources set customer_owns_from = null, scheme_by_customer = false")
+    (backfill,) = files("relay.store").joinpath("migrations").glob("*_mark_secret_owners.backfill.sql")
+    await harness.sql(backfill.read_text(), None)
+
+
 SCHEMES = [
     ("hmac", "hmac", {"header": "X-Mac"}, {"header": "X-Mac", "signed_text": "a{body}"}),
     ("api_key", "secret_header", "X-Key", "X-Other"),
@@ -195,7 +202,7 @@ SCHEMES = [
 
 @pytest.mark.parametrize(("provider", "option", "plain", "chosen"), SCHEMES)
 @pytest.mark.parametrize("origin", ["create", "change", "upgrade"])
-async def test_takeover_inherits_no_scheme(harness, organization, code, provider, option, plain, chosen, origin):
+async def test_inherited_scheme_never_signs(harness, organization, code, provider, option, plain, chosen, origin):
     source = await create_source(harness, "shop", provider=provider, secret=SECRET, **{option: plain})
     as_organization = [*harness.default_headers]
     await use_own_key(harness, organization)
@@ -206,15 +213,25 @@ async def test_takeover_inherits_no_scheme(harness, organization, code, provider
         await patch(harness, source, **{option: chosen})
     assert (await patch(harness, source, secret=OWN)).get("takeover_requires") is None
     if origin == "upgrade":
-        await harness.sql("update sources set customer_owns_from = null, scheme_by_customer = false")
-        (backfill,) = files("relay.store").joinpath("migrations").glob("*_mark_secret_owners.backfill.sql")
-        await harness.sql(backfill.read_text(), None)
+        await mark_owners_again(harness)
     harness.default_headers[:] = as_organization
-    for method, suffix in (("PATCH", ""), ("POST", "/rotate")):
-        assert (await harness.send(method, f"{SOURCES}/{source['id']}{suffix}", {"secret": SECRET})).status == 422
+    handler = await harness.create(source=source["name"], sign_as_vendor=True)
+    path, signing = f"{ENDPOINTS}/{handler['id']}", {"sign_as_vendor": True}
+    async with without_endpoint_changes(harness):
+        assert INHERITED_SCHEME in (await patch(harness, source, secret=SECRET))["warnings"]
+    assert (await destination(harness, handler)).vendor.secrets == []
+    rotated = await harness.send("POST", f"{SOURCES}/{source['id']}/rotate", {"secret": "second"})
+    assert INHERITED_SCHEME in rotated.json()["warnings"]
+    assert (await destination(harness, handler)).vendor is None
+    if origin == "upgrade":
+        await mark_owners_again(harness)
+    assert (await harness.send("PATCH", path, signing)).status == 422
+    assert (await harness.send("POST", f"{SOURCES}/{source['id']}/test", {})).status == 422
     assert (await patch(harness, source, **{option: chosen}))["takeover_requires"] == option
     assert (await patch(harness, source, secret=SECRET, **{option: plain}))["takeover_requires"] is None
     await rotate(harness, source, secret="next")
+    assert (await harness.send("PATCH", path, signing)).status == 200
+    assert (await destination(harness, handler)).vendor.secret.expose() == "next"
 
 
 @pytest.mark.parametrize("is_restricted", [True, False])

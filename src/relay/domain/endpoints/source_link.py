@@ -40,6 +40,11 @@ PROTECTED_FIELDS = (
 
 OTHER_SOURCE = "the event is not from the endpoint's current source"
 
+INHERITED_SCHEME = (
+    "A restricted customer chose the source's `hmac` or `secret_header`, so Relay does not sign with your secret. "
+    "That choice can also weaken verification. Set the option and the secret in one update."
+)
+
 
 @dataclass(frozen=True, slots=True)
 class VendorSecret:
@@ -52,6 +57,8 @@ class VendorSecret:
     # Whether a customer's own key set every secret that the source signs with.
     is_customers: bool = False
     previous_secret: Secret | None = None
+    # Whether a restricted customer chose how the source uses its organization's secret.
+    has_inherited_scheme: bool = False
 
     def matches(self, other: Secret | None) -> bool:
         """Return whether the holder of `other` can sign as this vendor."""

@@ -14,6 +14,7 @@ from relay.domain.auth.vendor_sources import stored_options
 from relay.domain.endpoints.config import DEFAULT_TRANSPORT, Endpoint, EndpointConfig
 from relay.domain.endpoints.implied_links import named_sources, with_requested_link
 from relay.domain.endpoints.source_link import (
+    INHERITED_SCHEME,
     VENDOR_PROFILES,
     VendorSecret,
     describe_link_change,
@@ -172,6 +173,8 @@ async def share_secret(
     vendor, warnings = await _load_vendor(ctx, source), []
     if vendor is None:
         return []
+    if vendor.has_inherited_scheme:
+        warnings.append(INHERITED_SCHEME)
     if ctx.is_restricted and not vendor.is_customers:
         overlap_seconds = 0.0  # The organization's secret must not sign the events that the customer's now accepts.
     async for endpoint in _related(ctx, source):
@@ -184,6 +187,9 @@ async def share_secret(
                 warnings += await _link(ctx, endpoint, linked, source)
         elif not vendor.may_sign_at(config):
             warnings.append(await _stop_signing(ctx, endpoint, "the customer directs it, and the secret is yours"))
+        elif vendor.has_inherited_scheme:
+            cause, remedy = "the customer chose how the source signs", "Turn it on after you update the source."
+            warnings.append(await _stop_signing(ctx, endpoint, cause, remedy))
         elif follows_secret(config, vendor) and vendor.secret is not None and current.value != vendor.secret:
             is_outdated = current.value != vendor.previous_secret  # It may still be the organization's.
             await _store(ctx).rotate_secret(
@@ -224,12 +230,12 @@ async def _link(ctx: Context, endpoint: Endpoint, linked: EndpointConfig, source
     return [f"{linked.name}: {text}" for text in describe_link_change(endpoint.config, linked)]
 
 
-async def _stop_signing(ctx: Context, endpoint: Endpoint, cause: str) -> str:
+async def _stop_signing(ctx: Context, endpoint: Endpoint, cause: str, remedy: str = "Add a new handler.") -> str:
     """Turn off `sign_as_vendor`, replace any copy of the vendor's secret, and return a warning."""
     has_copy = follows_secret(endpoint.config, None)
     rotation = Rotation(ctx.new_id(), generate_secret(ctx, ed25519=False), 0.0) if has_copy else None
     await _store(ctx).update(endpoint.tenant, endpoint.id, partial(replace, sign_as_vendor=False), rotation=rotation)
-    return f"{endpoint.config.name}: Relay turned off `sign_as_vendor`, because {cause}. Add a new handler."
+    return f"{endpoint.config.name}: Relay turned off `sign_as_vendor`, because {cause}. {remedy}"
 
 
 async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> None:

@@ -267,7 +267,8 @@ class SourceShown(ResponseModel):
         "`restrict_customer_keys`, the tenant's rate limit and `RELAY_MAX_PAYLOAD_BYTES` then apply to it."
     )
     takeover_requires: str | None = Field(
-        description="The option that you must set along with a new `secret`, because a restricted customer chose it.",
+        description="The option that a restricted customer chose. Relay signs with your `secret` only after you set "
+        "both in one update.",
         examples=["hmac"],
     )
     last_event: SourceLastEvent | None

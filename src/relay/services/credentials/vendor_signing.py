@@ -9,11 +9,13 @@ from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import Endpoint
+from relay.domain.endpoints.source_link import INHERITED_SCHEME
 from relay.domain.endpoints.vendor_conflicts import has_public_key
 from relay.domain.vendors.options import VendorOptions
 from relay.services.context import Context
 from relay.services.endpoints.service import all_endpoints
 from relay.services.endpoints.source_rules import controls_secret
+from relay.services.parsing import invalid_field
 from relay.web.problems import ErrorCode, reject
 
 
@@ -26,6 +28,7 @@ class Vendor:
     options: VendorOptions
     secrets: list[Secret]
     is_controlled: bool
+    has_inherited_scheme: bool
 
     @property
     def lacks_secret(self) -> bool:
@@ -39,6 +42,8 @@ class Vendor:
         if not self.is_controlled:
             detail = f"Only an admin of the tenant that set the secret of {self.name} can act as its vendor."
             raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.ADMIN))
+        if self.has_inherited_scheme:
+            raise invalid_field(None, INHERITED_SCHEME)
 
     async def audit(self, ctx: Context, action: AuditAction, **details: str) -> None:
         await ctx.deps.audit.record_source_use(ctx.author, ctx.tenant, action, self.id, self.name, **details)
@@ -52,10 +57,11 @@ async def find_vendor(ctx: Context, name: str) -> Vendor | None:
     if source is None or source.options is None:
         return None
     secrets, is_controlled = source.secrets(ctx.deps.runtime.monotonic()), controls_secret(ctx)
-    if not is_controlled and (stored := (await ctx.credentials.vendor_secrets(ctx.tenant)).get(name)):
+    stored = (await ctx.credentials.vendor_secrets(ctx.tenant)).get(name)
+    if not is_controlled and stored:
         # The cached secrets may be older than the owner.
         is_controlled = controls_secret(ctx, is_customers=stored.is_customers and all(map(stored.matches, secrets)))
-    return Vendor(source.id, name, source.options, secrets, is_controlled)
+    return Vendor(source.id, name, source.options, secrets, is_controlled, bool(stored and stored.has_inherited_scheme))
 
 
 async def linked_endpoints(ctx: Context, source: str) -> list[Endpoint]:

@@ -64,9 +64,7 @@ async def rotate(
         ctx,
         source_id,
         secret_version,
-        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(
-            source_id, secret, overlap, is_restricted=ctx.is_restricted
-        ),
+        lambda seen: VendorStore(ctx.credentials, ctx.tenant, seen).rotate(source_id, secret, overlap),
     )
 
 

@@ -19,6 +19,7 @@ from relay.domain.endpoints.implied_links import (
     without_implied_link,
 )
 from relay.domain.endpoints.source_link import (
+    INHERITED_SCHEME,
     PROTECTED_FIELDS,
     SecretOrigin,
     VendorSecret,
@@ -198,6 +199,8 @@ async def _check_link(ctx: Context, config: EndpointConfig, vendors: Vendors) ->
     if config.sign_as_vendor and not _controls_source(ctx, vendor):
         raise _denied("set it up")
     if vendor is not None:
+        if config.sign_as_vendor and vendor.has_inherited_scheme:
+            raise invalid_field("sign_as_vendor", INHERITED_SCHEME)
         if config.sign_as_vendor and not vendor.may_sign_at(config):
             detail = "A customer has directed this endpoint, so it cannot sign with your secret. Create another one."
             raise invalid_field("sign_as_vendor", detail)

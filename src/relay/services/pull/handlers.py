@@ -48,7 +48,8 @@ class Handlers:
 
     @property
     def can_sign(self) -> bool:
-        return self.vendor is not None and self.vendor.is_controlled and not self.vendor.lacks_secret
+        vendor = self.vendor
+        return vendor is not None and vendor.is_controlled and not (vendor.lacks_secret or vendor.has_inherited_scheme)
 
     @property
     def signs_with_secret(self) -> bool:

@@ -18,14 +18,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import MAX_VENDOR_SOURCES
 from relay.domain.endpoints.source_link import VendorSecret
 from relay.domain.vendors.keys import ED25519_PREFIX, stripe_secrets
-from relay.domain.vendors.options import (
-    SCHEME_OPTIONS,
-    InvalidOption,
-    VendorOptions,
-    changed_overrides,
-    check_key,
-    parse_options,
-)
+from relay.domain.vendors.options import SCHEME_OPTIONS, VendorOptions, changed_overrides, check_key, parse_options
 from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, NoSuchSource
 from relay.store.auth.source_rows import SourceRow, VendorRow, readable_secret
 from relay.store.db.calls import on
@@ -101,31 +94,29 @@ class VendorStore:
             new = changed_overrides(vendor.provider, old, overrides)
             if new == old and secret is None:
                 return source
-            if secret is not None and not is_restricted:
-                _check_takeover(vendor, overrides)
             check_key(parse_options(vendor.provider, new), secret or vendor.secret)
             if is_restricted and secret is None and any(old.get(name) != new.get(name) for name in SCHEME_OPTIONS):
                 stored = await on(connection).fetch("list_vendor_secrets", self._tenant)
                 if not any(each["is_customers"] for each in stored if each["name"] == source.name):
                     raise NotOwnSecret
             secret_id = await self._encrypt(connection, vendor.provider, secret)
-            await on(connection).execute("change_vendor_source", self._tenant, source_id, json.dumps(new), secret_id)
+            sets_scheme = vendor.provider in map(SCHEME_OPTIONS.get, overrides)
+            takes_over = sets_scheme and secret is not None and not is_restricted
+            await on(connection).execute(
+                "change_vendor_source", self._tenant, source_id, json.dumps(new), secret_id, takes_over
+            )
             changed = [name for name in overrides if old.get(name) != new.get(name)]
             changes = [FieldChange(name, hidden=False, old=old.get(name), new=new.get(name)) for name in changed]
             details = {"new_secret": secret is not None}
             return await self._audited(connection, source_id, AuditAction.SOURCE_CHANGE, details, *changes)
 
-    async def rotate(
-        self, source_id: UUID, secret: Secret, overlap_seconds: float, *, is_restricted: bool = False
-    ) -> SourceRow:
+    async def rotate(self, source_id: UUID, secret: Secret, overlap_seconds: float) -> SourceRow:
         """Activate a new secret, which is the URL's token if the URL is the credential. Raise `NoSuchSource`."""
         async with self._credentials.change_transaction(self._tenant, self._version) as connection:
             source, vendor = await self._get(connection, source_id)
             if secret == vendor.secret:
                 # A repeated request must not end the previous secret's overlap.
                 return source
-            if not is_restricted:
-                _check_takeover(vendor, {})
             check_key(parse_options(vendor.provider, vendor.overrides), secret)
             sha256 = hash_secret(secret.expose()) if vendor.url_token is None else None
             secret_id = await self._encrypt(connection, vendor.provider, secret)
@@ -170,9 +161,3 @@ class VendorStore:
         await self._credentials.audit(connection, self._tenant, action, subject, source.name, details, changes=changes)
         # The entry's trigger may have set `by_customer`.
         return await self._credentials.fetch_source(connection, self._tenant, source_id)
-
-
-def _check_takeover(vendor: VendorRow, overrides: Mapping[str, Any]) -> None:
-    if (name := vendor.takeover_requires) and name not in overrides:
-        remedy = f"Set your own {name} and the secret in one update, with the API or `relay sources update`"
-        raise InvalidOption("secret", f"the customer's choice of {name} could expose your secret. {remedy}")

@@ -18,12 +18,12 @@ on conflict (name) where removed_at is null do nothing
 returning id;
 
 -- name: change_vendor_source
--- parameters: tenant, id, options, secret id
+-- parameters: tenant, id, options, secret id, whether the organization takes over the scheme
 -- index: sources_page
 -- A new secret replaces all earlier ones.
 update sources s
 set options = $3::text::jsonb - 'keep_rejected', keep_rejected = ($3::text::jsonb -> 'keep_rejected')::boolean,
-    secret_id = coalesce($4::uuid, s.secret_id),
+    secret_id = coalesce($4::uuid, s.secret_id), scheme_by_customer = s.scheme_by_customer and not $5::boolean,
     previous_secret_id = case when $4 is null then s.previous_secret_id end,
     previous_secret_expires_at = case when $4 is null then s.previous_secret_expires_at end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null;

@@ -6,6 +6,7 @@
 -- Without an active source of its name, a handler finishes its deliveries with the one that was deleted last.
 -- An endpoint that a customer directs never gets the organization's secret, even before its option is turned off.
 -- Nor does that secret sign during its overlap with a restricted customer's, who can then write the events.
+-- It also signs nothing under an `hmac` or `secret_header` that such a customer chose.
 select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as is_removed,
        (select max(o.removed_at) from sources o
         where o.tenant = e.tenant and o.name in (h.source, h.source || ':' || e.tenant) and o.removed_at is not null
@@ -14,7 +15,9 @@ select h.id, h.source, s.provider, s.options::text, s.removed_at is not null as 
            and (select k.copied_from = h.source and k.created_at < s.created_at from secrets k where k.id = e.secret_id)
                is true as has_orphaned_copy,
        source_replaced_at(e.tenant, h.source) as replaced_at, s.secret_id, s.previous_secret_id,
-       (select c.ciphertext from secrets c where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())),
+       (select c.ciphertext from secrets c
+        where c.id = s.secret_id and (not e.public_only or s.customer_owns_from <= now())
+          and not (s.scheme_by_customer and s.customer_owns_from is null and is_restricted_customer(e.tenant))),
        (select p.ciphertext from secrets p
         where p.id = s.previous_secret_id and s.previous_secret_expires_at > now()
           and (s.customer_owns_from > now() and is_restricted_customer(e.tenant)) is not true) as previous_ciphertext

@@ -15,12 +15,16 @@ begin
         set customer_owns_from = case when is_own_source_change(new) is not true then null
                                       when s.customer_owns_from is null then coalesce(s.previous_secret_expires_at, now())
                                       else now() end,
-            scheme_by_customer = s.scheme_by_customer and is_own_source_change(new) is true
+            scheme_by_customer = s.scheme_by_customer and (
+                is_own_source_change(new) is true
+                or is_restricted_customer(new.tenant) and s.options ?| array['hmac', 'secret_header'])
         where s.id = replace(new.subject, 'src_', '')::uuid and s.provider is not null;
     end if;
     if sets_source_scheme(new) and is_own_source_change(new) and new.at >= now() then
         update sources s set scheme_by_customer = true
-        where s.id = replace(new.subject, 'src_', '')::uuid and s.customer_owns_from is not null;
+        where s.id = replace(new.subject, 'src_', '')::uuid
+          and (s.customer_owns_from is not null
+               or is_restricted_customer(new.tenant) and s.options ?| array['hmac', 'secret_header']);
     end if;
     return null;
 end $$;

@@ -6,7 +6,7 @@ select lock_alone(array['sources'::regclass, 'secrets', 'audit']);
 alter table sources
     -- From this time, all of the source's secrets are a customer's own. Null if its organization set the current one.
     add column customer_owns_from timestamptz,
-    -- Whether the customer also chose how the source uses its secret.
+    -- Whether the customer chose how the source uses its secret. If it is restricted, this outlasts its own secret.
     add column scheme_by_customer boolean not null default false,
     -- When an organization last replaced its restricted customer's secret, which could have signed any earlier event.
     add column taken_over_at timestamptz,
