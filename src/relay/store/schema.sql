@@ -1652,9 +1652,9 @@ CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (exp
 
 CREATE INDEX idempotency_keys_long_lived ON public.idempotency_keys USING btree (receipt_id) WHERE ((expires_at AT TIME ZONE 'UTC'::text) > (journal_day + '47:55:00'::interval));
 
-CREATE INDEX journal_source ON ONLY public.journal USING btree (public.source_key(tenant, source), public.time_slot(receipt_id));
+CREATE INDEX journal_source ON ONLY public.journal USING btree (public.source_key(source, receipt_id));
 
-CREATE INDEX journal_default_source ON public.journal_default USING btree (public.source_key(tenant, source), public.time_slot(receipt_id));
+CREATE INDEX journal_default_source ON public.journal_default USING btree (public.source_key(source, receipt_id));
 
 CREATE UNIQUE INDEX keys_name ON public.keys USING btree (tenant, name) WHERE (revoked_at IS NULL);
 

@@ -10,7 +10,7 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import scan_page
 from relay.store.history.all_tenants import AllTenantsScan
 from relay.store.history.filter_indexes import IndexedScan
-from relay.store.history.listing import NEWEST, OLDEST, History
+from relay.store.history.listing import NEWEST, OLDEST, History, receipt_scan
 from tests.store import bulk
 from tests.store.harness import TENANT, event, new_id, with_type
 
@@ -76,3 +76,21 @@ async def test_small_batches_skip_and_repeat_nothing(harness, max_keys):
         # Its caller checks failures and sources, so the scan may return more.
         assert expected
         assert ([each for each in page.items if each in expected], page.next) == (expected, None), filters
+
+
+async def test_cursor_hides_another_tenants_source_of_the_same_name(harness):
+    await add_customers(harness, 2)
+    now = ids.unix_ms(new_id())
+    receipts, filters = [new_id(unix_ms=now - age * 1_000) for age in range(30)], ReceiptFilter(source="stripe")
+    own = receipts[::6]
+    await harness.append(
+        *(event(tenant="acct_c1" if each in own else "acct_c2", source="stripe", receipt=each) for each in receipts)
+    )
+    async with harness.database.snapshot() as connection:
+        scan, _ = await receipt_scan(connection, "acct_c1", filters, OLDEST)
+        cursor, found = NEWEST, []
+        while cursor is not None:
+            cursor, batch = await scan(cursor, 2, 10)
+            found += batch
+            assert cursor in (*own, None)
+    assert found == own

@@ -70,8 +70,7 @@ class IndexedScan:
         if index is None or (keys := self._keys[index]) is None:
             return await self.general(before, window, limit)
         arguments: dict[str, Any] = {"before_id": before, "from_id": self.first, "window": window}
-        if index is _Index.STATE:
-            arguments |= {"last_delivery": ids.last_delivery_before(before), "only_failed": self.filters.failed}
+        arguments |= self._arguments(index, before)
         while True:
             share = self._share(keys, window)
             (row,) = await on(self.connection).fetch(_STATEMENTS[index], keys=keys, share=share, **arguments)
@@ -80,25 +79,35 @@ class IndexedScan:
             if row["floor"] is None or self._share(keys, window) < 2 * share:
                 return row["floor"], await self.matching(row["found"], limit)
 
+    def _arguments(self, index: _Index, before: UUID) -> dict[str, Any]:
+        """Return the arguments that only this index's statement takes."""
+        if index is _Index.STATE:
+            return {"last_delivery": ids.last_delivery_before(before), "only_failed": self.filters.failed}
+        if index is _Index.TYPE:
+            return {}
+        if isinstance(self.scope, str):
+            return {"tenant": self.scope, "organization": None}
+        return {"tenant": None, "organization": self.scope.organization}
+
     def _share(self, keys: Sequence[object], window: int) -> int:
         return max(1, min(window, self.max_merged // max(len(keys), 1)))
 
     async def _find_keys(self, index: _Index) -> Sequence[object] | None:
         """Return the index's keys for the filter, or None if there are too many."""
+        if index is _Index.SOURCE:
+            # A test event's source is shown without its prefix.
+            return [self.filters.source, f"{EXAMPLE_SOURCE_PREFIX}{self.filters.source}"]
         fetch = on(self.connection).fetch_value
         if isinstance(self.scope, str):
             tenants = [self.scope]
         else:
             tenants = await fetch("tenants_in_scope", self.scope.organization, self.max_keys + 1)
-        source, match = self.filters.source, type_match(self.filters.type)
+        match = type_match(self.filters.type)
         keys: Sequence[object] | None
         if len(tenants) > self.max_keys:
             keys = None
         elif index is _Index.STATE:
             keys = tenants
-        elif index is _Index.SOURCE:
-            # A test event's source is shown without its prefix.
-            keys = await fetch("keys_of_sources", tenants, [source, f"{EXAMPLE_SOURCE_PREFIX}{source}"])
         elif match.exact is not None:
             keys = await fetch("keys_of_type", tenants, match.exact)
         else:

@@ -1,4 +1,4 @@
--- The indexes of single filters. Each has one range of entries per key, and a key belongs to one tenant.
+-- The indexes of single filters. Each has one range of entries per key.
 --
 -- A candidate_* statement merges the ranges of some keys, and returns a row like those in all_tenants.sql. `keys` holds
 -- the keys that had entries.
@@ -40,27 +40,6 @@ select array(select k.key from kind k
              where k.type like $2 and (hashtext(k.tenant) in (select hashtext(unnest($1::text[])))) is true)
 where (select count(*) from kind) <= $3;
 
--- name: keys_of_sources
--- parameters: tenants text[], sources text[]
--- index: journal_source
--- Reading a key probes every day's partition. So first skip from key to key, to leave out those without events. Stop
--- if that takes more steps than it can save.
-with recursive used as (
-    select source_key('', s.name) >> 32 << 32 as key, source_key('', s.name) | 4294967295 as last, 0 as steps
-    from unnest($2::text[]) as s (name)
-    union all
-    select n.key, u.last, u.steps + 1 from used u
-    cross join lateral (
-        select source_key(j.tenant, j.source) as key from journal j
-        where source_key(j.tenant, j.source) > u.key and source_key(j.tenant, j.source) <= u.last
-        order by source_key(j.tenant, j.source) limit 1
-    ) n
-    where u.steps < cardinality($1::text[])
-)
-select array(
-    select distinct source_key(t.id, s.name) from unnest($1) as t (id), unnest($2) as s (name)
-    where (select max(u.steps) from used u) = cardinality($1) or source_key(t.id, s.name) in (select u.key from used u));
-
 -- name: candidate_receipts_of_types
 -- parameters: before_id, from_id, window, keys, share
 -- index: receipts_type
@@ -81,22 +60,33 @@ select f.id as floor, array(select e.key from entries e where e.n = 1) as keys,
 from floor f;
 
 -- name: candidate_receipts_of_sources
--- parameters: before_id, from_id, window, keys, share
--- index: journal_source
+-- parameters: before_id, from_id, window, keys, share, tenant, organization
+-- index: journal_source, tenants_pkey
+-- The keys are source names, which other tenants can also use. A cursor must not reveal their events, so the scan ends at
+-- the last receipt of the tenant or organization, or makes no progress.
 with entries as materialized (
-    select k.key, r.id, r.n from unnest($keys::bigint[]) as k (key)
-    cross join unnest(array(
-        select j.receipt_id from journal j
-        where source_key(j.tenant, j.source) = k.key
-          and time_slot(j.receipt_id) between time_slot($from_id) and time_slot($before_id)
-          and uuid_cmp(j.receipt_id, $before_id) < 0 and uuid_cmp(j.receipt_id, $from_id) >= 0
-        order by time_slot(j.receipt_id) desc, j.receipt_id desc limit $share::bigint
-    )) with ordinality as r (id, n)
+    select k.key, j.id, j.tenant, row_number() over (partition by k.key order by j.id desc) as n
+    from unnest($keys::text[]) as k (key)
+    cross join lateral (
+        select j0.receipt_id as id, j0.tenant from journal j0
+        where source_key(j0.source, j0.receipt_id) between source_key(k.key, $from_id) and source_key(k.key, $before_id)
+          and uuid_cmp(j0.receipt_id, $before_id) < 0 and uuid_cmp(j0.receipt_id, $from_id) >= 0
+        order by source_key(j0.source, j0.receipt_id) desc, j0.receipt_id desc limit $share::bigint
+    ) j
 )
 -- include: merge_entries
-select f.id as floor, array(select e.key from entries e where e.n = 1) as keys,
-       array(select s.id from seen s where s.id >= coalesce(f.id, $from_id) order by s.id desc) as found
-from floor f;
+select case when f.id is not null then coalesce(own.found[cardinality(own.found)], $before_id) end as floor, own.found,
+       array(select e.key from entries e where e.n = 1) as keys
+from floor f
+cross join lateral (
+    select array(
+        select distinct e.id from entries e
+        where e.id >= coalesce(f.id, $from_id) and e.tenant = coalesce($tenant::text, e.tenant)
+          and ($organization::text is null
+               or (select $organization in (t.id, t.parent) from tenants t where t.id = e.tenant))
+        order by e.id desc) as found
+    offset 0
+) own;
 
 -- name: candidate_open_receipts
 -- parameters: before_id, from_id, window, keys, share, last_delivery, only_failed

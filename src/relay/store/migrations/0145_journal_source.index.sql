@@ -1,2 +1,2 @@
--- Like receipts_type, this stays small because the events of one time slot share an entry.
-create index concurrently journal_source on journal (source_key(tenant, source), time_slot(receipt_id));
+-- A source's events of a few seconds share one entry. Adding the tenant would make the index several times as large.
+create index concurrently journal_source on journal (source_key(source, receipt_id));
