@@ -58,6 +58,38 @@ def test_a_file_has_a_source_and_its_handlers(shell):
     assert b"invoices" in shell.run("sources", "delete", "filed", "--yes").stderr
 
 
+def test_testing_a_handler_suggests_testing_its_source(shell):
+    sources(shell, f"create tried --provider github --forward-to {URL} --secret-file -", b"one")
+    shell.run_json("endpoints", "create", URL, "--name", "unsigned", "--source", "tried")
+
+    results = [shell.run("endpoints", "test", name) for name in ("tried", "unsigned")]
+
+    assert [(each.returncode, b"sources test tried" in each.stderr) for each in results] == [(0, True), (0, False)]
+
+
+def test_trying_a_handlers_filter_warns_like_saving_it(shell):
+    sources(shell, f"create narrow --provider stripe --forward-to {URL} --secret-file -", b"whsec_hunter")
+    paid = {"data": {"object": {"paid": True}}}
+    for pattern, count in ((paid, 1), ({"type": "invoice.paid"}, 1), ({"data": paid}, 0)):
+        tried, saved = (
+            shell.run_json("endpoints", action, "narrow", "--filter", json.dumps(pattern))["warnings"]
+            for action in ("test-filter", "update")
+        )
+        assert len(tried) == count
+        assert set(tried) <= set(saved)
+
+
+def test_a_file_that_undoes_a_rotation_gets_a_warning(shell):
+    sources(shell, f"create stale --provider github --forward-to {URL} --secret-file -", b"one")
+    sources(shell, "rotate-secret stale --secret-file -", b"two")
+
+    def warnings(secret):
+        text = json.dumps({"sources": {"stale": {"secret": secret}}})
+        return set(shell.run_json("apply", "-", "--dry-run", stdin=text.encode())["warnings"])
+
+    assert [len(warnings(each) - warnings("two")) for each in ("one", "three")] == [1, 0]
+
+
 def test_a_public_key_can_be_a_pem_file(shell):
     key = ec.generate_private_key(ec.SECP256R1()).public_key()
     pem = key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)

@@ -266,7 +266,11 @@ def test(relay: ApiClient, streams: Streams, endpoint: str, event_type: str | No
     accepted = relay.call("POST", f"{path}/test", body=None if event_type is None else {"type": event_type})
     streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
     with best_effort(streams):
-        if note := endpoint_note(relay, relay.call("GET", path)):
+        shown = relay.call("GET", path)
+        if shown.get("sign_as_vendor"):
+            instead = suggest("sources", "test", shown["source"])
+            streams.warn(f"This is not a vendor's event, so your handler may reject it. To send one, run `{instead}`.")
+        if note := endpoint_note(relay, shown):
             streams.note(note)
     watch = suggest("events", "show", accepted["receipt_id"], "--watch")
     streams.result(accepted, f"Test event accepted. To follow its delivery, run:\n{watch}")

@@ -158,6 +158,11 @@ async def _plan_change(ctx: Context, plan: Plan, source: SourceRow, fields: Fiel
             check_key(options, secret or vendor.secret)
             if not _fits(options, vendor.secret):
                 new["secret"] = MASK  # The old secret cannot overlap, so the change itself replaces it.
+        stored = plan.vendors.get(source.name)
+        if stored and secret not in (None, vendor.secret) and secret == stored.previous_secret:
+            plan.warnings.append(
+                f"{source.name}: The file restores the previous secret. To keep the rotation, apply the new `secret`."
+            )
         _record_vendor(plan, source.name, vendor, overrides, secret)
     names = differing(old | {"secret": None}, new)
     if names:

@@ -8,6 +8,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.endpoints.flow import Subscriber, link_warnings
 from relay.domain.events.routing import Rule, RuleSet
 from relay.domain.filters.event import MAX_STEPS
 from relay.domain.filters.pattern import check_filter
@@ -58,6 +59,10 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
             examined += unfiltered.accepts(event)
             work += len(event.payload) + MAX_STEPS - event.steps_left
     warnings = filter_warnings(given.filter, config.event_types)
+    if config.source is not None:
+        link = (ctx.tenant, config.source)
+        sources = await ctx.deps.endpoints.flows.find_sources({link})
+        warnings += link_warnings(replace(Subscriber.of(config), filter=given.filter), sources.get(link))
     return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES], warnings=warnings)
 
 
