@@ -335,7 +335,7 @@ async def test_log_previews_payloads_until_they_are_erased(harness, organization
     log, payload = f"{BASE}/deliveries", f"/v1/receipts/{ada.ids['events']}/payload"
     (preview,) = (await ada.open("GET", log)).texts("data-preview")
     assert preview
-    assert preview in (await harness.get(payload)).body.decode()
+    assert preview.rpartition(": ")[2] in (await harness.get(payload)).body.decode()
     assert (await ada.open("GET", f"{log}?until=2020-01-01")).is_empty
     await harness.send("DELETE", payload)
     assert (await ada.open("GET", log)).texts("data-preview") == [""]

@@ -163,12 +163,17 @@ class ApiClient:
     def pages(
         self, path: str, query: Mapping[str, str | None] = NO_FILTERS, *, size: int = PAGE_SIZE
     ) -> Iterator[dict[str, Any]]:
-        """Yield every item of a paginated list. An empty page is not necessarily the last one."""
+        """Yield every item of a paginated list."""
+        for page in self.whole_pages(path, query, size=size):
+            yield from page["data"]
+
+    def whole_pages(self, path: str, query: Mapping[str, str | None], *, size: int) -> Iterator[dict[str, Any]]:
+        """Yield every page of a list. An empty page is not necessarily the last one."""
         params = {name: value for name, value in query.items() if value is not None}
         params["limit"] = str(min(size, PAGE_SIZE))
         while True:
             page = self.call("GET", f"{path}?{urlencode(params)}")
-            yield from page["data"]
+            yield page
             if not page["next_cursor"]:
                 return
             params["cursor"] = page["next_cursor"]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TypeVar, cast
 from urllib.parse import urlencode
 
@@ -26,6 +26,9 @@ MAX_CURSORS = 20
 _MAX_CHARACTERS = 300
 FROM = "from"
 """The query parameter for page cursors. It appears once per visited page, and is the only parameter that may repeat."""
+
+RESUME = "resume"
+"""The query parameter for the cursor that continues a short page. The page keeps its place among the visited ones."""
 
 
 _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)?", re.ASCII)
@@ -54,6 +57,7 @@ class ListRequest:
     fields: Mapping[str, str]
     cursors: tuple[str, ...] = ()
     time_fields: frozenset[str] = frozenset()
+    resume: str | None = None
 
     @classmethod
     def read(
@@ -62,7 +66,7 @@ class ListRequest:
         """Parse a query string. Overlong values, which are invalid anyway, are truncated."""
         fields = {name: (query.get(name) or "").strip()[:_MAX_CHARACTERS] for name in names}
         cursors = tuple(each[:_MAX_CHARACTERS] for each in query.getlist(FROM) if each)
-        return cls(path, fields, cursors[-MAX_CURSORS:], frozenset(time_fields))
+        return cls(path, fields, cursors[-MAX_CURSORS:], frozenset(time_fields), query.get(RESUME) or None)
 
     @property
     def given(self) -> dict[str, str]:
@@ -76,7 +80,8 @@ class ListRequest:
 
     def params(self, model: type[Q], **fixed: int | str) -> Q:
         """Return the service's parameters for the current page. Raise `ProblemError` if the filter is invalid."""
-        return parse_filter(model, {**self.filter, "cursor": self.cursors[-1] if self.cursors else None, **fixed})
+        cursor = self.resume or (self.cursors[-1] if self.cursors else None)
+        return parse_filter(model, {**self.filter, "cursor": cursor, **fixed})
 
     def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
         """Return the URL of a page of this list, or of another path with the same filter."""
@@ -91,14 +96,27 @@ class ListRequest:
             older=None if next_cursor is None else self.url((*self.cursors, next_cursor)),
         )
 
+    def scan_links(self, next_cursor: str | None, found: int, size: int) -> PageLinks:
+        """Return the links of a list whose pages can end early, with `found` rows instead of `size`."""
+        links = self.links(next_cursor)
+        if next_cursor is None or found >= size:
+            return links
+        return replace(links, is_incomplete=True, rest=self.url(self.cursors, resume=next_cursor), size=size)
+
 
 @dataclass(frozen=True, slots=True)
 class PageLinks:
-    """The URLs of the adjacent pages, or None if there is no such page."""
+    """The URLs of the adjacent pages, or None if there is no such page.
+
+    If the page is incomplete, the browser loads `rest` into it until it has `size` rows.
+    """
 
     newest: str | None = None
     newer: str | None = None
     older: str | None = None
+    is_incomplete: bool = False
+    rest: str | None = None
+    size: int = 0
 
 
 def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, str]:

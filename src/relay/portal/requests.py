@@ -63,12 +63,13 @@ class Visit:
         return parse_id(prefix, self.request.path_params["id"])
 
     def page_links(self, next_cursor: str | None) -> dict[str, str | None]:
-        """Return the URLs of this list's first and next pages, or None for a link that is not needed."""
+        """Return the URLs of this list's first and next pages, and of the rest of a short page."""
         path, params = self.request.url.path, self.request.query_params
-        kept = {name: value for name, value in params.items() if value and name not in ("cursor", "notice")}
+        kept = {name: value for name, value in params.items() if value and name not in ("cursor", "resume", "notice")}
         return {
             "first": f"{path}?{urlencode(kept)}" if self.query("cursor") else None,
             "next": next_cursor and f"{path}?{urlencode({**kept, 'cursor': next_cursor})}",
+            "rest": next_cursor and f"{path}?{urlencode({**params, 'resume': next_cursor})}",
         }
 
     def render(self, template: str, errors: Mapping[str, str] | None = None, **view: object) -> Response:

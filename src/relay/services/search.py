@@ -15,6 +15,7 @@ from relay.domain.svix import ids as svix_ids
 from relay.services.context import Client, Context, query
 from relay.services.credentials.tenants import visible_tenant
 from relay.services.parsing import bad_filter
+from relay.services.receipts.models import ReceiptPage, ReceiptShown
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.lookup import EndpointNames, Located, TenantLabel
 from relay.web.problems import Problem, ProblemError
@@ -46,10 +47,14 @@ async def search(ctx: Context, text: str) -> Matches:
     return Matches(tenants, [*endpoints, *receipts])
 
 
-@query()
-async def locate(ctx: Context, text: str) -> Located | None:
-    """Find the receipt or endpoint for an id that Relay generated."""
-    return await _locate(ctx, text)
+def named_event(page: ReceiptPage) -> ReceiptShown | None:
+    """Return the one event whose whole ID a search matched. After a full page, other events may have that ID too."""
+    named = [
+        each
+        for each in page.data
+        if each.match and each.match.field == "event_id" and not (each.match.before or each.match.after)
+    ]
+    return named[0] if len(named) == 1 and (page.incomplete or page.next_cursor is None) else None
 
 
 @query()

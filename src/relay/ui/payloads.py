@@ -16,15 +16,11 @@ MAX_TEXT_BYTES = 64 * 1024
 
 MAX_HEX_BYTES = 4 * 1024
 
-PREVIEW_BYTES = 400
-
 _MAX_INDENT = 64
 _MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
 _HEX_ROW = 16
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[\[\]{},:]|[^\s\[\]{},:"]+')
-_ENVELOPE = re.compile(r'^\{ ?(?:"(?:type|timestamp)": ?"[^"]*", ?)+"data": ?')
-_STRIPE_ENVELOPE = re.compile(r'\{ ?"id": ?"evt_[^{]*"data": ?\{ ?"object": ?')
 _CONTROL_CATEGORIES = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
 _HARMLESS = "\t\n\r\u200c\u200d"
 
@@ -51,7 +47,7 @@ def shown(body: bytes, size: int = 0) -> PayloadView:
     """Format a payload. Given its `size`, its first `MAX_TEXT_BYTES` are enough."""
     size = size or len(body)
     part = body[:MAX_TEXT_BYTES]
-    text = _decode(part, is_whole=len(part) == size)
+    text = decode(part, is_whole=len(part) == size)
     if text is None:
         part = body[:MAX_HEX_BYTES]
         return PayloadView(size, len(part), hex="\n".join(_hex(part)))
@@ -59,23 +55,6 @@ def shown(body: bytes, size: int = 0) -> PayloadView:
     return PayloadView(
         size, len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
     )
-
-
-def preview(start: bytes) -> str:
-    """Format the start of a payload as one line, without a known envelope's fields. Binary data has no preview."""
-    line = " ".join((_decode(start, is_whole=False) or "").split())
-    envelope = _ENVELOPE.match(line) or _STRIPE_ENVELOPE.match(line)
-    return escape_controls(_first_value(line[envelope.end() :]) if envelope else line)
-
-
-def _first_value(text: str) -> str:
-    """Return the JSON value that starts the text, or all of the text if it ends inside that value."""
-    depth = 0
-    for token in _TOKEN.finditer(text):
-        depth += (token[0] in "[{") - (token[0] in "]}")
-        if depth == 0:
-            return text[: token.end()] if token.start() == 0 or token[0] in "]}" else text
-    return text
 
 
 def escape_controls(text: str) -> str:
@@ -89,7 +68,7 @@ def _is_harmless(character: str) -> bool:
     return character in _HARMLESS or unicodedata.category(character) not in _CONTROL_CATEGORIES
 
 
-def _decode(part: bytes, *, is_whole: bool) -> str | None:
+def decode(part: bytes, *, is_whole: bool) -> str | None:
     """Decode UTF-8, or return None for binary data. A truncated payload may end inside a character."""
     for cut in range(1 if is_whole else 4):
         try:

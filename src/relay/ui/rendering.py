@@ -17,6 +17,7 @@ from relay.ui.assets import Assets
 from relay.ui.bidi import reveal_bidi_controls
 from relay.ui.highlighting import highlight_json
 from relay.ui.own_format import format_facts
+from relay.ui.previews import one_line
 from relay.web.wording.signals import format_count
 
 _SHORT_ID_LENGTH = 20
@@ -52,6 +53,7 @@ class Renderer:
             "picker_value": picker_value,
             "by_prefix": by_prefix,
             "highlight_json": highlight_json,
+            "one_line": one_line,
             "payload_view": payloads.shown,
         }
 

@@ -143,22 +143,35 @@ def test_a_customers_key_is_found_by_id():
     assert len(api.calls) == 2
 
 
-@pytest.mark.parametrize(("options", "is_complete"), [((), False), (("--all",), True)])
-def test_the_search_for_a_status_is_bounded(options, is_complete):
-    discarded = {"received_at": "2026-11-30T12:00:00.999Z", "outcome": "closed_incomplete"}
-    delivered = {**discarded, "outcome": "delivered"}
+def test_a_search_prints_its_first_matches_and_continues():
+    def event(number):
+        match = {"field": "payload", "before": "", "text": f"order-{number}", "after": "\x1b[2J"}
+        fields = {"state": "closed", "outcome": "delivered", "deliveries": [], "match": match}
+        return {"receipt_id": f"rcp_{number}", **fields}
 
     def respond(call):
         if not call.path.startswith("/v1/receipts"):
             return 200, {"data": [], "next_cursor": None}
-        if len(api.calls) < 30:
-            return 200, {"data": [discarded] * 100, "next_cursor": "next"}
-        return 200, {"data": [delivered], "next_cursor": None}
+        data, cursor = {"": ([event(1)], "a"), "a": ([], "b"), "b": ([event(2)], None)}[
+            call.path.partition("cursor=")[2]
+        ]
+        return 200, {
+            "data": data,
+            "next_cursor": cursor,
+            "incomplete": bool(cursor),
+            "searched_to": "2026-11-30T12:00:00Z",
+        }
 
+    search = ("events", "list", "--search", "order")
     with scripted(respond) as api:
-        listed = Shell(RELAY_URL=api.url).run("events", "list", "--status", "delivered", *options)
-    assert (listed.returncode, json.loads(listed.stdout)) == (0, [delivered] * is_complete)
-    assert (b"--until 2026-11-30T12:00:01.000Z" in listed.stderr) is not is_complete
+        shell = Shell(RELAY_URL=api.url)
+        limited = shell.run(*search, "--limit", "1")
+        assert (json.loads(limited.stdout), b"--all" in limited.stderr) == ([event(1)], True)
+        assert not any("cursor" in call.path for call in api.calls)
+        assert shell.run_json(*search) == [event(2), event(1)]
+        shown = run_on_terminal(shell, *search, columns=100)
+    assert shown.index("order-1") < shown.index("2026-11-30") < shown.index("order-2")
+    assert "\x1b[2J" not in shown
 
 
 def test_customers_are_updated_and_deleted(organization):

@@ -11,8 +11,7 @@ import pytest
 from relay.console.pages.events.rows import LIMITS
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.ui import payloads
-from relay.ui.payloads import PREVIEW_BYTES
+from relay.ui.previews import MAX_CHARACTERS
 from tests.console.harness import Browser, ConsoleHarness, Page
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.store.endpoints.test_health import BLOCKING_SQL
@@ -174,7 +173,7 @@ async def test_search_finds_text_and_combines_with_filters(harness: ConsoleHarne
     assert listed(await get_page(browser, q="r-471")) == [unrouted["receipt_id"]]
     assert listed(await get_page(browser, q="rder", state="failed")) == [unrouted["receipt_id"]]
     nothing = await get_page(browser, q=HOSTILE)
-    assert (listed(nothing), len(nothing.values("data-searched-to"))) == ([], 1)
+    assert nothing.is_empty
     assert HOSTILE not in nothing.markup
     assert (await get_page(browser, q="a\0b")).texts('id="q-error"')
 
@@ -195,6 +194,10 @@ async def test_untrusted_text_is_escaped(harness: ConsoleHarness, browser: Brows
     assert reply.status == 202, reply
     page = await browser.get(PATH)
     assert HOSTILE in unescape(page.markup)
+    assert HOSTILE not in page.markup
+    page = await get_page(browser, q="alert(1)")
+    assert "<mark>alert(1)</mark>" in page.markup
+    assert "<script>" not in page.markup
     assert HOSTILE not in page.markup
 
 
@@ -279,27 +282,13 @@ async def test_list_and_page_show_the_same_badge(harness: ConsoleHarness, browse
     assert in_list == on_page
 
 
-@pytest.mark.parametrize(
-    ("start", "expected"),
-    [
-        (b'{"type": "a", "data": {"id": 7}}', '{"id": 7}'),
-        (b'{"type": "a", "data": {"a": {"id": 7}', '{"a": {"id": 7}'),
-        (b'{"id": "evt_1", "created": 1, "data": {"object": {"id": "in_1"}}, "type": "a"}', '{"id": "in_1"}'),
-        (b'{"type": "a", "data": "cut sho', '"cut sho'),
-        (b'{"id": 7}', '{"id": 7}'),
-    ],
-)
-def test_preview_omits_the_envelope(start: bytes, expected: str) -> None:
-    assert payloads.preview(start) == expected
-
-
 async def test_preview_is_short_and_disappears_with_erasure(harness: ConsoleHarness, browser: Browser) -> None:
     sent = [{"type": "a", "payload": {"first": "Ada", "text": "x" * 5_000, "last": "Lovelace"}}]
     assert (await harness.relay.send("POST", "/v1/events/batch", sent)).status == 202
     page = await browser.get(PATH)
     preview = page.texts('class="event-preview"')[-1]
     assert "Ada" in preview
-    assert len(preview) <= PREVIEW_BYTES
+    assert len(preview) <= MAX_CHARACTERS
     await harness.relay.send("DELETE", f"/v1/receipts/{listed(page)[0]}/payload")
     page = await browser.get(PATH)
     assert ("Ada" in page.markup, len(page.texts("data-erased"))) == (False, 1)

@@ -32,6 +32,8 @@ async def test_every_list_agrees(harness, browser, history):
     for path in ("/v1/receipts?state=failed", f"/v1/{endpoint}/deliveries?status=failed"):
         assert [each["receipt_id"] for each in (await harness.relay.get(path)).json()["data"]] == expected
     (delivery,) = (await harness.relay.get(f"/v1/{endpoint}/deliveries")).json()["data"]
+    for state, statuses in {"pending": ("pending", "in_flight"), "delivered": ("delivered",)}.items():
+        assert len(await harness.relay.pages(f"/v1/receipts?state={state}")) == (delivery["status"] in statuses)
     assert is_failed(delivery) == bool(expected)
     assert listed(await browser.get(f"/console/{endpoint}?status=failed")) == expected
     for path in ("events", endpoint):

@@ -92,7 +92,8 @@ async def test_outsiders_find_nothing(harness, incident):
         outsider = harness.browser()
         await outsider.sign_in(secret)
         for text in incident.pages:
-            assert (await outsider.get(f"/console/search?q={quote(text)}")).is_empty, text
+            page = await outsider.get(f"/console/search?q={quote(text)}")
+            assert (page.status, page.values("data-match")) == (200, []), text
         for path in ("events?tenant=*", f"events?q={incident.delivery}", "dead-letters"):
             assert (await outsider.get(f"/console/{path}")).is_empty, path
         assert (await outsider.get(incident.receipt_url.partition("?")[0])).status == 404

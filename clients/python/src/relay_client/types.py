@@ -699,7 +699,7 @@ class ReceiptDetail(TypedDict):
 class ListReceiptsQuery(TypedDict):
     limit: NotRequired[int]
     cursor: NotRequired[str]
-    state: NotRequired[Literal["open", "closed", "failed"]]
+    state: NotRequired[Literal["open", "closed", "failed", "pending", "delivered"]]
     search: NotRequired[str]
     subject: NotRequired[str]
     type: NotRequired[str]

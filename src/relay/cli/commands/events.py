@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 from base64 import b64encode
-from collections.abc import Callable, Iterator, Mapping
-from datetime import datetime, timedelta
+from collections.abc import Mapping
+from itertools import chain
 from typing import Any
 
 import click
@@ -17,37 +17,23 @@ from relay.cli.api.customers import include_customers, tenant_columns, with_cust
 from relay.cli.api.lookup import DELIVERY_ID, ENDPOINTS, endpoint_name, only_endpoint
 from relay.cli.commands import dlq, erase, receipt, redrive, replays
 from relay.cli.groups import Group
-from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options, take, type_option
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_batches, limit_options, type_option
 from relay.cli.input.options import endpoint_option, example, yes_option
 from relay.cli.input.stdin import confirm_unless, is_interactive
 from relay.cli.output.escaping import printable
-from relay.cli.output.receipts import event_status
+from relay.cli.output.receipts import event_status, match_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.suggestions import suggest
 from relay.cli.output.tables import Columns, show_list
 from relay.command_errors import CommandFailed
-from relay.web import timestamps
 
-MAX_SKIPPED = 2_000
-"""How many events beyond `--limit` are read to find a status that the API cannot filter by."""
-
-_Matches = Callable[[Mapping[str, Any]], bool]
-
-_STATUSES: Mapping[str, tuple[str, _Matches | None]] = {
-    "pending": ("open", lambda event: any(each["status"] in ("pending", "in_flight") for each in event["deliveries"])),
-    "delivered": ("closed", lambda event: event["outcome"].startswith("delivered")),
-    "failed": ("failed", None),
-    "open": ("open", None),
-    "closed": ("closed", None),
-}
-"""The API's `state` for each `--status`, and a test that narrows it."""
+_STATUSES = ("pending", "delivered", "failed", "open", "closed")
 
 _COLUMNS: Columns = {
     "received": "received_at",
     "receipt": "receipt_id",
     "type": "type",
     "event id": "event_id",
-    "status": event_status,
 }
 
 _REPLAYS = {
@@ -79,11 +65,12 @@ def command() -> None:
 )
 @click.option(
     "--status",
-    type=click.Choice(list(_STATUSES)),
+    type=click.Choice(_STATUSES),
     help="Filter by status. 'failed' includes events that will be retried. 'open' is pending or failed.",
 )
 @endpoint_option("Filter by endpoint.")
 @click.option("--source", metavar="NAME", help="Filter by source.")
+@click.option("--subject", metavar="TEXT", help="Filter by exact subject.")
 @receipt.filter_options
 @limit_options
 def list_all(
@@ -94,39 +81,42 @@ def list_all(
     An organization's key includes its customers, unless --customer names one.
     """
     include_customers(relay)
-    state, matches = _STATUSES[status] if status else (None, None)
-    filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": state}
-    query = {**filters, **relay.scope}
-    if matches is None:
-        events = fetch_list(relay, receipt.PATH, query, limit, streams)
-    else:
-        scanned = _scan(relay, streams, query, None if limit is None else limit + MAX_SKIPPED)
-        events = take(filter(matches, scanned), limit, streams)
-    if not events:
+    filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
+    batches = fetch_batches(relay, receipt.PATH, {**filters, **relay.scope}, limit, streams)
+    first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
+    if not first:
         _require_endpoint(relay, filters["consumer"])
+    _show_events(relay, streams, first, filters)
+    for rest in batches:
+        streams.line("\nMore matches")
+        _show_events(relay, streams, rest, filters)
+
+
+def _show_events(
+    relay: ApiClient, streams: Streams, events: list[dict[str, Any]], filters: Mapping[str, str | None]
+) -> None:
+    columns = {**tenant_columns(relay), **_COLUMNS}
+    columns["status"] = lambda event: event_status(_with_all_deliveries(relay, event))
+    if filters["search"]:
+        del columns["event id"]
+        columns["match"] = match_text
     send = suggest("send", "invoice.paid")
     show_list(
         streams,
-        with_customers(relay, streams, events),
+        with_customers(relay, streams, receipt.newest_first(events)),
         "No matching events." if any(filters.values()) else f"No events yet. Send one with `{send}`.",
-        {**tenant_columns(relay), **_COLUMNS},
-        shorten=("customer", "type", "event id"),
+        columns,
+        shorten=("customer", "type", "event id", "match"),
         omit=("event id", "received"),
         ids=("tenant",),
     )
 
 
-def _scan(
-    relay: ApiClient, streams: Streams, query: Mapping[str, str | None], most: int | None
-) -> Iterator[dict[str, Any]]:
-    """Yield at most `most` events. If there are more, say on stderr how to continue."""
-    for count, event in enumerate(relay.pages(receipt.PATH, query)):
-        if count == most:
-            # The API truncates timestamps to milliseconds, and --until is exclusive.
-            until = timestamps.write(datetime.fromisoformat(event["received_at"]) + timedelta(milliseconds=1))
-            streams.note(f"Only the newest {most:,} events were checked. To continue, use --until {until} or --all.")
-            return
-        yield event
+def _with_all_deliveries(relay: ApiClient, event: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Read an open event again if the list left out some deliveries, because any of them can decide its status."""
+    if event["outcome"] or len(event["deliveries"]) >= event["delivery_count"]:
+        return event
+    return relay.find(relay.scoped(f"{receipt.PATH}/{event['receipt_id']}")) or event
 
 
 def _require_endpoint(relay: ApiClient, name: str | None) -> None:

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
+from itertools import islice
 from typing import Any
-from urllib.parse import quote, urlencode
+from urllib.parse import quote
 
 import click
 
@@ -49,9 +50,7 @@ watch_options = options(
     click.option("--timeout", type=Seconds(0), default=3600.0, show_default=True, help="Maximum time to watch."),
 )
 filter_options = options(
-    click.option(
-        "--search", metavar="TEXT", help="Search payloads and event IDs. Covers 7 days unless --since is set."
-    ),
+    click.option("--search", metavar="TEXT", help="Search the IDs, subjects and payloads of all stored events."),
     type_option(),
     click.option("--event-id", metavar="ID", help="Filter by the sender's event ID."),
     click.option(
@@ -104,8 +103,8 @@ def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique:
     if _RECEIPT_ID.fullmatch(reference) and (receipt := relay.find(relay.scoped(f"{PATH}/{reference}"))):
         return receipt
     is_event_id = 0 < len(reference) <= _MAX_EVENT_ID and reference.isprintable()
-    query = {"event_id": reference, "limit": 2, "deliveries": 0, **relay.scope}
-    found = relay.call("GET", f"{PATH}?{urlencode(query)}")["data"] if is_event_id else []
+    query = {"event_id": reference, "deliveries": "0", **relay.scope}
+    found = list(islice(relay.pages(PATH, query, size=2), 2)) if is_event_id else []
     if len(found) > 1 and must_be_unique:
         listing = suggest("events", "list", "--event-id", reference)
         raise CommandFailed(f"Several events have this ID. Use a receipt ID from `{listing}`.")
@@ -120,9 +119,15 @@ def _find(relay: ApiClient, reference: str, streams: Streams, *, must_be_unique:
     return dict(relay.call("GET", relay.scoped(f"{PATH}/{quote(receipt_id, safe='')}")))
 
 
+def newest_first(receipts: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Sort the results of several pages, because a search returns whole words before partial matches."""
+    return sorted(receipts, key=lambda each: each["receipt_id"], reverse=True)
+
+
 def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
     filters["consumer"] = endpoint_name(relay, filters["consumer"])
-    receipts = with_customers(relay, streams, fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams))
+    found = fetch_list(relay, PATH, {**filters, **relay.scope}, limit, streams)
+    receipts = with_customers(relay, streams, newest_first(found))
     if not streams.json:
         note_omitted_customers(relay, streams)
     send = suggest("send", "invoice.paid")

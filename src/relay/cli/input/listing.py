@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
-from itertools import islice
 from typing import Any, TypeVar
 
 import click
 
 from relay.api_client import PAGE_SIZE, ApiClient
+from relay.cli.output.escaping import printable
+from relay.cli.output.progress import StatusLine
 from relay.cli.output.streams import Streams
 from relay.domain.durations import parse_duration
 
@@ -57,19 +58,38 @@ def fetch_list(
     relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
 ) -> Sequence[dict[str, Any]]:
     """Return up to `limit` results, with a note on stderr if there are more. Raise `CommandFailed` on failure."""
-    return take(relay.pages(path, query, size=PAGE_SIZE if limit is None else limit + 1), limit, streams)
+    return [item for batch in fetch_batches(relay, path, query, limit, streams) for item in batch]
 
 
-def take(found: Iterable[dict[str, Any]], limit: int | None, streams: Streams) -> Sequence[dict[str, Any]]:
-    """Return up to `limit` items, with a note on stderr if there are more."""
-    if limit is None:
-        return list(found)
-    items = list(islice(found, limit + 1))
-    if len(items) > limit:
-        streams.note(
-            f"Showing the first {limit} {'result' if limit == 1 else 'results'}. Use --limit or --all to see more."
-        )
-    return items[:limit]
+def fetch_batches(
+    relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
+) -> Iterator[list[dict[str, Any]]]:
+    """Yield up to `limit` results in at most two batches, and show progress in between.
+
+    The first results of a long search are a batch of their own, so that they can be printed while it continues.
+    """
+    found: list[dict[str, Any]] = []
+    yielded, status = 0, StatusLine(streams)
+    pages = relay.whole_pages(path, query, size=PAGE_SIZE if limit is None else limit + 1)
+    try:
+        for number, page in enumerate(pages, 1):
+            found += page["data"]
+            status.show("")
+            if limit is not None and (len(found) > limit or (len(found) == limit and page.get("incomplete"))):
+                noun = "result" if limit == 1 else "results"
+                more = "see more" if len(found) > limit else "search further"
+                streams.note(f"Showing the first {limit} {noun}. Use --limit or --all to {more}.")
+                break
+            if found and page.get("incomplete") and not yielded:
+                yielded = len(found)
+                yield found[:]
+            if page["next_cursor"]:
+                reached = f"back to {page['searched_to'][:16]}Z" if page.get("searched_to") else f"page {number:,}"
+                status.show(printable(f"Searching: {len(found):,} found, {reached}"))
+    finally:
+        status.show("")
+    if rest := found[yielded:limit]:
+        yield rest
 
 
 class TimestampType(click.ParamType[str]):

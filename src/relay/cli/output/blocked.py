@@ -66,6 +66,8 @@ def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> 
         note = None if endpoint is None else endpoint_note(relay, endpoint)
         if note is not None:
             yield note
+    if len(endpoint_ids) > MAX_ENDPOINTS:
+        yield f"Only {MAX_ENDPOINTS} of {len(endpoint_ids):,} waiting endpoints were checked."
 
 
 @contextmanager

@@ -47,6 +47,21 @@ class ProgressBar:
                 self._bar.stop()
 
 
+class StatusLine:
+    """A line of progress for work of unknown size. Each text replaces the last, and an empty one clears the line."""
+
+    def __init__(self, streams: Streams) -> None:
+        self._out = streams.progress_stream()
+        self._width = 0
+
+    def show(self, text: str) -> None:
+        if self._out is not None and (text or self._width):
+            with contextlib.suppress(OSError):
+                self._out.write(f"\r{text:<{self._width}}\r")
+                self._out.flush()
+            self._width = len(text)
+
+
 class LazyProgressBar:
     """A progress bar that appears once the total is known."""
 

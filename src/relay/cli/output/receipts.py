@@ -4,6 +4,7 @@ receipt in full.
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Mapping
 from typing import Any
@@ -15,6 +16,8 @@ from relay.web.wording.limits import PAUSED, wait_reason
 from relay.web.wording.stages import entry_labels, is_dead, is_failed, outcome_text
 
 Receipt = Mapping[str, Any]
+
+_MAX_BEFORE = 10
 
 _STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending": "yellow", "closed": "green"}
 
@@ -39,6 +42,18 @@ def event_status(receipt: Receipt) -> Text:
         return escaped_text("Failed", "red")
     will_retry = any(map(is_failed, deliveries))
     return escaped_text("Failed, will retry" if will_retry else "Pending", "yellow")
+
+
+def match_text(receipt: Receipt) -> Text:
+    """Show why a search found the event. The text before the match is short, so that a narrow column shows it."""
+    match = receipt.get("match")
+    if not match:
+        return Text()
+    before, text, after = (re.sub(r"\s+", " ", match[part]) for part in ("before", "text", "after"))
+    label = {"event_id": "ID: ", "subject": "subject: "}.get(match["field"], "")
+    return Text.assemble(
+        escaped_text(label + before[-_MAX_BEFORE:], "dim"), escaped_text(text, "bold"), escaped_text(after, "dim")
+    )
 
 
 def _state_text(receipt: Receipt) -> Text:

@@ -1,4 +1,4 @@
-// Live sections. Every page also works without JavaScript.
+// Live sections and incomplete lists. Every page also works without JavaScript.
 
 // An EventSource for htmx that is connected only while its tab is visible. Browsers allow six connections per host
 // across all tabs, so six open streams would block the next page load.
@@ -108,3 +108,8 @@ document.addEventListener("htmx:sseBeforeMessage", (event) => {
     if (focused) (sameName()[nth] ?? sameName()[0])?.focus({ preventScroll: true });
   }, { once: true });
 });
+
+const PAGE_TIMEOUT_MS = 60000;
+continueList((url) => fetch(url, { signal: AbortSignal.timeout(PAGE_TIMEOUT_MS) })
+  .then(async (response) => response.ok ? new DOMParser().parseFromString(await response.text(), "text/html") : null)
+  .catch(() => null));

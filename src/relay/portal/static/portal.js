@@ -148,6 +148,10 @@
       const address = addressOf(body && !response.redirected ? location.href : response.url);
       history[isNew && address !== location.href ? "pushState" : "replaceState"]({ token }, "", address);
       show(content, isNew);
+      continueList(async (next) => {
+        const rest = current === navigation && await request(next);
+        return rest?.response?.ok ? parse(rest.text) : null;
+      });
     }
     poll(current, POLL_STEP_MS);
   };

@@ -60,11 +60,12 @@ _BY_POSITION = paging.CursorCodec(Position.to_bytes, Position.from_bytes)
 class ReceiptQuery(PageQuery):
     """A filter for listing receipts."""
 
-    state: Literal["open", "closed", "failed"] | None = Field(
+    state: Literal["open", "closed", "failed", "pending", "delivered"] | None = Field(
         None,
         description=(
             "Filter by state. `failed` selects the open receipts that have a dead letter or a delivery whose last "
-            "attempt failed."
+            "attempt failed. `pending` selects those with a delivery that is queued or in flight. `delivered` selects "
+            "the closed receipts whose deliveries were all acknowledged."
         ),
         json_schema_extra={"example": "open"},
     )
@@ -101,7 +102,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     if source is not None and ":" in source and ctx.is_restricted:
         # The filter would reveal the names that `_show` hides. Each has a prefix, such as `org:`.
         raise bad_filter("source", "Use the name of one of your own sources.")
-    is_open = None if params.state is None else params.state != "closed"
+    is_open = None if params.state is None else params.state not in ("closed", "delivered")
     matching = ReceiptFilter(
         open=is_open,
         type=params.type,
@@ -110,10 +111,11 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
         since=params.since,
         until=params.until,
         failed=params.state == "failed",
+        progress=params.state if params.state in ("pending", "delivered") else None,
         subject=None if params.subject is None else subject_digest(params.subject),
         source=source,
     )
-    state = {"open": "True", "closed": "False", "failed": "failed"}.get(params.state or "")
+    state = {"open": "True", "closed": "False"}.get(params.state or "", params.state)
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
     optional = [params.search, source and f"source={source}", params.subject and f"subject={params.subject}"]
     read_page = _list_page if params.search is None else _search_page

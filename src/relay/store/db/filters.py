@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any
+from typing import Any, Literal
 from uuid import UUID
 
 from relay.domain import ids
@@ -30,7 +30,7 @@ class UnknownConsumer(ValueError):
 class ReceiptFilter:
     """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
 
-    `failed` requires `open`. `subject` is a subject's digest.
+    `failed` and `progress` narrow `open`, which must be set. `subject` is a subject's digest.
     """
 
     open: bool | None = None
@@ -40,6 +40,7 @@ class ReceiptFilter:
     since: datetime | None = None
     until: datetime | None = None
     failed: bool = False
+    progress: Literal["pending", "delivered"] | None = None
     subject: bytes | None = None
     source: str | None = None
 

@@ -120,6 +120,8 @@ async def receipt_scan(
         scan = _only_from(scan, connection, filters.source)
     if filters.failed:
         scan = _only_failed(scan, connection, endpoints)
+    if filters.progress is not None:
+        scan = _only_at(scan, connection, filters.progress)
     return scan, tenants
 
 
@@ -165,6 +167,16 @@ def _only_failed(
         # A scan of open receipts merges two indexes, and each can supply a whole window.
         end, candidates = await scan(before, window, 2 * window)
         return end, [row[0] for row in await on(connection).fetch("failed_among", candidates, endpoints)]
+
+    return read
+
+
+def _only_at(scan: WindowScan[UUID], connection: Connection, progress: str) -> WindowScan[UUID]:
+    """Narrow a scan to the `pending` or the `delivered` events."""
+
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        end, candidates = await scan(before, window, 2 * window)
+        return end, [row[0] for row in await on(connection).fetch("progress_among", candidates, progress)]
 
     return read
 

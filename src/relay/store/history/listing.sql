@@ -217,6 +217,20 @@ where (select true from deliveries d
    or (select r.expected = 0 from receipts r where r.id = w.id)
 order by w.n;
 
+-- name: progress_among
+-- parameters: receipts uuid[], progress
+-- index: receipts_pkey, deliveries_pkey
+-- The cast of the status rules out the indexes of all pending deliveries.
+select w.id from unnest($1::uuid[]) with ordinality as w (id, n)
+where case $2::text
+    when 'delivered' then (select r.outcome in ('delivered', 'delivered_after_redrive') from receipts r where r.id = w.id)
+    else (select true from deliveries d
+          where d.id between overlay(w.id::text placing '00000000' from 29)::uuid
+                         and overlay(w.id::text placing 'ffffffff' from 29)::uuid
+            and d.receipt_id = w.id and d.status::text in ('pending', 'in_flight')
+          order by d.id limit 1) end
+order by w.n;
+
 -- name: from_source_among
 -- parameters: receipts uuid[], source
 -- index: receipts_pkey, journal_pkey

@@ -158,6 +158,26 @@
   // On a phone, unused filters would push the list off the screen.
   const closeOnPhone = (details) => { details.open = !matchMedia("(max-width: 40rem)").matches; };
 
+  // Fills a list whose page ended early. `load` resolves to the page at a URL, or to null. If a page has no list, the
+  // notice stays, and its link leads to the server's explanation.
+  window.continueList = async (load) => {
+    const list = document.querySelector("[data-results]");
+    for (let notice; (notice = list?.querySelector(".incomplete[data-url]"));) {
+      const body = list.querySelector("tbody");
+      if (body?.rows.length >= Number(notice.dataset.size)) return;
+      notice.classList.add("busy");
+      const rest = (await load(notice.dataset.url))?.querySelector("[data-results]");
+      notice.classList.remove("busy");
+      if (!rest || !list.isConnected) return;
+      if (body) {
+        body.append(...rest.querySelector("tbody")?.rows ?? []);
+        list.querySelector(".results-end").replaceWith(rest.querySelector(".results-end"));
+      } else {
+        list.replaceChildren(...rest.children);
+      }
+    }
+  };
+
   const ENHANCERS = { "time[data-show]": showTime, "input[data-utc]": useLocalTime, "[data-picks]": pickEventTypes, "[data-gutter]": numberLines, "[data-closed-on-phone]": closeOnPhone };
   const enhanced = new WeakSet();
   const enhance = () => {

@@ -9,7 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.catalog import event_type_names
-from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
 from relay.console.requests import SCOPE, PageVisit, page_endpoint
 from relay.domain.auth.tenants import ALL_TENANTS
 from relay.domain.delivery.lifecycle import DeadReason
@@ -171,13 +171,13 @@ async def _show_list(visit: PageVisit, client: Client, listing: ListRequest, **s
         letters=letters,
         endpoint_labels={each.letter.consumer: each.label for each in letters if each.letter.consumer},
         customers=await label_tenants(client, {each.tenant for each in result.data}) if scope else None,
-        links=PageLinks() if errors else pages.links(result.next_cursor),
+        links=PageLinks() if errors else pages.scan_links(result.next_cursor, len(result.data), PAGE_SIZE),
         reasons=_REASON_CHOICES,
         event_types=await event_type_names(visit),
     )
 
 
 routes = [
-    Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _BY, _GROUPS, SCOPE, FROM), methods=["GET"]),
-    Route(ALL_CUSTOMERS, page_endpoint(show_all_customers, *FIELDS, FROM), methods=["GET"]),
+    Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _BY, _GROUPS, SCOPE, FROM, RESUME), methods=["GET"]),
+    Route(ALL_CUSTOMERS, page_endpoint(show_all_customers, *FIELDS, FROM, RESUME), methods=["GET"]),
 ]

@@ -9,7 +9,7 @@ from starlette.routing import Route
 
 from relay.console.catalog import find_source
 from relay.console.charts import RANGE, load_charts
-from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
 from relay.console.pages.endpoints import settings, view
 from relay.console.pages.endpoints.view import PATH
 from relay.console.pages.events.rows import LIMITS, EventRow
@@ -30,8 +30,10 @@ from relay.services.endpoints.transformations import may_transform
 from relay.services.receipts.service import get_payload_starts
 from relay.services.recoveries.service import get_manual_disabling
 from relay.services.signals.service import find_limited_backlog
+from relay.store.endpoints.health import MAX_BLOCKED_KEYS
 from relay.transports.registry import DRIVERS
-from relay.ui import payloads, wording
+from relay.ui import wording
+from relay.ui.previews import PREVIEW_BYTES, previews
 from relay.ui.rendering import as_json
 from relay.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.web.problems import ProblemError
@@ -114,6 +116,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
         snippets=endpoint_snippets(endpoint),
         dead_href=view.dead_letters_url(endpoint.name),
         health=health,
+        max_blocked_keys=MAX_BLOCKED_KEYS,
         failures=view.failure_rows(health.failures),
         charts=await load_charts(visit, endpoint_id),
         listing=listing,
@@ -126,12 +129,13 @@ async def show_endpoint(visit: PageVisit) -> Response:
 async def _recent_events(visit: PageVisit, listing: ListRequest) -> tuple[list[EventRow], PageLinks]:
     params = listing.params(DeliveryQuery, limit=RECENT_EVENTS)
     page = await list_deliveries(visit.client, visit.path_id(ids.ENDPOINT), params)
-    starts = await get_payload_starts(visit.client, {*map(view.receipt_key, page.data)}, payloads.PREVIEW_BYTES)
-    rows = [view.delivery_row(each, starts.get(view.receipt_key(each))) for each in page.data]
-    return rows, listing.links(page.next_cursor)
+    starts = await get_payload_starts(visit.client, {*map(view.receipt_key, page.data)}, PREVIEW_BYTES)
+    lines = previews(starts)
+    rows = [view.delivery_row(each, lines.get(view.receipt_key(each))) for each in page.data]
+    return rows, listing.scan_links(page.next_cursor, len(rows), RECENT_EVENTS)
 
 
 routes = [
     Route(PATH, page_endpoint(show_endpoints, *FILTERS, SCOPE, FROM), methods=["GET"]),
-    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", RANGE, FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", RANGE, FROM, RESUME), methods=["GET"]),
 ]

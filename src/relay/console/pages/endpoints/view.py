@@ -19,7 +19,7 @@ from relay.services.endpoints.health import EndpointHealthShown, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import EndpointDelivery
 from relay.transports.registry import DRIVERS
-from relay.ui import payloads, wording
+from relay.ui import wording
 from relay.web import timestamps
 from relay.web.wording.limits import describe_limit, wait_reason
 
@@ -110,8 +110,8 @@ def receipt_key(delivery: EndpointDelivery) -> UUID:
     return ids.parse(ids.RECEIPT, delivery.receipt_id)
 
 
-def delivery_row(delivery: EndpointDelivery, payload_start: bytes | None) -> EventRow:
-    """Build an event's row with the status of its delivery to this endpoint. An erased payload is None."""
+def delivery_row(delivery: EndpointDelivery, preview: str | None) -> EventRow:
+    """Build an event's row with the status of its delivery to this endpoint. An erased payload has no preview."""
     status = wording.listed_status(delivery)
     note = wording.failure_cause(delivery) or LIMITS.get(wait_reason(dict(delivery)) or "", "")
     received_at = ids.EPOCH + timedelta(milliseconds=ids.unix_ms(receipt_key(delivery)))
@@ -124,5 +124,5 @@ def delivery_row(delivery: EndpointDelivery, payload_start: bytes | None) -> Eve
         received_at=timestamps.write(received_at),
         status=status._replace(explanation=note or (wording.error_label(delivery.reason) if delivery.reason else "")),
         progress=f"{delivery.attempts} attempt{'' if delivery.attempts == 1 else 's'}",
-        preview=None if payload_start is None else payloads.preview(payload_start),
+        preview=preview,
     )

@@ -35,7 +35,7 @@ class EventQuery(ReceiptQuery):
 
 @dataclass(frozen=True, slots=True)
 class Results:
-    """The part of the page that live updates replace. `older_url` continues a search that stopped early."""
+    """The part of the page that live updates replace."""
 
     rows: Sequence[EventRow]
     has_customers: bool
@@ -43,12 +43,13 @@ class Results:
     clear_url: str
     links: PageLinks
     searched_to: str | None
-    older_url: str | None
 
     @classmethod
     def of(cls, visit: PageVisit, listing: ListRequest, page: ReceiptPage, rows: Sequence[EventRow]) -> Results:
-        links = replace(listing, fields={**listing.fields, LIVE: ""}).links(page.next_cursor)
-        earlier = listing.url(until=page.searched_to) if page.searched_to and not listing.fields["since"] else None
+        static = replace(listing, fields={**listing.fields, LIVE: ""})
+        links = static.scan_links(page.next_cursor, len(page.data), PAGE_SIZE)
+        if listing.fields[LIVE]:  # The next update would remove the rest of the page.
+            links = replace(links, rest=None)
         return cls(
             rows=rows,
             has_customers=visit.spans_customers,
@@ -56,7 +57,6 @@ class Results:
             clear_url=ListRequest(PATH, {LIVE: listing.fields[LIVE]}).url(),
             links=links,
             searched_to=page.searched_to,
-            older_url=links.older or earlier,
         )
 
 

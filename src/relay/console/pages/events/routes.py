@@ -10,7 +10,7 @@ from starlette.routing import Route
 
 from relay.console.feeds import ServerSentEvent, ended_stream
 from relay.console.links import tenant_url
-from relay.console.lists import FROM, ListRequest
+from relay.console.lists import FROM, RESUME, ListRequest
 from relay.console.pages.events.filters import filter_menus
 from relay.console.pages.events.listing import (
     FIELDS,
@@ -31,7 +31,7 @@ from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.parsing import parse_id
 from relay.services.receipts.models import ReceiptPage
-from relay.services.search import locate
+from relay.services.search import named_event
 from relay.web.problems import ProblemError
 
 STREAM = f"{TAIL}/live"
@@ -41,12 +41,13 @@ SELECTED = "event"
 
 async def show_events(visit: PageVisit) -> Response:
     listing = read_listing(visit)
-    if listing.fields["q"] and not listing.cursors and (found := await _find(visit, listing)):
-        return visit.with_cookie(RedirectResponse(found, 303))
-    result, errors = await _list(visit, listing)
     text = listing.fields["q"]
-    if text.startswith(ids.RECEIPT) and not (result.data or errors):
-        errors = {"q": f"No event has the receipt {text}. It may be past the retention period."}
+    is_new_search = bool(text) and not (listing.cursors or listing.resume)
+    result, errors = await _list(visit, listing)
+    if is_new_search and (found := await _shortcut(visit, listing, result)):
+        return visit.with_cookie(RedirectResponse(found, 303))
+    if is_new_search and text.startswith(ids.RECEIPT) and not (result.data or result.incomplete or errors):
+        errors = {"q": f"No event in this list has the receipt {text}. It may be past the retention period."}
     rows = await event_rows(visit, result.data)
     selected = visit.query(SELECTED)
     return visit.page(
@@ -71,20 +72,16 @@ async def _list(visit: PageVisit, listing: ListRequest, limit: int = PAGE_SIZE) 
         return ReceiptPage(data=[], next_cursor=None, searched_to=None), field_errors(rejection)
 
 
-async def _find(visit: PageVisit, search: ListRequest) -> str | None:
-    """Return the URL of the event or the filtered list that the text names, or None to search in payloads."""
+async def _shortcut(visit: PageVisit, search: ListRequest, found: ReceiptPage) -> str | None:
+    """Return the URL of the event that the text names, or of the type filter if the text is an event type."""
+    if event := named_event(found):
+        return _url_in_tenant(visit, event.receipt_id, event.tenant)
+    if search.fields["type"]:
+        return None
     text = search.fields["q"]
-    found = await locate(visit.organization_client, text)
-    if found and found.kind == "receipt" and (found.tenant == visit.caller.tenant or visit.caller.is_organization):
-        return _url_in_tenant(visit, ids.write(ids.RECEIPT, found.id), found.tenant)
-    for name in () if search.fields["event_id"] or search.fields["type"] else ("event_id", "type"):
-        listing = replace(search, fields={**search.fields, "q": "", name: text})
-        page, _ = await _list(visit, listing, limit=2)
-        if name == "event_id" and len(page.data) == 1 and page.next_cursor is None:
-            return _url_in_tenant(visit, page.data[0].receipt_id, page.data[0].tenant)
-        if page.data or (name == "type" and "*" in text and page.next_cursor is not None):
-            return listing.url()
-    return None
+    by_type = replace(search, fields={**search.fields, "q": "", "type": text})
+    page, _ = await _list(visit, by_type, limit=1)
+    return by_type.url() if page.data or ("*" in text and page.incomplete) else None
 
 
 async def _panel(visit: PageVisit, listing: ListRequest, selected: str) -> Story:
@@ -113,6 +110,9 @@ def receipt_url(receipt_id: str) -> str:
 
 
 routes = [
-    *(Route(path, page_endpoint(show_events, *FIELDS, SELECTED, FROM), methods=["GET"]) for path in (PATH, TAIL)),
+    *(
+        Route(path, page_endpoint(show_events, *FIELDS, SELECTED, FROM, RESUME), methods=["GET"])
+        for path in (PATH, TAIL)
+    ),
     Route(STREAM, page_endpoint(stream_events, *FIELDS, "after"), methods=["GET"]),
 ]

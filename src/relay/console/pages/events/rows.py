@@ -7,12 +7,13 @@ from dataclasses import dataclass
 
 from relay.console.requests import PageVisit
 from relay.domain import ids
-from relay.services.receipts.models import ReceiptShown
+from relay.services.receipts.models import ReceiptShown, SearchMatch
 from relay.services.receipts.service import get_payload_starts
 from relay.services.search import label_tenants
 from relay.store.history.lookup import TenantLabel
 from relay.store.history.statuses import EventStatus
-from relay.ui import payloads, wording
+from relay.ui import wording
+from relay.ui.previews import PREVIEW_BYTES, previews
 from relay.ui.wording import Status
 from relay.web.wording.limits import DISABLED, PAUSED
 
@@ -50,6 +51,7 @@ class EventRow:
     status: Status
     progress: str
     preview: str | None
+    match: SearchMatch | None = None
 
 
 async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
@@ -61,7 +63,7 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
     statuses = await visit.deps.statuses.summarize(tenants, listed)
     waiting = [key for key, each in statuses.items() if each.outcome is None and not each.dead]
     limits = await visit.deps.statuses.blocking_limits(tenants, waiting)
-    starts = await get_payload_starts(visit.client, listed, payloads.PREVIEW_BYTES)
+    lines = previews(await get_payload_starts(visit.client, listed, PREVIEW_BYTES))
     customers = tenants - {visit.caller.tenant}
     labels = await label_tenants(visit.organization_client, customers) if customers else {}
     return [
@@ -74,7 +76,8 @@ async def event_rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list
             received_at=each.received_at,
             status=_status(statuses[key], limits.get(key, ()), is_erased=each.erased_at is not None),
             progress=_progress(statuses[key]),
-            preview=payloads.preview(starts[key]) if key in starts else None,
+            preview=lines.get(key),
+            match=each.match,
         )
         for key, each in listed.items()
         if key in statuses

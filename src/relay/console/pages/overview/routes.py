@@ -36,7 +36,7 @@ async def _load(visit: PageVisit) -> Overview:
         signals,
         await find_troubled_endpoints(visit.client, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
-        await find_wrong_secrets(visit.client, MAX_SOURCES),
+        await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
     )
 
 

@@ -129,7 +129,7 @@ def overview(
         *_process_alerts(signals),
         *_failure_alerts(customers, rows),
         *_dead_letter_alerts(signals, bool(with_vendor_dead_letters)),
-        *map(_secret_alert, wrong_secrets),
+        *_secret_alerts(wrong_secrets),
         *_delay_alerts(commit, oldest, is_explained=any(each.pending for each in rows)),
     ]
     return Overview(
@@ -247,6 +247,15 @@ def _dead_letter_alerts(signals: SignalsShown, are_vendors: bool) -> Iterator[Al
         if are_vendors:
             advice = "A vendor will not send its events again, because Relay accepted them."
         yield Alert("vendor" if are_vendors else "dead", "warn", title, Link("Review", DEAD_LETTERS), advice)
+
+
+def _secret_alerts(sources: Sequence[SuspectSource]) -> Iterator[Alert]:
+    yield from map(_secret_alert, sources[:MAX_SOURCES])
+    if sources[MAX_SOURCES:]:
+        link = Link("View sources", "/console/settings/sources")
+        yield Alert(
+            "more_secrets", "warn", "More sources rejected requests", link, "They appear as you fix the others."
+        )
 
 
 def _secret_alert(source: SuspectSource) -> Alert:

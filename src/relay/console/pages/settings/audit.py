@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.lists import FROM, RESUME, ListRequest, PageLinks, filter_errors
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
@@ -123,7 +123,8 @@ async def show_audit(visit: PageVisit) -> Response:
         # A name that a user chose is shown as it was at the time.
         unnamed = (each.subject for each in result.data if _has_generated_name(each))
         endpoints = await name_endpoints(visit.client, unnamed)
-        entries, links = [audit_row(each, endpoints) for each in result.data], listing.links(result.next_cursor)
+        entries = [audit_row(each, endpoints) for each in result.data]
+        links = listing.scan_links(result.next_cursor, len(entries), PAGE_SIZE)
     return visit.page(
         "settings/audit.html",
         status=400 if errors else 200,
@@ -136,4 +137,4 @@ async def show_audit(visit: PageVisit) -> Response:
     )
 
 
-routes = [Route(AUDIT, page_endpoint(show_audit, *FIELDS, FROM), methods=["GET"])]
+routes = [Route(AUDIT, page_endpoint(show_audit, *FIELDS, FROM, RESUME), methods=["GET"])]

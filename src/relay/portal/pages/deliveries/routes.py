@@ -27,7 +27,7 @@ from relay.services.receipts.service import (
 )
 from relay.services.signals.charts import read_attempt_counts
 from relay.ui import payloads
-from relay.web.problems import ErrorCode, ProblemError
+from relay.ui.previews import PREVIEW_BYTES, previews
 from relay.web.wording.stages import is_failed
 
 _FILTERS = ("type", "search", "since", "until")
@@ -50,24 +50,26 @@ def log_rows(events: Iterable[ReceiptShown], endpoint_id: str | None = None) -> 
 
 
 async def payload_previews(visit: Visit, rows: Iterable[Row]) -> dict[str, str]:
-    """Return the start of each event's payload, by receipt id."""
+    """Return a summary of each event's payload, by receipt id."""
     receipts = {ids.parse(ids.RECEIPT, row.event.receipt_id) for row in rows}
-    starts = await get_payload_starts(visit.client, receipts, payloads.PREVIEW_BYTES)
-    return {ids.write(ids.RECEIPT, receipt): payloads.preview(start) for receipt, start in starts.items()}
+    starts = await get_payload_starts(visit.client, receipts, PREVIEW_BYTES)
+    return {ids.write(ids.RECEIPT, receipt): line for receipt, line in previews(starts).items()}
 
 
 async def show_list(visit: Visit) -> Response:
-    if delivery_id := await _find_delivery(visit, visit.query("search") or ""):
-        return visit.redirect(f"/deliveries/{delivery_id}")
     endpoint_id, only_failed = visit.query("endpoint"), visit.query("status") == "failed"
     params = {name: visit.query(name) for name in (*_FILTERS, "cursor")}
     selected = None if endpoint_id is None else parse_id(ids.ENDPOINT, endpoint_id)
     if selected is not None:
         params["consumer"] = (await get_endpoint(visit.client, selected)).value.name
+    params["cursor"] = visit.query("resume") or params["cursor"]
+    params["search"] = text = (params["search"] or "").strip() or None
     if only_failed:
         params["state"] = "failed"
     events = await list_receipts(visit.client, parse_filter(ReceiptQuery, {**params, "limit": PAGE_SIZE}))
     rows = log_rows(events.data, endpoint_id)
+    if text and not params["cursor"] and any(row.delivery and row.delivery.id == text.lower() for row in rows):
+        return visit.redirect(f"/deliveries/{text.lower()}")
     failed = [row for row in rows if row.delivery and is_failed(dict(row.delivery))]
     return visit.render(
         "deliveries/list.html",
@@ -78,7 +80,8 @@ async def show_list(visit: Visit) -> Response:
         urls=await endpoint_urls(visit),
         types=[each.type for each in await current_event_types(visit)],
         values={name: visit.query(name) or "" for name in (*_FILTERS, "endpoint", "status")},
-        searched_to=events.searched_to,
+        events=events,
+        page_size=PAGE_SIZE,
         links=visit.page_links(events.next_cursor),
     )
 
@@ -117,16 +120,6 @@ async def resend(visit: Visit) -> Response:
     delivery_id = parse_delivery_id(visit.request.path_params["id"])
     await redrive_delivery(visit.client, delivery_id)
     return visit.redirect(f"/deliveries/{delivery_id}")
-
-
-async def _find_delivery(visit: Visit, text: str) -> str | None:
-    """Return the id of the delivery that `text` names. Receivers know it from the `webhook-id` header."""
-    try:
-        return (await get_delivery(visit.client, parse_delivery_id(text.strip()))).id
-    except ProblemError as rejection:
-        if rejection.problem.code is not ErrorCode.NOT_FOUND:
-            raise
-        return None
 
 
 async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | None:
