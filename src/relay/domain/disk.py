@@ -1,0 +1,89 @@
+"""Divide the embedded database's volume among events, WAL and a reserve. All sizes are in bytes.
+
+Only deliveries, crash recovery and pruning may use the reserve. It has an upper limit, so a large shared disk that is
+nearly full keeps accepting events.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+MIB = 1024 * 1024
+
+MAX_RESERVE = 512 * MIB
+MAX_RESERVE_FILE = 32 * MIB
+
+MIN_WAL, MAX_WAL = 32 * MIB, 3072 * MIB
+"""PostgreSQL needs two WAL segments, which have 16 MiB each in the oldest data directories."""
+
+LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
+"""The alert RelayDiskLow has the same thresholds."""
+
+
+class DiskState(StrEnum):
+    """Whether the volume has space for new events."""
+
+    OK = "ok"
+    LOW = "low"
+    FULL = "full"
+
+
+@dataclass(frozen=True, slots=True)
+class DiskSpace:
+    """One measurement of the volume. `free` includes the reserve file. Each of the `servers` stores all data."""
+
+    total: int
+    free: int
+    servers: int = 1
+
+    @property
+    def reserve(self) -> int:
+        return min(self.total // 6, MAX_RESERVE)
+
+    @property
+    def reserve_file(self) -> int:
+        """The part of the reserve that a file holds, so that other programs cannot take it."""
+        return min(self.reserve // 3, MAX_RESERVE_FILE)
+
+    @property
+    def available(self) -> int:
+        """The space that is left for new events."""
+        return max(self.free - self.reserve, 0)
+
+    def admits(self, size: int) -> bool:
+        """Return whether new data fits, in its table and in the WAL. The last write may take half of the reserve."""
+        return self.available > 0 and self.free - 2 * size * self.servers >= self.reserve // 2
+
+    def can_copy(self, size: int) -> bool:
+        """Return whether pruning may copy this much data in order to drop the table that holds it."""
+        return size == 0 or self.free - size * self.servers >= min(self.reserve // 4, self.free // 2)
+
+    def wal_limit(self, wal_bytes: int) -> int:
+        """Return each server's `max_wal_size`, given the size of all WAL. It moves in steps, so it rarely changes."""
+        share = max(min(self.total // 16, (self.free + wal_bytes) // 4) // self.servers, MIN_WAL)
+        return MAX_WAL if share >= MAX_WAL else 1 << (share.bit_length() - 1)
+
+    def days_left(self, daily_growth: float, remaining_growth: int) -> float | None:
+        """Return the days until new events are rejected, or None if retention stops the growth before that."""
+        if not self.available:
+            return 0.0
+        if daily_growth <= 0 or remaining_growth * self.servers < self.available:
+            return None
+        return self.available / (daily_growth * self.servers)
+
+
+@dataclass(frozen=True, slots=True)
+class DiskStatus:
+    """The volume's space, and the result of `DiskSpace.days_left`."""
+
+    space: DiskSpace
+    days_left: float | None
+
+    @property
+    def state(self) -> DiskState:
+        if not self.space.available:
+            return DiskState.FULL
+        fills_soon = self.days_left is not None and self.days_left < LOW_DAYS
+        is_low = fills_soon or self.space.available < min(self.space.total // 5, LOW_BYTES)
+        return DiskState.LOW if is_low else DiskState.OK
