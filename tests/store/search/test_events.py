@@ -115,6 +115,16 @@ async def test_text_that_spans_two_parts_of_a_large_payload_is_found(harness):
     assert await pages(harness, "needle") == [["#0"]]
 
 
+async def test_event_that_is_erased_during_a_search_is_not_returned(harness):
+    await harness.append(*map(event_at, range(5)), event_at(5, b"needle"))
+    async with harness.database.transaction() as connection:
+        await connection.execute("lock table search_blocks")
+        searching = asyncio.create_task(pages(harness, "needle"))
+        await harness.until_blocked(searching)
+        await connection.execute("select erase_events($1)", [receipt_at(5)])
+    assert not any(await searching)
+
+
 async def test_void_event_is_not_found(harness):
     await harness.append(event_at(0, b"needle"), event_at(1, b"needle"))
     await harness.sql("update receipts set void_at = now(), unrouted_at = null where id = $1", receipt_at(1))

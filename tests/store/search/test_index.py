@@ -1,7 +1,10 @@
 """The word index narrows a search to its caller's blocks, and forgets erased events."""
 
+from dataclasses import replace
+
 import pytest
 
+from relay.dispatcher.maintenance.indexer import build_block
 from relay.domain.events.search import INDEXED_BYTES
 from relay.store.db.errors import StoreBusy
 from relay.store.history.listing import NEWEST, OLDEST
@@ -9,6 +12,7 @@ from relay.store.search.entries import COMMON_TENANTS, entries_of
 from relay.store.search.index import IdRange, WordIndex, likely_ranges
 from tests.store.harness import TENANT
 from tests.store.search.support import LATER, add_customers, build_index, event_at, pages, receipt_at
+from tests.support.runtime import fast_runtime
 
 ADDRESS = b"ada@example.com"
 
@@ -31,6 +35,13 @@ async def is_stored(harness, word):
 async def ada(harness):
     await harness.append(*(event_at(n, ADDRESS if n == 9 else b"word%d" % n) for n in range(12)))
     return [receipt_at(9)]
+
+
+@pytest.mark.usefixtures("ada")
+async def test_indexer_builds_a_block_in_each_round(harness):
+    index, runtime = WordIndex(harness.database, 6), replace(fast_runtime(0), now=lambda: LATER)
+    assert [(await build_block(index, runtime)).handled for _ in range(3)] == [1, 1, 0]
+    assert await likely(harness, ADDRESS) == list(range(6, 12))
 
 
 async def test_only_the_callers_words_select_a_block(harness):

@@ -208,4 +208,6 @@ class _Walk:
         matches = {position.before: match for position, match in self._found}
         async with self._database.snapshot() as connection:
             receipts = await load_receipts(connection, self._matcher.scope.tenants, list(matches), deliveries)
-        return Page(tuple((each, matches[each.id]) for each in receipts), None if self._is_finished else self.at)
+        # An event may have been erased since it matched.
+        kept = [each for each in receipts if each.erased_at is None or matches[each.id].field == "event_id"]
+        return Page(tuple((each, matches[each.id]) for each in kept), None if self._is_finished else self.at)
