@@ -132,7 +132,7 @@ async def test_earlier_delivery_is_neither_pulled_nor_resent_and_blocks_nothing(
 
 async def test_link_survives_a_new_prefix_and_a_new_source(harness, sources):
     endpoint = await harness.create(source="live", event_types=["token.paid"])
-    await patch(harness, sources[0], type_prefix="eu")
+    assert "eu.*" in (await patch(harness, sources[0], type_prefix="eu"))["warnings"][0]
     first = await post(harness, sources[0])
     await harness.send("DELETE", f"{SOURCES}/{sources[0]['id']}")
     second = await post(harness, await create_source(harness, "live", provider="token", type_prefix="eu"))

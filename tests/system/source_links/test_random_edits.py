@@ -68,7 +68,9 @@ class Editor:
         interface = min(self.rng.sample(offered, len(offered)), key=self.used.count)
         self.used.append(interface)
         print(type(interface).__name__, action, kind, item.name, fields)  # noqa: T201 - pytest shows it after a failure
-        warnings = getattr(interface, action)(kind, item, fields)
+        warnings = getattr(interface, action)(kind, item, fields) or []
+        # The notice about renamed types must not pass for a warning about a disconnection.
+        warnings = [each for each in warnings if "Relay renamed" not in each]
         before, self.disconnected = self.disconnected, self.model.disconnected()
         for section, name in self.disconnected - before:
             if section in interface.warns_about:

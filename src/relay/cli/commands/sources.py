@@ -284,8 +284,9 @@ def rotate(relay: ApiClient, streams: Streams, source: str, secret_file: str | N
         streams.line("\nThe URL has changed. Paste it at the vendor before the previous one expires.")
     elif not streams.json and body:
         handlers = suggest("endpoints", "list", "--source", found["name"])
-        streams.line("\nGive your handlers the new secret now. Until then, they may reject events.")
-        streams.line(printable(f"To list them, run `{handlers}`."))
+        streams.line("\nGive your handlers the new secret now.")
+        streams.line("The old one also signs during the overlap if the vendor's format lists several signatures.")
+        streams.line(printable(f"To list the handlers, run `{handlers}`."))
 
 
 @api_command(command, "delete", "relay sources delete billing --yes")

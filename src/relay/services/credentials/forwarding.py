@@ -238,18 +238,21 @@ async def _stop_signing(ctx: Context, endpoint: Endpoint, cause: str, remedy: st
     return f"{endpoint.config.name}: Relay turned off `sign_as_vendor`, because {cause}. {remedy}"
 
 
-async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> None:
-    """Rename the event types of a source's endpoints after its `type_prefix` has changed."""
+async def follow_prefix(ctx: Context, source: SourceRow, before: VendorRow) -> list[str]:
+    """Rename the event types of a source's endpoints after its `type_prefix` has changed. Return warnings."""
     assert source.vendor is not None, "a source's provider cannot change"
     old, new = (each.overrides.get("type_prefix") or each.provider for each in (before, source.vendor))
 
     def rename(config: EndpointConfig) -> EndpointConfig:
         return replace(config, event_types=with_prefix(config.event_types, old, new))
 
+    renamed = False
     if new != old and not ctx.client.is_planned:  # An apply plans these changes itself.
         async for endpoint in _related(ctx, source):
             if endpoint.config.source == source.name and rename(endpoint.config) != endpoint.config:
                 await _store(ctx).update(source.tenant, endpoint.id, rename)
+                renamed = True
+    return [f"Relay renamed the event types of this source's endpoints from {old}.* to {new}.*."] if renamed else []
 
 
 async def _related(ctx: Context, source: SourceRow) -> AsyncIterator[Endpoint]:

@@ -104,9 +104,9 @@ async def change_source(
             await forwarding.check_links(ctx)
             cutoffs = await forwarding.read_cutoffs(ctx, source)
             source, secret = await vendors.change(ctx, source_id, vendor, change, secret_version), None
-            await forwarding.follow_prefix(ctx, source, vendor)
+            warnings = await forwarding.follow_prefix(ctx, source, vendor)
             if change.secret is not None:
-                warnings = await forwarding.share_secret(ctx, source, 0.0, cutoffs)
+                warnings += await forwarding.share_secret(ctx, source, 0.0, cutoffs)
     changed = SourceChanged.of(
         source, base_url, ctx.deps.limits.payload, is_admin=True, is_restricted=ctx.is_restricted, secret=secret
     )
