@@ -354,3 +354,18 @@ async def test_database_outage_returns_503(harness: Harness) -> None:
 async def test_rejected_event_has_no_receipt(harness: Harness) -> None:
     assert (await call(harness.app, "POST", "/v1/events", headers=[JSON], body=b"{}")).status == 400
     assert await harness.count("receipts") == 0
+
+
+async def test_delivery_with_too_many_attempts_shows_the_latest_and_says_so(harness):
+    await harness.create()
+    accepted = await harness.post_event()
+    for first, last, expected in ((1, 1000, (1, 1000, False)), (1001, 1001, (2, 1001, True))):
+        await harness.sql(
+            "insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class)"
+            " select d.id, d.due_at + n * interval '1 ms', d.id, n, 0, 'retryable'"
+            " from deliveries d, generate_series($1::integer, $2) n",
+            first,
+            last,
+        )
+        view = await get_delivery(harness, accepted)
+        assert (view["attempts"][0]["attempt"], view["attempts"][-1]["attempt"], view["incomplete"]) == expected

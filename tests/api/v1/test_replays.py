@@ -304,3 +304,19 @@ async def test_replay_queues_no_more_than_can_be_sent_before_they_expire(harness
     await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/resume")
     await harness.sql("update replays set next_step_at = now()")
     assert [queued(await steps(harness).take_step()) for _ in range(2)] == [12, 0]
+
+
+@pytest.mark.parametrize("dry_run", [True, False])
+async def test_replay_of_failures_examines_no_delivered_event(harness, dry_run):
+    endpoint = await harness.create()
+    for _ in range(5):
+        await harness.post_event()
+        await deliver(harness)
+        await harness.post_event()
+        await harness.attempt(
+            DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+        )
+    path = await start(harness, endpoint, "failed", dry_run=dry_run)
+    await finish(harness)
+    shown = (await harness.get(path)).json()
+    assert (shown["status"], shown["examined"], shown["count"]) == ("done", 5, 5)

@@ -191,14 +191,14 @@ async def test_since_is_inclusive_and_until_is_exclusive(harness: Harness, histo
     assert await read_receipts(history, replace(criteria, until=since)) == []
 
 
-async def test_reused_name_matches_live_and_most_recently_removed_endpoints(harness: Harness) -> None:
+async def test_reused_name_matches_live_and_all_removed_endpoints(harness: Harness) -> None:
     endpoints = []
-    for last in (False, False, True):
+    for last in [False] * 100 + [True]:
         endpoints.append(await harness.add_endpoint(EndpointConfig(name="ledger", url="http://h/")))
         if not last:
             await harness.endpoints.remove(TENANT, endpoints[-1])
     async with harness.database.connection() as connection:
-        assert await filters.endpoints_named(connection, TENANT, "ledger", most=2) == [endpoints[2], endpoints[1]]
+        assert await filters.endpoints_named(connection, TENANT, "ledger") == endpoints[::-1]
 
 
 async def test_removed_endpoints_name_still_finds_its_receipts(harness: Harness, history: History) -> None:

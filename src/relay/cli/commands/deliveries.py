@@ -118,13 +118,17 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
     shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
     if awaited := delivery.get("waiting_for_event"):
         shown["waiting_for_event"] = f"{awaited['event_id']} ({awaited['receipt_id']})"
-    fields = {name: value for name, value in shown.items() if name != "attempts" and value is not None}
+    fields = {
+        name: value for name, value in shown.items() if name not in ("attempts", "incomplete") and value is not None
+    }
     show(
         streams,
         key_values(fields.items()),
         escaped_text(""),
         *_attempts_table(delivery["attempts"]),
     )
+    if delivery.get("incomplete"):
+        show(streams, escaped_text("Older attempts are not shown."))
 
 
 def _attempts_table(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:

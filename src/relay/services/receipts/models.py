@@ -332,7 +332,7 @@ class AttemptShown(ResponseModel):
 
 
 class DeliveryDetail(ResponseModel):
-    """A delivery and all of its attempts, oldest first."""
+    """A delivery and its attempts, oldest first."""
 
     id: DeliveryText
     tenant: str = Field(examples=["acct_default"])
@@ -356,3 +356,4 @@ class DeliveryDetail(ResponseModel):
     redriven_at: Timestamp | None
     discarded_at: Timestamp | None
     attempts: list[AttemptShown]
+    incomplete: bool = Field(False, description="Whether `attempts` omits the oldest ones, because there are too many.")

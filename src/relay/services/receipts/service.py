@@ -46,7 +46,7 @@ from relay.services.search import uuid_in
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.evidence import Evidence
 from relay.store.history.listing import MAX_DELIVERIES, NEWEST
-from relay.store.history.receipts import Payload, ReceiptView
+from relay.store.history.receipts import MAX_ATTEMPTS, Payload, ReceiptView
 from relay.store.queue.acks import AckRequest
 from relay.store.search.events import Position
 from relay.store.search.matcher import Query
@@ -234,11 +234,12 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
     if delivery is None:
         raise not_found("delivery")
-    attempts = await ctx.deps.receipts.attempts(delivery)
+    latest = await ctx.deps.receipts.attempts(delivery, MAX_ATTEMPTS + 1)
+    attempts, incomplete = latest[-MAX_ATTEMPTS:], len(latest) > MAX_ATTEMPTS
     event = await ctx.deps.receipts.event_of(ctx.tenant, delivery.receipt_id, delivery.endpoint_id)
     requests, recomputed = await reconstruct_requests(ctx, delivery, event, attempts)
     transformations = show_transformations(delivery, attempts, recomputed)
-    return show_delivery(ctx.tenant, delivery, event, attempts, requests, transformations)
+    return show_delivery(ctx.tenant, delivery, event, attempts, requests, transformations, incomplete=incomplete)
 
 
 @command(Scope.INGEST)

@@ -79,6 +79,8 @@ def show_delivery(
     attempts: Sequence[AttemptView],
     requests: Sequence[RequestShown | None],
     transformations: Sequence[AttemptTransformation | None],
+    *,
+    incomplete: bool,
 ) -> DeliveryDetail:
     fields = _delivery_fields(view)
     for url in {attempt.display_url for attempt in attempts}:
@@ -91,6 +93,7 @@ def show_delivery(
         type=event and event.type,
         attempt_count=view.attempts,
         attempts=list(map(_attempt, attempts, requests, transformations)),
+        incomplete=incomplete,
     )
 
 

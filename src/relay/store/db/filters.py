@@ -16,9 +16,6 @@ from relay.domain.events.routing import ALL
 from relay.store.db.calls import on
 from relay.store.db.database import Queryable
 
-MAX_ENDPOINTS_PER_NAME = 100
-"""Maximum number of endpoints, current or removed, that a name filter matches. Each match adds an index scan."""
-
 _TO_LIKE = str.maketrans({ALL: "_%", "_": r"\_", "%": r"\%", "\\": r"\\"})
 
 
@@ -89,16 +86,14 @@ def type_match(pattern: str | None) -> TypeMatch:
     return TypeMatch(exact=pattern)
 
 
-async def endpoints_named(
-    connection: Queryable, tenant: str, consumer: str | None, *, most: int = MAX_ENDPOINTS_PER_NAME
-) -> list[UUID] | None:
+async def endpoints_named(connection: Queryable, tenant: str, consumer: str | None) -> list[UUID] | None:
     """Return the ids of the tenant's current and removed endpoints with that name, or None if no name is given.
 
     Raise `UnknownConsumer` if there are none.
     """
     if consumer is None:
         return None
-    rows = await on(connection).fetch("endpoints_named", tenant, consumer, most)
+    rows = await on(connection).fetch("endpoints_named", tenant, consumer)
     if not rows:
         raise UnknownConsumer(f"no current or removed endpoint is named {consumer}")
     return [row[0] for row in rows]

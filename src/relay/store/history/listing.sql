@@ -196,11 +196,11 @@ where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
 order by d.id desc;
 
 -- name: endpoints_named
--- parameters: tenant, name, max
+-- parameters: tenant, name
 -- index: endpoints_every_name
--- Return the current endpoint with that name, then the most recently removed ones.
+-- Return the current endpoint with that name, then the removed ones, newest first.
 select e.id from endpoints e where e.tenant = $1 and e.name = $2
-order by e.removed_at desc nulls first, e.id desc limit $3::bigint;
+order by e.removed_at desc nulls first, e.id desc;
 
 -- name: failed_among
 -- parameters: receipts uuid[], endpoints uuid[]

@@ -25,6 +25,9 @@ from relay.store.history.evidence import Evidence, read_delivery_evidence, read_
 from relay.store.journal import payload_memory
 from relay.store.queue.script_runs import parse_runs
 
+MAX_ATTEMPTS = 1_000
+"""Maximum number of attempts and deferrals shown for a delivery."""
+
 
 @dataclass(frozen=True, slots=True)
 class AwaitedEvent:
@@ -217,10 +220,11 @@ class ReceiptReader:
         row = await self._database.fetch_one("get_delivery", tenant, delivery)
         return delivery_views([row])[0] if row else None
 
-    async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
-        """Return up to 1,000 attempts of a delivery, oldest first."""
+    async def attempts(self, delivery: DeliveryView, limit: int = MAX_ATTEMPTS) -> list[AttemptView]:
+        """Return a delivery's latest attempts, oldest first."""
         not_before = _earliest_attempt(delivery.id)
-        return await self._database.fetch("delivery_attempts", delivery.id, not_before, into=AttemptView)
+        latest = await self._database.fetch("delivery_attempts", delivery.id, not_before, limit, into=AttemptView)
+        return latest[::-1]
 
     async def event_of(self, tenant: str, receipt: UUID, endpoint_id: UUID) -> DeliveryEvent | None:
         """Return a delivery's event without its payload, or None if the event is no longer stored."""

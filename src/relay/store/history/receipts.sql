@@ -47,7 +47,7 @@ order by g.delivery_id, g.redriven_at;
 select r.id from receipts r where r.id = any ($1::uuid[]) and r.outcome is not null;
 
 -- name: delivery_attempts
--- parameters: delivery id, not before
+-- parameters: delivery id, not before, limit
 -- index: delivery_attempts_pkey
 -- The caller has checked the delivery's tenant. An attempt is never older than its delivery.
 -- The limit bounds the response for a delivery that was re-driven very often.
@@ -56,8 +56,8 @@ select a.attempt, a.generation, a.at, a.outcome_class::text as outcome_class, a.
        a.display_url, a.response_headers
 from all_attempts a
 where a.delivery_id = $1 and a.at >= $2
-order by a.at, a.attempt
-limit 1000;
+order by a.at desc, a.attempt desc
+limit $3;
 
 -- name: delivery_event
 -- parameters: tenant, receipt, journal day, endpoint
