@@ -76,6 +76,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
     assert view.pop("query") is None
     body = b'{"type": "invoice.paid"}'
     assert view == {
+        "match": None,
         "receipt_id": accepted["receipt_id"],
         "event_id": "order-17",
         "type": "invoice.paid",
