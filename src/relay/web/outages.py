@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.store.db.errors import CannotWrite, DiskFull, PayloadMemoryFull, TooManyConnections
+from relay.store.db.errors import CannotWrite, DiskFull, PayloadMemoryFull, TooManyConnections, TooManySearches
 from relay.web.problems import ErrorCode, Problem
 
 
@@ -10,6 +10,8 @@ def outage_problem(error: Exception, advice: str = "Try again shortly.") -> Prob
     """Return the problem for a `StoreUnavailable`, whose own message is only for the log."""
     if isinstance(error, PayloadMemoryFull):
         return Problem(ErrorCode.OVERLOADED, f"Too many large payloads are in progress. {advice}")
+    if isinstance(error, TooManySearches):
+        return Problem(ErrorCode.OVERLOADED, f"Too many searches are in progress. {advice}")
     if isinstance(error, DiskFull):
         cause = "The database's disk is full, and an operator must free some space."
     elif isinstance(error, CannotWrite):

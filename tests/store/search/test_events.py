@@ -16,6 +16,7 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import History
 from relay.store.search.events import EventSearch, Position, SearchLimits
 from relay.store.search.matcher import Query
+from relay.web.outages import outage_problem
 from tests.store.harness import TENANT
 from tests.store.search.support import SMALL, START, add_customers, build_index, each_page, event_at, pages, receipt_at
 from tests.support.variants import slow_after
@@ -123,6 +124,15 @@ async def test_event_that_is_erased_during_a_search_is_not_returned(harness):
         await harness.until_blocked(searching)
         await connection.execute("select erase_events($1)", [receipt_at(5)])
     assert not any(await searching)
+
+
+async def test_search_that_gets_no_turn_is_rejected_as_overloaded(harness):
+    search = EventSearch(harness.database, SearchLimits(wait_seconds=0))
+    query = Query(TENANT, "absent", ReceiptFilter())
+    both = (search.page(query, Position(), limit=1, deliveries=0) for _ in range(2))
+    first, second = await asyncio.gather(*both, return_exceptions=True)
+    assert first.next is None
+    assert outage_problem(second).code == "overloaded"
 
 
 async def test_void_event_is_not_found(harness):

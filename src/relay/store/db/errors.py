@@ -35,6 +35,10 @@ class PayloadMemoryFull(StoreUnavailable):
     """Other work held the memory for large payloads for too long."""
 
 
+class TooManySearches(StoreUnavailable):
+    """A search waited too long for its turn."""
+
+
 class LoginRejected(StoreUnavailable):
     """The server rejected the login."""
 

@@ -22,7 +22,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.events.search import Match
 from relay.store.db.database import Database
-from relay.store.db.errors import StoreBusy
+from relay.store.db.errors import TooManySearches
 from relay.store.db.fair_lock import FairLock
 from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import Page
@@ -32,7 +32,6 @@ from relay.store.search.index import IdRange, likely_ranges, millisecond_of
 from relay.store.search.matcher import Candidate, Matcher, Pass, Query
 
 PAGE_SECONDS = 2.0
-WAIT_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +42,8 @@ class SearchLimits:
     windows: tuple[int, ...] = (200, 2_300)
     """Number of events in each window of the first pass. The other passes repeat the last size."""
     window_bytes: int = 4 * 1024 * 1024
+    wait_seconds: float = 10.0
+    """How long a search may wait for each turn."""
 
 
 class Position(NamedTuple):
@@ -95,10 +96,10 @@ class EventSearch:
     @asynccontextmanager
     async def _turn(self, caller: str) -> AsyncIterator[None]:
         try:
-            async with asyncio.timeout(WAIT_SECONDS):
+            async with asyncio.timeout(self._limits.wait_seconds):
                 await self._turns.acquire(caller)
         except TimeoutError:
-            raise StoreBusy("too many searches are in progress") from None
+            raise TooManySearches("too many searches are in progress") from None
         try:
             yield
         finally:
