@@ -13,7 +13,7 @@ import sys
 from contextlib import suppress
 
 TIMEOUT_SECONDS = 4.0
-WILDCARDS = {"0.0.0.0": "127.0.0.1", "[::]": "[::1]"}  # noqa: S104 - not an address to listen on
+WILDCARDS = {"*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "[::]": "[::1]"}  # noqa: S104 - not an address to listen on
 
 
 def setting(name: str) -> str:

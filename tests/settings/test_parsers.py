@@ -57,7 +57,7 @@ def test_loopback_address_is_recognized(text: str) -> None:
     assert parsers.BIND.parse(text).is_loopback
 
 
-@pytest.mark.parametrize("text", ["0.0.0.0:1", "[::]:1", "10.0.0.1:1", "localhost.example:1"])
+@pytest.mark.parametrize("text", ["0.0.0.0:1", "[::]:1", "*:1", "10.0.0.1:1", "localhost.example:1"])
 def test_other_addresses_are_not_loopback(text: str) -> None:
     assert not parsers.BIND.parse(text).is_loopback
 

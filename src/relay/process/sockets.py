@@ -27,9 +27,12 @@ def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TI
 
     Raise `CannotRun` if the port is in use or the address does not belong to this machine.
     """
+    host = bind.host
+    if bind.is_dual_stack:
+        host = "::" if socket.has_dualstack_ipv6() else "0.0.0.0"  # noqa: S104 - The setting asks for every address.
     try:
         family, kind, protocol, _, address = socket.getaddrinfo(
-            bind.host, bind.port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
+            host, bind.port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE
         )[0]
         listener = socket.socket(family, kind, protocol)
     except OSError as error:
@@ -42,7 +45,7 @@ def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TI
         set_tcp_option(listener, TcpOption.UNSENT_BYTES, UNSENT_BYTES)
         if family == socket.AF_INET6:
             # Make [::] mean IPv6 only, regardless of the system's default.
-            listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
+            listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, not bind.is_dual_stack)
         listener.bind(address)
         listener.listen(BACKLOG)
         listener.setblocking(False)
@@ -69,10 +72,12 @@ def _bad_address_message(bind: BindAddress, setting: str, error: OSError) -> str
 def bound_address(listener: socket.socket) -> BindAddress:
     """Return the socket's address, with the port that was actually assigned."""
     host, port = listener.getsockname()[:2]
+    if host == "::" and not listener.getsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY):
+        host = "*"
     return BindAddress(host, port)
 
 
 def local_url(address: BindAddress, scheme: str = "http") -> str:
     """Return the URL that local programs use to reach the address. A wildcard address becomes loopback."""
-    loopback = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 - The address is compared, not bound.
+    loopback = {"*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 - The address is compared, not bound.
     return f"{scheme}://{BindAddress(loopback.get(address.host, address.host), address.port)}"

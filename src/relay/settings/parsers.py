@@ -92,6 +92,11 @@ class BindAddress:
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
     @property
+    def is_dual_stack(self) -> bool:
+        """Whether the host is `*`, which means every IPv4 and IPv6 address."""
+        return self.host == "*"
+
+    @property
     def is_loopback(self) -> bool:
         """Whether the host is a loopback address or `localhost`."""
         try:
@@ -161,7 +166,7 @@ def _bind(text: str) -> BindAddress:
     checked_port = int(_bounded(port, _INTEGER, 0, 65535))
     if host.startswith("[") and host.endswith("]"):
         return BindAddress(str(IPv6Address(host[1:-1])), checked_port)
-    return BindAddress(_host(host), checked_port)
+    return BindAddress(host if host == "*" else _host(host), checked_port)
 
 
 BIND: SettingType[BindAddress] = SettingType("host:port or [IPv6]:port, port 0 to 65535", _bind)

@@ -66,7 +66,7 @@ def test_includes_outbound_address() -> None:
     assert ip_address(OWN_ADDRESS) in egress.interface_addresses()
 
 
-@pytest.mark.parametrize("bind", ["0.0.0.0:9091", "[::]:9091"])
+@pytest.mark.parametrize("bind", ["0.0.0.0:9091", "[::]:9091", "*:9091"])
 def test_wildcard_bind_blocks_all_own_addresses(
     tables: tuple[Path, Path], bind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -65,7 +65,7 @@ def _own_loopback_ports(*binds: BindAddress) -> Iterator[int]:
 def _resolve_bind(bind: BindAddress) -> list[Address]:
     """Return the bind address, or the addresses that its hostname resolves to."""
     try:
-        return [ip_address(bind.host)]
+        return [ip_address("::" if bind.is_dual_stack else bind.host)]
     except ValueError:
         pass
     try:

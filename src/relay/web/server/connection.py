@@ -396,4 +396,7 @@ class HttpConnection(asyncio.Protocol):
 
 def _address(info: tuple[str, int] | None) -> tuple[str, int] | None:
     """Return the host and port of a socket address. An IPv6 address has two more items."""
-    return None if info is None else (info[0], info[1])
+    if info is None:
+        return None
+    # A dual-stack socket reports IPv4 addresses in IPv6 form.
+    return (info[0].removeprefix("::ffff:") if "." in info[0] else info[0], info[1])
