@@ -49,7 +49,7 @@ async def local_database(
 
     Yield the supervisor task, which restarts failed servers and ends only if it crashes. `log` receives progress
     messages and `warn` receives warnings. `programs` is a directory of PostgreSQL executables to use instead of the
-    bundled ones. May raise `CannotRun`.
+    configured ones. May raise `CannotRun`.
     """
     directory = settings.data_dir.expanduser().absolute()
     database = EmbeddedReplicas(
@@ -57,7 +57,7 @@ async def local_database(
         replicas,
         quorum=settings.journal_quorum,
         connections=embedded_max_connections(settings),
-        bin_dir=programs,
+        bin_dir=programs or settings.postgres_bin,
     )
     servers = "" if replicas == 1 else f" ({replicas} servers, quorum {settings.journal_quorum})"
     log(f"Starting the database{servers} in {directory}")

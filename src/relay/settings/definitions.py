@@ -96,6 +96,11 @@ class Settings:
         ".relay",
         ("Directory for the embedded PostgreSQL server's data and the generated encryption key. Created if missing."),
     )
+    postgres_bin: Path | None = optional(
+        parsers.PATH,
+        "the bundled programs",
+        "Directory of the PostgreSQL programs for the embedded server, backups and restores.",
+    )
     secret_keys: tuple[Secret, ...] | None = optional(
         parsers.SECRET_KEYS,
         "generated in the data directory; required with DATABASE_URL",
@@ -108,7 +113,9 @@ class Settings:
         parsers.NEW_API_KEY, "none", "Becomes an operator key if the installation has never had a credential."
     )
 
-    bind: BindAddress = setting(parsers.BIND, "127.0.0.1:8080", "Listen address of the gateway.")
+    bind: BindAddress = setting(
+        parsers.BIND, "127.0.0.1:8080", "Listen address of the gateway. The host `*` means every IPv4 and IPv6 address."
+    )
     metrics_bind: BindAddress = setting(
         parsers.BIND,
         "0.0.0.0:9091",

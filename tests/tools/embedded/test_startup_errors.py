@@ -83,6 +83,12 @@ def test_low_disk_space_is_suggested_as_cause(
         make_server(initialized, settings={"shared_buffers": "many"}).start()
 
 
+def test_directory_without_programs_is_named(data: Path, make_server: MakeServer, tmp_path: Path) -> None:
+    with pytest.raises(EmbeddedError, match=message_with(tmp_path, "RELAY_POSTGRES_BIN")):
+        make_server(data, bin_dir=tmp_path).start()
+    assert not data.exists()
+
+
 def test_missing_wheel_suggests_database_url(
     data: Path, make_server: MakeServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -19,7 +19,7 @@ NO_OVERRIDES: Mapping[str, str] = MappingProxyType({})
 CLIENT = ("url", "api_key", "tenant")
 """The settings of a command that calls the API."""
 
-DATABASE = ("database_url", "api_pooler_url", "data_dir", "secret_keys", "journal_quorum")
+DATABASE = ("database_url", "api_pooler_url", "data_dir", "postgres_bin", "secret_keys", "journal_quorum")
 """The settings of a command that opens the database."""
 
 ALL = frozenset(row.field for row in setting_definitions())
