@@ -21,9 +21,15 @@ COPY ops/docker/healthy.py /opt/relay/healthy.py
 RUN install -D --mode=0755 ops/docker/entrypoint.py /opt/relay/container/relay
 
 FROM ${PYTHON} AS runtime
+# PostgreSQL needs nss_wrapper to create a database under a user ID that has no name. Debian drops old versions, so none is pinned.
+# hadolint ignore=DL3008
+RUN ls /usr/lib/*/libnss_wrapper.so 2>/dev/null \
+    || { apt-get update && apt-get install --yes --no-install-recommends libnss-wrapper && rm -rf /var/lib/apt/lists/*; }
+# Docker and OpenShift put such a user in group 0.
 RUN groupadd --gid 10001 relay \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/relay --shell /usr/sbin/nologin relay \
-    && install --directory --owner=10001 --group=10001 --mode=0700 /var/lib/relay /keys
+    && install --directory --owner=10001 --group=10001 --mode=0700 /keys \
+    && install --directory --owner=10001 --group=0 --mode=0770 /var/lib/relay /backups
 COPY --from=builder /opt/relay /opt/relay
 ENV PATH=/opt/relay/bin:$PATH PYTHONDONTWRITEBYTECODE=1 PYTHONUNBUFFERED=1
 WORKDIR /var/lib/relay

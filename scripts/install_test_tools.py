@@ -44,6 +44,7 @@ BASE_IMAGE_PACKAGES = (
     "coreutils",
     "dash",
     "libc-bin",
+    "libnss-wrapper",  # The Dockerfile would download it, but tests have no network.
     "passwd",
     "python-is-python3",
     "python3-pip",
@@ -241,6 +242,7 @@ INSTALLERS: dict[str, Callable[[Path], None]] = {
     "kubernetes": install_kubernetes,
     "minio": partial(install_conda, ["minio-server=2025.01.20"]),
     "npm": install_npm,
+    "postgresql": partial(install_conda, ["postgresql=18"]),
     "rabbitmq": partial(install_conda, ["rabbitmq-server=4.2.5"]),
     "sqlalchemy": install_sqlalchemy,
     "svix": install_svix,

@@ -64,3 +64,30 @@ async def test_concurrent_starts_save_one_key(installation, database, tmp_path, 
     log = []
     await asyncio.gather(*(container.generate_first_key(installation, tmp_path / each, log.append) for each in volumes))
     await assert_only_key_is_saved(installation, database, tmp_path, log)
+
+
+async def test_keys_of_other_installations_are_kept(installation, tmp_path):
+    others = {"api-key": "first", "api-key.2": "second"}
+    for name, text in others.items():
+        (tmp_path / name).write_text(text)
+    await container.generate_first_key(installation, tmp_path, print)
+    assert {name: (tmp_path / name).read_text() for name in others} == others
+    current = tmp_path / "api-key.current"
+    assert current.samefile(tmp_path / "api-key.3")
+    assert await apply_initial_key(installation, Secret(current.read_text().strip()), print) is InitialKey.ACTIVE
+
+
+async def test_first_key_is_used_again_with_its_database(installation, tmp_path):
+    await container.generate_first_key(installation, tmp_path, print)
+    (tmp_path / "api-key.2").write_text("second")
+    (tmp_path / "api-key.current").symlink_to("api-key.2")
+    await container.generate_first_key(installation, tmp_path, print)
+    assert not (tmp_path / "api-key.current").exists()
+
+
+async def test_key_that_was_linked_before_a_crash_is_saved_once(installation, database, tmp_path):
+    log = []
+    await container.generate_first_key(installation, tmp_path, log.append)
+    (tmp_path / "api-key.1a.pending").hardlink_to(tmp_path / "api-key")
+    await container.generate_first_key(installation, tmp_path, log.append)
+    await assert_only_key_is_saved(installation, database, tmp_path, log)

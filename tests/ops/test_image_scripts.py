@@ -3,6 +3,7 @@
 import json
 import os
 import runpy
+import socket
 import stat
 import subprocess
 import sys
@@ -42,6 +43,25 @@ def test_invalid_port_is_rejected(port):
 @pytest.mark.parametrize("bind", ["8080", ":8080", "0.0.0.0"])
 def test_invalid_bind_address_adds_no_invalid_url(bind):
     assert container_defaults({"RELAY_BIND": bind}, "up") == {}
+
+
+@pytest.mark.parametrize(
+    ("routes", "device", "bind"),
+    [("", "eth0", "*:8080"), ("", "lo", "0.0.0.0:8080"), ("eth0\t00000000\n", "eth0", "0.0.0.0:8080")],
+)
+def test_listens_on_ipv6_if_the_network_has_no_ipv4(tmp_path, routes, device, bind):
+    (tmp_path / "route").write_text(f"Iface\tDestination\n{routes}")
+    (tmp_path / "if_inet6").write_text(f"fd000000000000000000000000000002 02 40 00 80 {device}\n")
+    defaults = container_defaults({}, "up", ipv6_only=runpy.run_path(ENTRYPOINT)["is_ipv6_only"](tmp_path))
+    assert (defaults["RELAY_BIND"], defaults["RELAY_URL"]) == (bind, "http://127.0.0.1:8080")
+
+
+def test_commands_use_the_selected_key(tmp_path):
+    for name in ("api-key", "api-key.current"):
+        (tmp_path / name).touch()
+        assert container_defaults({"RELAY_DATA_DIR": str(tmp_path)}, "status")["RELAY_API_KEY_FILE"] == str(
+            tmp_path / name
+        )
 
 
 def test_metrics_leave_their_port_to_the_gateway():
@@ -105,7 +125,15 @@ def test_first_key_is_saved_once_and_never_printed(container):
     again = start(container, "up", "--single-process")
     assert key_scopes(container) == [["operator"]]
     assert str(file) not in json.dumps(again.printed)
-    assert [path.name for path in file.parent.iterdir()] == ["api-key"]
+    assert sorted(path.name for path in file.parent.iterdir()) == ["api-key", "external-database"]
+    assert again.stop() == 0
+
+    container.environment["DATABASE_URL"] = ""
+    for command in (["up", "--single-process"], ["keys", "create", "--local"]):
+        refused = execute(container, ENTRYPOINT, *command)
+        assert (refused.returncode, "DATABASE_URL" in refused.stderr) == (1, True), refused.stderr
+    assert file.read_text().strip() == key
+    assert not (file.parent / "pg").exists()
 
 
 @pytest.mark.slow
@@ -113,7 +141,7 @@ def test_initial_key_needs_no_file(container):
     container.environment["RELAY_INITIAL_API_KEY"] = new_key_secret(os.urandom(SECRET_ENTROPY_BYTES)).expose()
     up = start(container, "relay", "up", "--single-process")
     assert key_scopes(container) == [["operator"]]
-    assert not (container.directory / "data").exists()
+    assert [path.name for path in (container.directory / "data").iterdir()] == ["external-database"]
     assert "volume" not in up.log.read_text()
 
 
@@ -129,4 +157,19 @@ def test_health_check_follows_tls(container):
     server = issue(container.directory, LOOPBACK)
     container.environment |= {"RELAY_TLS_CERT": str(server.certificate), "RELAY_TLS_KEY": str(server.key)}
     assert start(container, "up", "--single-process").url.startswith("https:")
+    assert execute(container, HEALTHY).returncode == 0
+
+
+@pytest.mark.isolated
+def test_star_listens_on_both_ip_versions(container):
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        pytest.skip("this machine has no IPv6")
+    port = free_port()
+    container.environment["RELAY_BIND"] = f"*:{port}"
+    assert start(container, "up", "--single-process").url == f"http://127.0.0.1:{port}"
+    for host in ("127.0.0.1", "[::1]"):
+        response = httpx.get(f"http://{host}:{port}/v1/keys", verify=NO_CA_CONTEXT, trust_env=False, timeout=60)
+        assert response.status_code == 401
     assert execute(container, HEALTHY).returncode == 0

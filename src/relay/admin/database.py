@@ -10,6 +10,7 @@ from pathlib import Path
 from relay.app.installation import Installation, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
+from relay.app.volume import check_not_external
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, has_api_key, names_a_server
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
@@ -29,6 +30,7 @@ async def ensure_database(settings: Settings, log: LogMessage) -> AsyncIterator[
     if _running_dsn(settings, directory) is not None:
         yield find_installation(settings)
         return
+    check_not_external(directory, settings.initial_api_key)
     warn_of_new_database(settings, log)
     async with local_database(settings, count_replicas(directory), log=log, warn=log):
         installation = find_installation(settings)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from uuid import uuid4
 
 from relay.app.initial_key import InitialKey, apply_initial_key
-from relay.app.installation import Installation, database_errors
+from relay.app.installation import Installation, database_errors, link_exclusively
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, new_key_secret
 from relay.domain.auth.secret import Secret
 from relay.portability.files import is_on_volume
@@ -19,6 +20,10 @@ from relay.store.auth.credentials import CredentialStore
 from relay.tools.embedded.files import fsync_directory, write_atomically
 
 API_KEY_FILE = "api-key"
+CURRENT_KEY_LINK = "api-key.current"
+"""If a volume has the keys of several installations, this symlink selects one for the container's commands."""
+
+LATER_KEY_FILE = re.compile(r"api-key\.\d+")
 PENDING_FILES = "api-key.*.pending"
 """A secret is saved under such a name before it becomes valid, so that a crash cannot lose the only key."""
 
@@ -28,8 +33,9 @@ def check_data_directory(directory: Path, warn: Callable[[str], None]) -> None:
     existing = next(each for each in (directory, *directory.parents) if os.access(each, os.F_OK))
     if not os.access(existing, os.W_OK | os.X_OK):
         raise CannotRun(
-            f"User {os.geteuid()} cannot write to {existing}. Mount a writable volume there and run the container as "
-            f"its owner, or set DATABASE_URL. For a directory of the host, first run `chown {os.geteuid()} DIRECTORY`."
+            f"User {os.geteuid()} cannot write to {existing}. Mount a writable volume there, or set DATABASE_URL. For "
+            f"a directory of the host, first run `chown -R {os.geteuid()} DIRECTORY`. On Kubernetes, set fsGroup. If "
+            "your platform gives volumes to root, run the container as root (on Railway, set RAILWAY_RUN_UID=0)."
         )
     if is_on_volume(existing) is False:
         warn(
@@ -53,6 +59,7 @@ async def generate_first_key(installation: Installation, directory: Path, log: C
         for pending in await asyncio.to_thread(lambda: sorted(directory.glob(PENDING_FILES))):
             with suppress(FileNotFoundError):  # Another container with the same volume has handled it.
                 await _finish_pending_key(installation, pending, log)
+        await _select_key(installation, directory)
     except OSError as error:
         raise CannotRun(
             f"Cannot save the first API key in {directory}: {error.strerror}. Set RELAY_INITIAL_API_KEY, or mount a "
@@ -72,7 +79,46 @@ async def _finish_pending_key(installation: Installation, pending: Path, log: Ca
     if await apply_initial_key(installation, secret, log) is InitialKey.IGNORED:
         await asyncio.to_thread(pending.unlink)
         return
-    path = await asyncio.to_thread(pending.replace, pending.with_name(API_KEY_FILE))
-    fsync_directory(path.parent)
+    path = await asyncio.to_thread(_publish_key, pending)
+    if path.name != API_KEY_FILE:
+        log(f"{path.with_name(API_KEY_FILE)} belongs to another installation, so the new key is in {path.name}.")
     advice = " Keep a copy, because the file is not on a volume." if is_on_volume(path) is False else ""
     log(f"To print the API key, run `docker exec CONTAINER cat {path}`.{advice}")
+
+
+def _publish_key(pending: Path) -> Path:
+    """Rename the file to `api-key`, or to the first free name from `api-key.2` on, and return its path."""
+    path, number = pending.with_name(API_KEY_FILE), 1
+    while True:
+        with suppress(FileExistsError):
+            link_exclusively(path, pending)
+            break
+        if path.exists() and path.samefile(pending):  # An interrupted or concurrent start has linked it.
+            break
+        number += 1
+        path = pending.with_name(f"{API_KEY_FILE}.{number}")
+    fsync_directory(path.parent)
+    pending.unlink(missing_ok=True)
+    return path
+
+
+async def _select_key(installation: Installation, directory: Path) -> None:
+    """Point `CURRENT_KEY_LINK` to this installation's key. Remove the link if that key is not a numbered file."""
+    keys = await asyncio.to_thread(_read_later_keys, directory)
+    if not keys:
+        return
+    async with installation.database("relay up", 1) as database:
+        credentials = CredentialStore(database, installation.vault())
+        with database_errors():
+            active = [name for name, secret in keys.items() if await credentials.is_active_key(secret)]
+    link = directory / CURRENT_KEY_LINK
+    if link.is_symlink() and link.readlink().name not in active:
+        link.unlink(missing_ok=True)
+    if active:
+        with suppress(FileExistsError):
+            link.symlink_to(active[0])
+
+
+def _read_later_keys(directory: Path) -> dict[str, Secret]:
+    files = (path for path in directory.glob(f"{API_KEY_FILE}.*") if LATER_KEY_FILE.fullmatch(path.name))
+    return {path.name: Secret(path.read_text(errors="replace").strip()) for path in files}

@@ -22,6 +22,7 @@ from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.receiver_secrets import SECRETS_FILE
 from relay.app.service import bind_sockets, url_scheme, worker_pool
+from relay.app.volume import check_not_external, protect_secrets, record_external_database
 from relay.app.wiring.broker import broker_address
 from relay.portability.imports import LazyModule
 from relay.process.errors import CannotRun
@@ -31,6 +32,7 @@ from relay.process.sockets import bound_address, local_url
 from relay.process.worker_pool import WorkerPool
 from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
+from relay.store.db.migrate import migrations
 from relay.web.auth.origin import is_for_other_machines
 
 if TYPE_CHECKING:
@@ -97,8 +99,11 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
     _check_replicas(settings, replicas)
     roles = local_roles(receiver=receiver)
     data_dir = settings.data_dir.expanduser().absolute()
-    if container and settings.database_url is None:
-        check_data_directory(data_dir, warn)
+    if settings.database_url is None:
+        if container:
+            check_data_directory(data_dir, warn)
+        check_not_external(data_dir, settings.initial_api_key)
+    protect_secrets(data_dir, warn)
     async with AsyncExitStack() as stack:
         listeners = bind_sockets(roles, settings)
         for listener in listeners.values():
@@ -110,6 +115,8 @@ async def run_local_stack(  # noqa: PLR0913 - All but two are keyword arguments.
                 local_database(settings, replicas, log=log, warn=warn)
             )
         has_credential = await _prepare_database(settings, log, key_directory=data_dir if container else None)
+        if container and settings.database_url is not None:
+            record_external_database(data_dir, warn)
         pools: list[WorkerPool | InProcessWorker] = []
         secrets_file = settings.testkit_secrets_file or data_dir / SECRETS_FILE
         overrides = {"RELAY_URL": urls[Role.GATEWAY], "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
@@ -157,7 +164,9 @@ async def _prepare_database(settings: Settings, log: LogMessage, *, key_director
     """
     installation = find_installation(settings)
     await check_all_connections(installation, settings)
-    await migrate_database(installation, log)
+    if migrations()[0].name in await migrate_database(installation, log):
+        place = "the database at DATABASE_URL" if settings.database_url else settings.data_dir.expanduser().absolute()
+        log(f"Created a new, empty installation in {place}")
     if settings.initial_api_key is not None:
         await apply_initial_key(installation, settings.initial_api_key, log)
     elif key_directory is not None:

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import stat
+import subprocess
 
 import httpx
 import pytest
@@ -16,6 +17,7 @@ from tests.support.image import USER, Image, new_volume, stop
 from tests.support.installation import NO_CA_CONTEXT, Installation, free_port
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
+from tests.support.tools import downloaded
 from tests.system.conftest import managed
 
 pytestmark = [
@@ -99,13 +101,45 @@ def test_warns_without_a_volume(image, installation, settings):
     assert "not on a volume" in container.log.read_text()
 
 
-@pytest.mark.parametrize(("owner", "user", "remedy"), [(0, USER, "chown"), (USER, 4242, "chown"), (4242, 4242, "name")])
+@pytest.mark.parametrize(("owner", "user", "remedy"), [(0, USER, "chown"), (USER, 4242, "chown")])
 def test_wrong_user_gets_a_remedy(image, settings, tmp_path, owner, user, remedy):
     os.chown(tmp_path, owner, owner)
     tmp_path.chmod(0o755)
     options = (f"-v={tmp_path}:/var/lib/relay", f"--user={user}")
     result = image.run([*image.entrypoint, *image.command], settings, *options)
     assert (result.returncode, remedy in result.stderr, "Traceback" in result.stderr) == (1, True, False), result.stderr
+
+
+@pytest.mark.parametrize("user", [f"{USER}:2000", "1000620000:2000", "0:0"])
+def test_restarts_on_a_volume_with_fs_group(image, installation, settings, tmp_path, user):
+    volume = tmp_path / "volume"
+    (volume / "lost+found").mkdir(parents=True)
+    options, keys = (f"-v={volume}:/var/lib/relay", f"--user={user}"), set()
+    for is_new in (True, False):
+        kubelet = "chgrp -R 2000 . && chmod -R g+rwX . && find . -type d -exec chmod g+s {} +"
+        subprocess.run(["sh", "-c", kubelet], cwd=volume, check=True)
+        container = image.start(installation, [*image.entrypoint, *image.command], settings, *options)
+        assert container.started
+        assert ("installation" in json.dumps(container.printed)) is is_new
+        assert {stat.S_IMODE((volume / name).stat().st_mode) for name in ("api-key", "secret-keys")} == {0o600}
+        keys.add((volume / "api-key").read_text())
+        container.kill()
+    assert len(keys) == 1
+    backup = image.run(["relay", "admin", "backup", "relay.dump"], settings, *options)
+    assert backup.returncode == 0, backup.stderr
+
+
+def test_switches_postgresql_builds_after_a_crash(image, installation, settings, tmp_path):
+    volume, build = new_volume(tmp_path / "volume"), downloaded("postgresql").resolve()
+    options, receipts = (f"-v={volume}:/var/lib/relay", f"-v={build}:{build}:ro"), []
+    for programs in ("", f"{build}/bin", ""):
+        environment = settings | {"RELAY_POSTGRES_BIN": programs}
+        container = image.start(installation, [*image.entrypoint, *image.command], environment, *options)
+        with client(container.url, (volume / "api-key").read_text().strip()) as api:
+            assert (volume / "pg/r1/postmaster.opts").read_text().startswith(programs or "/opt/relay")
+            receipts.append(api.post("/v1/events", json={"type": "a.b"}).raise_for_status().json()["receipt_id"])
+            assert {api.get(f"/v1/receipts/{each}").status_code for each in receipts} == {200}
+        container.kill()
 
 
 def test_runs_other_commands(image, tmp_path):

@@ -155,10 +155,11 @@ def test_server_runs_as_existing_database_owner(initialized: Path, make_server: 
 
 
 @as_root
-def test_root_owned_database_is_rejected_with_advice(initialized: Path, make_server: MakeServer) -> None:
-    subprocess.run(["chown", "-R", "0:0", initialized / "pg" / "r1"], check=True)
-    with pytest.raises(NoUsableAccount, match=message_with(initialized / "pg" / "r1", "chown -R")):
-        make_server(initialized).start()
+def test_root_owned_database_is_given_to_the_service_account(initialized: Path, make_server: MakeServer) -> None:
+    subprocess.run(["chown", "-R", "0:0", initialized], check=True)
+    server = make_server(initialized)
+    server.start()
+    assert status_of(server.pid)["Uid"].split()[0] == str(service_account().uid)
 
 
 @pytest.mark.slow
@@ -207,6 +208,7 @@ def test_database_of_another_user_is_rejected(initialized: Path, monkeypatch: py
 
 def test_user_without_passwd_entry_gets_advice(data: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 64000)
+    monkeypatch.setattr("relay.tools.embedded.account.find_nss_wrapper", lambda: None)
     with pytest.raises(NoUsableAccount, match=message_with(64000, "/etc/passwd")):
         account_for(data / "pg" / "r1")
 

@@ -1,7 +1,7 @@
 """A local PostgreSQL that Relay manages: one server, or a primary with two standbys.
 
 This package manages everything under `DIR/pg`: it creates, starts, recovers and stops the servers. They accept only
-password logins over a Unix socket. The permissions of existing directories are never changed.
+password logins over a Unix socket. The permissions of an existing `DIR` and its parents are never changed.
 """
 
 from relay.tools.embedded.address import running_dsn

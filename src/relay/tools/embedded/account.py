@@ -13,6 +13,7 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable, Mapping
+from contextlib import ExitStack
 from dataclasses import dataclass
 from enum import Enum
 from pathlib import Path
@@ -21,6 +22,7 @@ from typing import IO, assert_never
 from relay.portability.resources import allocator_environment
 from relay.tools.embedded.errors import NoUsableAccount, StartFailed
 from relay.tools.embedded.programs import PostgresPrograms, program_environment
+from relay.tools.embedded.username import find_nss_wrapper, temporary_username
 
 SERVICE_ACCOUNTS = ("relay", "postgres", "nobody")
 """The accounts that may run a new server when Relay runs as root, in order of preference. Relay never creates them."""
@@ -54,6 +56,10 @@ class Account:
     gid: int
 
     @property
+    def has_name(self) -> bool:
+        return self.name != str(self.uid)
+
+    @property
     def is_current(self) -> bool:
         return self.uid == os.geteuid()
 
@@ -85,7 +91,7 @@ def service_account() -> Account:
 def account_for(cluster: Path) -> Account:
     """Return the account that should run PostgreSQL: the owner of the data directory.
 
-    If the directory does not exist yet, return the current user, or a service account if the current user is root.
+    If the directory does not exist yet, return the current user. A service account takes the place of root.
     Raise `NoUsableAccount` if this process cannot run PostgreSQL as the chosen account.
     """
     current = current_account()
@@ -94,23 +100,21 @@ def account_for(cluster: Path) -> Account:
     except FileNotFoundError:
         return _account_for_new_directory(current)
     owner = _account_of(status.st_uid, status.st_gid)
-    if owner.uid == 0:
-        raise NoUsableAccount(
-            f"{cluster} is owned by root, and PostgreSQL cannot run as root. Use `chown -R` to give it to "
-            f"another account, such as {SERVICE_ACCOUNTS[-1]}."
-        )
     if current.uid not in (0, owner.uid):
-        raise NoUsableAccount(f"{cluster} is owned by {owner.name}. Run Relay as {owner.name}, not as {current.name}.")
-    return owner
+        raise NoUsableAccount(
+            f"{cluster} is owned by {owner.name}, but Relay runs as {current.name}. Run Relay as user {owner.uid}, or "
+            f"first run `chown -R {current.uid} {cluster.parents[1]}`."
+        )
+    return service_account() if owner.uid == 0 else owner
 
 
 def _account_for_new_directory(current: Account) -> Account:
     if current.uid == 0:
         return service_account()
-    if current.name == str(current.uid):
+    if not current.has_name and find_nss_wrapper() is None:
         raise NoUsableAccount(
             f"User {current.uid} has no username, and PostgreSQL's initdb requires one. Add the user to "
-            "/etc/passwd, or run Relay as a user that has a name."
+            "/etc/passwd, or install nss_wrapper (package libnss-wrapper)."
         )
     return current
 
@@ -180,11 +184,15 @@ class ProgramRunner:
         `on_output` periodically receives the output so far. Raise `StartFailed` if the program fails, times out or is
         canceled. The program is killed on timeout or cancellation.
         """
-        try:
-            process = self.spawn(program, *arguments, stdin=subprocess.PIPE, extra_environment=extra_environment)
-        except (OSError, subprocess.SubprocessError) as error:
-            raise StartFailed(f"Cannot start {program} as {self.account.name}: {error}") from error
-        with process:
+        environment = dict(extra_environment or {})
+        with ExitStack() as stack:
+            try:
+                if not self.account.has_name:
+                    environment |= stack.enter_context(temporary_username(self.account.uid, self.account.gid))
+                process = self.spawn(program, *arguments, stdin=subprocess.PIPE, extra_environment=environment)
+            except (OSError, subprocess.SubprocessError) as error:
+                raise StartFailed(f"Cannot start {program} as {self.account.name}: {error}") from error
+            stack.enter_context(process)
             try:
                 output = self._read_output(process, program, text, timeout, on_output).decode(errors="replace")
             finally:

@@ -1,8 +1,9 @@
-"""The files and directories under `DIR/pg`. Existing directories keep their owner and permissions."""
+"""The files and directories under `DIR/pg`."""
 
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -85,6 +86,9 @@ def translate_os_errors(layout: ServerPaths) -> Iterator[None]:
         yield
     except OSError as error:
         path = error.filename or layout.home
+        advice = ""
+        if isinstance(error, PermissionError) and (user := os.geteuid()) != 0:
+            advice = f" Run Relay as its owner, or first run `chown -R {user} {layout.data_dir}`."
         raise UnusableDataDirectory(
-            f"Cannot use {layout.data_dir} for a database: {path}: {error.strerror}."
+            f"Cannot use {layout.data_dir} for a database: {path}: {error.strerror}.{advice}"
         ) from error

@@ -19,6 +19,7 @@ from relay.tools.embedded.errors import NoUsableAccount, UnusableDataDirectory
 from relay.tools.embedded.files import read_or_none, write_atomically
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.lock import FileLock
+from relay.tools.embedded.permissions import repair_permissions
 from relay.tools.embedded.postgres import data_directory as cluster
 from relay.tools.embedded.postgres.configuration import (
     HBA_FILE,
@@ -116,6 +117,7 @@ class ServerStartup:
         self._layout.make_directories(traversable=not account.is_current)
         lock = FileLock(self._layout.lock)
         self._undo.callback(lock.release)
+        repair_permissions(self._layout, account, self._report)
         self._remove_leftovers()
         runner = self._runner(account)
         sockets = prepare_socket_dir(self._layout, account)

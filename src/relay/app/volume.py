@@ -1,0 +1,76 @@
+"""Remember that a data directory belongs to an external database, and keep its secrets private.
+
+Otherwise, a container that loses DATABASE_URL would accept events into an empty or outdated embedded database.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from relay.app.container import API_KEY_FILE
+from relay.app.installation import KEY_FILE
+from relay.app.receiver_secrets import SECRETS_FILE
+from relay.domain.auth.secret import Secret
+from relay.process.errors import CannotRun
+from relay.tools.embedded.files import fsync_directory, read_or_none
+from relay.tools.embedded.permissions import make_private
+from relay.tools.embedded.replication.configuration import existing_replicas
+
+EXTERNAL_FILE = "external-database"
+_EXTERNAL_TEXT = "Relay used this directory with DATABASE_URL. Delete this file to use the embedded database instead.\n"
+
+
+def protect_secrets(directory: Path, warn: Callable[[str], None]) -> None:
+    if os.access(directory, os.R_OK | os.X_OK):
+        named = [directory / name for name in (KEY_FILE, SECRETS_FILE, API_KEY_FILE)]
+        make_private([*named, *directory.glob(f"{API_KEY_FILE}.*")], warn)
+
+
+def record_external_database(directory: Path, warn: Callable[[str], None]) -> None:
+    path = directory / EXTERNAL_FILE
+    try:
+        if not path.exists():
+            directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+            path.touch(mode=0o600)
+            path.write_text(_EXTERNAL_TEXT)
+            fsync_directory(directory)
+    except OSError as error:
+        # The embedded database cannot start in an unwritable directory either, so that needs no record.
+        if error.errno not in (errno.EACCES, errno.EROFS):
+            warn(f"Cannot write {path}: {error.strerror}. Relay will not notice if DATABASE_URL goes missing.")
+
+
+def forget_external_database(directory: Path) -> None:
+    """Let the embedded database start again. May raise `CannotRun`."""
+    try:
+        (directory / EXTERNAL_FILE).unlink(missing_ok=True)
+    except OSError as error:
+        raise CannotRun(
+            f"Cannot delete {error.filename}: {error.strerror}. Delete it before you start Relay."
+        ) from error
+
+
+def check_not_external(directory: Path, initial_key: Secret | None) -> None:
+    """Raise `CannotRun` if the directory belongs to an installation whose database is elsewhere."""
+    try:
+        has_database = bool(existing_replicas(directory))
+        evidence = [directory / EXTERNAL_FILE] if (directory / EXTERNAL_FILE).exists() else []
+        # Version 0.4.0 left only the key that it generated.
+        key = None if has_database else read_or_none(directory / API_KEY_FILE)
+    except OSError as error:
+        raise CannotRun(
+            f"Cannot read {error.filename}: {error.strerror}. Run Relay as its owner, or first run "
+            f"`chown -R {os.geteuid()} {directory}`."
+        ) from error
+    if key and (initial_key is None or key.strip() != initial_key.expose()):
+        evidence.append(directory / API_KEY_FILE)
+    if evidence:
+        other = "return to the older embedded database" if has_database else "create a new, empty installation"
+        raise CannotRun(
+            f"DATABASE_URL is empty or not set, but {directory} belongs to an installation whose database is "
+            f"elsewhere. Set DATABASE_URL again. To {other} instead, move {' and '.join(map(str, evidence))} "
+            "out of that directory."
+        )
