@@ -101,6 +101,11 @@ class Settings:
         "the bundled programs",
         "Directory of the PostgreSQL programs for the embedded server, backups and restores.",
     )
+    backup_dir: Path | None = optional(
+        parsers.PATH,
+        "no backups",
+        "Directory in which `relay up` writes a daily backup and keeps the last seven. Created if missing.",
+    )
     secret_keys: tuple[Secret, ...] | None = optional(
         parsers.SECRET_KEYS,
         "generated in the data directory; required with DATABASE_URL",

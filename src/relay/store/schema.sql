@@ -512,6 +512,17 @@ CREATE TABLE public.attempt_stats (
     latencies bigint[] NOT NULL
 );
 
+CREATE TABLE public.backup_status (
+    lineage text NOT NULL,
+    series text DEFAULT "right"((gen_random_uuid())::text, 12) NOT NULL,
+    is_embedded boolean DEFAULT false NOT NULL,
+    directory text,
+    scheduled_at timestamp with time zone,
+    manual_at timestamp with time zone,
+    error text,
+    failing_since timestamp with time zone
+);
+
 CREATE TABLE public.commit_days (
     day date NOT NULL,
     commits bigint NOT NULL,
@@ -1289,6 +1300,9 @@ ALTER TABLE ONLY public.attempt_stats
 
 ALTER TABLE ONLY public.audit
     ADD CONSTRAINT audit_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.backup_status
+    ADD CONSTRAINT backup_status_pkey PRIMARY KEY (lineage);
 
 ALTER TABLE ONLY public.cache_changes
     ADD CONSTRAINT cache_changes_pkey PRIMARY KEY (id);

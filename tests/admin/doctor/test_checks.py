@@ -119,6 +119,7 @@ async def test_fresh_installation_only_lacks_its_processes(shared_dsn: str) -> N
         "database",
         "role",
         "size",
+        "backups",
         "connections",
         "schema",
         "keys",

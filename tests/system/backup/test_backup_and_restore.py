@@ -41,7 +41,9 @@ EVENT = b'{"type": "invoice.paid"}'
 TABLES = "select count(*) from pg_tables where schemaname = 'public'"
 WAITING = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
 RELEASED = Path(__file__).parents[2] / "released" / "0.1.0" / "database"
-BACK_UP, RESTORE, MARK, MOVE, UPGRADE = (each.text for each in blocks(ROOT / "docs/operations/backup.md"))
+BACK_UP, RESTORE, MARK, MOVE, UPGRADE = (
+    each.text for each in blocks(ROOT / "docs/operations/backup.md") if "docker" not in each.text
+)
 
 
 def run_documented(installation, script):

@@ -54,12 +54,12 @@ class Archive:
         self._path = path
         self.bytes_read = 0
 
-    async def select(self) -> Selection:
+    async def select(self, *, has_rows: bool = True) -> Selection:
         """Read the table of contents. Raise `CannotRun` if the file is not a backup of one Relay database."""
         self._check_format()
         async with self._read("--list", "--verbose") as output:
             listing = await output.read()
-        if (selection := select_entries(listing.decode(errors="replace"))) is None:
+        if (selection := select_entries(listing.decode(errors="replace"), has_rows=has_rows)) is None:
             raise CannotRun(f"{self._path} is not a dump of one Relay database. Use a file from `relay admin backup`.")
         return selection
 

@@ -1,28 +1,43 @@
-"""Write a backup. The file is readable only by its owner, and gets its name only when it is complete and on disk."""
+"""Write a backup to a file or a stream."""
 
 from __future__ import annotations
 
+import asyncio
 import os
+import select
 import tempfile
-from collections.abc import Iterator
-from contextlib import contextmanager
+import time
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from relay.admin.backup.archive import Archive
+from relay.admin.backup.files import Headroom, new_file
 from relay.admin.backup.programs import TIMEOUT_SECONDS, ProgramFailed, format_size, run_program, show_progress
 from relay.admin.backup.selection import summarize
 from relay.admin.database import existing_database
-from relay.app.installation import Installation, database_errors, link_exclusively
+from relay.admin.threads import DaemonThreadExecutor
+from relay.app.installation import Installation, database_errors
 from relay.app.local_database import LogMessage
-from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.backup.bridge import dump_session
-from relay.store.backup.objects import find_dump_scope, find_outside_dependencies
+from relay.store.backup.objects import DumpScope, find_dump_scope, find_outside_dependencies
+from relay.store.backup.status import BackupStore
 from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import find_later_schema
-from relay.tools.embedded.files import fsync_directory
+
+HEADROOM_BYTES = 32 * 1024 * 1024
+"""The space that a manual backup leaves on the embedded database's volume, which is two WAL segments."""
+
+WATCH_SECONDS = 0.05
+STALL_SECONDS = 600.0
+"""How long the destination may block. A backup that waited forever would keep its locks, and so stop retention."""
+
+_CHUNK_BYTES = 1024 * 1024
 
 
 async def back_up(
@@ -32,55 +47,161 @@ async def back_up(
 
     `programs` is a directory of PostgreSQL executables that replace the bundled ones to start the embedded server.
     """
+    headroom = Headroom(settings.data_dir.expanduser(), HEADROOM_BYTES) if settings.database_url is None else None
+    async with AsyncExitStack() as stack:
+        with file_errors(path), new_file(path, overwrite=overwrite) as file:
+            dump = await stack.enter_async_context(_manual_dump(settings, str(path), programs, pg_dump, log))
+            obstacles = await dump.to_file(file, headroom)
+        if obstacles:
+            raise CannotRun(f"{path} was written, but {describe_obstacles(obstacles)}")
+    return dump.size
+
+
+async def stream_backup(
+    settings: Settings, descriptor: int, *, programs: Path | None, pg_dump: Path | None, log: LogMessage
+) -> int:
+    """Like `back_up`, but write to a file descriptor."""
+    async with _manual_dump(settings, "the backup", programs, pg_dump, log) as dump:
+        with file_errors("stdout"):
+            obstacles = await dump.to_stream(descriptor)
+        if obstacles:
+            raise CannotRun(f"The backup was written, but {describe_obstacles(obstacles)}")
+    return dump.size
+
+
+@asynccontextmanager
+async def _manual_dump(
+    settings: Settings, name: str, programs: Path | None, pg_dump: Path | None, log: LogMessage
+) -> AsyncIterator[Dump]:
+    """Start the database if needed, and show progress. Record the backup if the block succeeds."""
+    async with existing_database(settings, log, programs) as dsn:
+        dump, started = Dump(Installation(dsn, ()), log, pg_dump), time.monotonic()
+        async with show_progress(log, lambda: f"Writing {name}: {format_size(dump.size)}"):
+            yield dump
+        try:
+            async with dump.installation.database("relay backup", 1) as database:
+                with database_errors(NotMigrated):
+                    await BackupStore(database).record_manual(time.monotonic() - started)
+        except CannotRun as error:
+            log(f"Warning: the backup is complete, but the console will not show it. {error}")
+
+
+@contextmanager
+def file_errors(destination: Path | str) -> Iterator[None]:
+    """Convert a failure to write a backup to `CannotRun`."""
     try:
-        with _new_file(path, overwrite=overwrite) as file:
-            async with (
-                existing_database(settings, log, programs) as dsn,
-                show_progress(log, lambda: f"Writing {path}: {format_size(file.stat().st_size)}"),
-            ):
-                obstacles = await _dump(Installation(dsn, ()), file, pg_dump, log)
-            size = file.stat().st_size
+        yield
     except FileExistsError as error:
-        raise CannotRun(f"{path} already exists. Choose another name, or use --force to replace it.") from error
+        raise CannotRun(f"{destination} already exists. Choose another name, or use --force to replace it.") from error
     except OSError as error:
-        raise CannotRun(f"Cannot write {path}: {error.strerror}.") from error
+        raise CannotRun(f"Cannot write to {destination}: {error.strerror}.") from error
     except ProgramFailed as error:
-        advice = " Name a newer program with --pg-dump." if "version mismatch" in str(error) else ""
-        raise CannotRun(f"The backup failed, and {path} was not written: {error}{advice}") from error
-    if obstacles:
-        raise CannotRun(
-            f"{path} was written, but cannot be restored into an empty database: {summarize(obstacles)}. "
-            "Remove these additions from Relay's tables, and back up again."
+        advice = (
+            " Name a newer program with `relay admin backup --pg-dump`." if "version mismatch" in str(error) else ""
         )
-    return size
+        raise CannotRun(f"The backup to {destination} failed: {error}{advice}") from error
 
 
-async def _dump(installation: Installation, file: Path, pg_dump: Path | None, log: LogMessage) -> list[str]:
-    """Write the dump, and return the dependencies that would prevent its restore."""
-    async with installation.database("relay backup", 2, timeout=TIMEOUT_SECONDS) as database:
-        with database_errors():
-            if (scope := await find_dump_scope(database)) is None:
-                raise CannotRun("The database has no Relay tables. Check DATABASE_URL or RELAY_DATA_DIR.")
-            options = [
-                "--format=custom",
-                "--compress=1",
-                "--encoding=UTF8",
-                f"--schema={scope.schema}",
-                f"--file={file}",
-            ]
-            options += [f"--exclude-table={name}" for name in scope.unreadable]
-            async with dump_session(database) as session, run_program(pg_dump or "pg_dump", *options, session):
-                pass
-            selection = await Archive(file, _pg_restore_beside(pg_dump)).select()
-            if scope.unreadable:
-                log(f"Warning: the backup omits tables that Relay's role cannot read: {summarize(scope.unreadable)}")
-            if await _has_later_schema(database):
-                # The checks below would mistake that version's objects for another application's.
-                log("Warning: a later version of Relay has migrated the database. Restore this backup with that one.")
-                return []
-            if tables := [str(each) for each in selection.others if each.kind == "table"]:
-                log(f"Warning: a restore skips these if the target lacks something that they need: {summarize(tables)}")
-            return await find_outside_dependencies(database, [entry.oid for entry in selection.entries])
+def describe_obstacles(obstacles: list[str]) -> str:
+    return (
+        f"cannot be restored into an empty database: {summarize(obstacles)}. "
+        "Remove these additions from Relay's tables, and back up again."
+    )
+
+
+@dataclass(slots=True)
+class Dump:
+    """One backup. `size` counts the bytes written so far. Its methods can raise `CannotRun` or `OSError`."""
+
+    installation: Installation
+    warn: LogMessage
+    pg_dump: Path | None = None
+    size: int = 0
+
+    async def to_file(self, file: Path, headroom: Headroom | None, *options: str) -> list[str]:
+        """Write the dump, and return the dependencies that would prevent its restore."""
+
+        def measure() -> None:
+            self.size = file.stat().st_size
+            if headroom is not None:
+                headroom.check(file.parent)
+
+        await _access_destination(measure)
+        async with self._open() as (database, scope):
+            async with self._run(database, scope, f"--file={file}", *options) as process:
+                while process.returncode is None:
+                    await asyncio.sleep(WATCH_SECONDS)
+                    await _access_destination(measure)
+            await _access_destination(measure)
+            return await self._find_obstacles(database, scope, file)
+
+    async def to_stream(self, descriptor: int) -> list[str]:
+        """Like `to_file`. A stream cannot be read back, so the checks use a small dump without rows."""
+        async with self._open() as (database, scope):
+            with tempfile.NamedTemporaryFile() as outline:
+                async with self._run(database, scope, "--schema-only", f"--file={outline.name}"):
+                    pass
+                obstacles = await self._find_obstacles(database, scope, Path(outline.name), has_rows=False)
+            async with self._run(database, scope) as process:
+                assert process.stdout is not None, "the output is a pipe"
+                while chunk := await process.stdout.read(_CHUNK_BYTES):
+                    await _access_destination(partial(_write_all, descriptor, chunk))
+                    self.size += len(chunk)
+        return obstacles
+
+    @asynccontextmanager
+    async def _open(self) -> AsyncIterator[tuple[Database, DumpScope]]:
+        async with self.installation.database("relay backup", 2, timeout=TIMEOUT_SECONDS) as database:
+            with database_errors():
+                if (scope := await find_dump_scope(database)) is None:
+                    raise CannotRun("The database has no Relay tables. Check DATABASE_URL or RELAY_DATA_DIR.")
+                yield database, scope
+
+    @asynccontextmanager
+    async def _run(
+        self, database: Database, scope: DumpScope, *extra: str
+    ) -> AsyncIterator[asyncio.subprocess.Process]:
+        options = ["--format=custom", "--compress=1", "--encoding=UTF8", f"--schema={scope.schema}", *extra]
+        options += [f"--exclude-table={name}" for name in scope.unreadable]
+        async with (
+            dump_session(database) as session,
+            run_program(self.pg_dump or "pg_dump", *options, session) as process,
+        ):
+            yield process
+
+    async def _find_obstacles(
+        self, database: Database, scope: DumpScope, file: Path, *, has_rows: bool = True
+    ) -> list[str]:
+        selection = await Archive(file, _pg_restore_beside(self.pg_dump)).select(has_rows=has_rows)
+        if scope.unreadable:
+            self.warn(f"Warning: the backup omits tables that Relay's role cannot read: {summarize(scope.unreadable)}")
+        if await _has_later_schema(database):
+            # The checks below would mistake that version's objects for another application's.
+            self.warn("Warning: a later version of Relay has migrated the database. Restore this backup with that one.")
+            return []
+        if tables := [str(each) for each in selection.others if each.kind == "table"]:
+            self.warn(
+                f"Warning: a restore skips these if the target lacks something that they need: {summarize(tables)}"
+            )
+        return await find_outside_dependencies(database, [entry.oid for entry in selection.entries])
+
+
+async def _access_destination(work: Callable[[], None]) -> None:
+    """Run `work` in a thread. Convert its errors here, because the store would take them for a lost connection."""
+    try:
+        async with asyncio.timeout(STALL_SECONDS):
+            await asyncio.wrap_future(DaemonThreadExecutor().submit(work))
+    except TimeoutError as error:
+        raise CannotRun(f"The backup's destination did not respond for {STALL_SECONDS:g} s.") from error
+    except OSError as error:
+        raise CannotRun(f"Cannot write the backup: {error.strerror}.") from error
+
+
+def _write_all(descriptor: int, data: bytes) -> None:
+    rest = memoryview(data)
+    while rest:
+        select.select([], [descriptor], [])  # The parent process may have made the descriptor non-blocking.
+        rest = rest[os.write(descriptor, rest) :]
 
 
 async def _has_later_schema(database: Database) -> bool:
@@ -92,25 +213,3 @@ async def _has_later_schema(database: Database) -> bool:
 
 def _pg_restore_beside(pg_dump: Path | None) -> Path | None:
     return path if pg_dump is not None and (path := pg_dump.with_name("pg_restore")).exists() else None
-
-
-@contextmanager
-def _new_file(path: Path, *, overwrite: bool) -> Iterator[Path]:
-    """Yield a temporary file that becomes `path` if the block succeeds. May raise `OSError`."""
-    if path.exists() and not path.is_file():
-        raise CannotRun(f"{path} is not a regular file. Name the file to create.")
-    if os.path.lexists(path) and not overwrite:
-        raise FileExistsError(path)
-    descriptor, name = tempfile.mkstemp(prefix=".relay-backup-", suffix=".partial", dir=path.parent)
-    temporary = Path(name)
-    try:
-        yield temporary
-        flush_to_disk(descriptor)
-        if overwrite:
-            temporary.replace(path)
-        else:
-            link_exclusively(path, temporary)
-        fsync_directory(path.parent)
-    finally:
-        os.close(descriptor)
-        temporary.unlink(missing_ok=True)

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from relay.store.backup.objects import is_relay_object
 
+_EMPTY_SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE (.+) journal_heads ", re.MULTILINE)
 _SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE DATA (.+) journal_heads ", re.MULTILINE)
 _PARTS = (
     "table data",
@@ -59,9 +60,9 @@ class Selection:
     others: list[Entry]
 
 
-def select_entries(listing: str) -> Selection | None:
+def select_entries(listing: str, *, has_rows: bool = True) -> Selection | None:
     """Return Relay's part of a dump, or None unless exactly one schema has Relay's tables."""
-    schemas = _SCHEMA.findall(listing)
+    schemas = (_SCHEMA if has_rows else _EMPTY_SCHEMA).findall(listing)
     if len(schemas) != 1:
         return None
     entries = _parse(listing, schemas[0])

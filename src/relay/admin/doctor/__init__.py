@@ -15,6 +15,7 @@ from dataclasses import replace
 from relay.admin.doctor import machine, remote
 from relay.admin.doctor.api import ApiReader, open_api
 from relay.admin.doctor.backlog import diagnose_backlog
+from relay.admin.doctor.backups import diagnose_backups
 from relay.admin.doctor.broker import diagnose_broker, diagnose_shared_stream
 from relay.admin.doctor.customers import diagnose_customers
 from relay.admin.doctor.database import diagnose_database
@@ -37,7 +38,7 @@ from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.running import read_running_settings
 from relay.admin.doctor.size import diagnose_size
 from relay.admin.doctor.sources import diagnose_flows, diagnose_secret_copies, diagnose_sources
-from relay.admin.doctor.threads import DaemonThreadExecutor
+from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import find_installation
 from relay.app.wiring.embedded import SERVICE_SETTINGS_ADVICE, NoDatabase, names_a_server
 from relay.app.wiring.retention import retention_windows
@@ -50,7 +51,7 @@ __all__ = ["Finding", "Findings", "Level", "failure", "run_checks"]
 
 _DATABASE_CHECKS = (
     *("database", "role", "database clock", "connections", "schema", "keys", "quorum", "locks"),
-    *("size", "retention", "jobs", "sources", "email", "service settings"),
+    *("size", "backups", "retention", "jobs", "sources", "email", "service settings"),
 )
 
 
@@ -183,6 +184,7 @@ async def _check_with_database(
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),
             *await diagnose_size(database, retention_windows(effective)),
+            *await diagnose_backups(database, is_embedded=settings.database_url is None),
             *await diagnose_backlog(database, retention_windows(effective)),
         )
 

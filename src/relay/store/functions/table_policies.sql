@@ -101,6 +101,7 @@ language sql immutable as $$
         ('heartbeats',            'age',    null,     null,       null,      null),
         ('service_settings',      null,     null,     null,       null,      null),
         ('last_verification',     null,     null,     null,       null,      null),
+        ('backup_status',         null,     null,     null,       null,      null),
         ('restores',              null,     null,     null,       null,      null),
         ('unannounced_schema',    null,     null,     null,       null,      null),
         ('upgrade_fence',         null,     null,     null,       'advance', null),

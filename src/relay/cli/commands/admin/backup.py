@@ -1,12 +1,13 @@
-"""`relay admin backup`: write the database to a file."""
+"""`relay admin backup`: write the database to a file or to stdout."""
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import click
 
-from relay.admin.backup.dump import back_up
+from relay.admin.backup.dump import back_up, stream_backup
 from relay.admin.backup.programs import format_size
 from relay.cli.input.options import data_option, example, json_option
 from relay.cli.input.settings import DATABASE, read_settings
@@ -35,14 +36,20 @@ from relay.cli.output.streams import Streams
 def command(
     streams: Streams, file: Path, force: bool, data: Path | None, postgres_bin: Path | None, pg_dump: Path | None
 ) -> None:
-    """Write a consistent backup of the database to FILE.
+    """Write a consistent backup of the database to FILE, or to stdout if FILE is `-`.
 
     Uses DATABASE_URL, or the embedded database in RELAY_DATA_DIR. Relay may be running or stopped. The backup does not
     contain the secret keys, and cannot be restored without them, so keep a copy of them too.
     """
-    if str(file) == "-":
-        raise click.UsageError("A backup cannot be written to stdout. Name a file.")
     settings = read_settings(DATABASE, command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
+    if str(file) == "-":
+        if streams.json_requested or streams.is_live_terminal:
+            raise click.UsageError("A backup is binary. Redirect stdout to a file or a pipe, and omit --json.")
+        size = run_interruptible(
+            stream_backup(settings, sys.stdout.fileno(), programs=postgres_bin, pg_dump=pg_dump, log=streams.note)
+        )
+        streams.note(f"Wrote {format_size(size)}. To restore the backup, you also need the secret keys.")
+        return
     size = run_interruptible(
         back_up(settings, file, overwrite=force, programs=postgres_bin, pg_dump=pg_dump, log=streams.note)
     )

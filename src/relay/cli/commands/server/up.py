@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from relay.admin.backup.schedule import daily_backups
 from relay.app.up import LocalStack, local_roles, run_local_stack
 from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import example, json_option, workers_option
@@ -120,7 +121,7 @@ def command(  # noqa: PLR0913 - one argument per option
             single_process=single_process,
             container=container,
         )
-        async with stack as running:
+        async with stack as running, daily_backups(settings, container=container, log=report, warn=log_notice):
             await _welcome_and_demo(running, settings, streams, demo=demo)
             if demo_portal:
                 await asyncio.to_thread(samples.show_sample_organization, running, settings, streams)

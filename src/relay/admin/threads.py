@@ -1,7 +1,6 @@
-"""An executor for blocking checks and DNS lookups that may hang.
+"""An executor for file operations and DNS lookups that may hang.
 
-Python waits for an ordinary executor's threads at exit, so one hung check would prevent `relay doctor` from printing
-its findings.
+Python waits for an ordinary executor's threads at exit, so one hung call would prevent a command from ending.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ class DaemonThreadExecutor(ThreadPoolExecutor):
             except BaseException as error:  # noqa: BLE001 - The future re-raises it.
                 future.set_exception(error)
 
-        Thread(target=run, name="check", daemon=True).start()
+        Thread(target=run, name="blocking call", daemon=True).start()
         return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:

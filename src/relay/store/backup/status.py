@@ -1,0 +1,55 @@
+"""Store the status of backups, so that any process can report it.
+
+A restored database gets a new status and a new series of files. A trial restore therefore cannot rotate away the
+backups of the installation that it came from.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from datetime import datetime
+
+from relay.domain.backups import BackupStatus
+from relay.store.db.calls import on
+from relay.store.db.database import Database, discard_connection
+
+_SCHEDULE_LOCK = 0x52454C4B
+
+
+class BackupStore:
+    """The status of backups. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def status(self) -> BackupStatus:
+        return await self._database.fetch_one("read_backup_status", into=BackupStatus) or BackupStatus()
+
+    async def register(self, directory: str | None, *, is_embedded: bool) -> str:
+        """Store the configuration of `relay up`, and return the series that names this installation's files."""
+        await self._database.execute("register_backups", is_embedded, directory)
+        series: str = await self._database.fetch_value("read_backup_series")
+        return series
+
+    async def record_scheduled(self, series: str, at: datetime | None) -> None:
+        """Store the time of the newest file, or None if the directory has none."""
+        await self._database.execute("record_scheduled_backup", series, at)
+
+    async def record_error(self, series: str, error: str | None) -> None:
+        await self._database.execute("record_backup_error", series, error)
+
+    async def record_manual(self, seconds_ago: float) -> None:
+        """Store the time of a manual backup, if this session can write it."""
+        if await self._database.fetch_value("can_record_backup"):
+            await self._database.execute("record_manual_backup", seconds_ago)
+
+    @asynccontextmanager
+    async def try_lock(self) -> AsyncIterator[bool]:
+        """Yield whether this process may run the schedule during the block."""
+        async with self._database.dedicated_connection() as connection:
+            try:
+                await on(connection).execute("prepare_bulk_session")
+                yield await connection.fetchval("select pg_try_advisory_lock($1)", _SCHEDULE_LOCK)
+            finally:
+                discard_connection(connection)

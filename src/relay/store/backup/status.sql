@@ -1,0 +1,56 @@
+-- name: read_backup_status
+-- parameters:
+-- index:
+-- Ignore a manual backup's time in the future, which would hide the real age after the clock has jumped back.
+select b.is_embedded, b.directory, b.error, b.failing_since,
+       now() - greatest(case when b.scheduled_at > now() then now() else b.scheduled_at end,
+                        case when b.manual_at <= now() then b.manual_at end) as age
+from backup_status b
+where b.lineage =
+-- include: backup_lineage
+;
+
+-- name: read_backup_series
+-- parameters:
+-- index:
+select b.series from backup_status b
+where b.lineage =
+-- include: backup_lineage
+;
+
+-- name: register_backups
+-- parameters: is embedded, directory
+-- index:
+insert into backup_status as b (is_embedded, directory, lineage) values ($1, $2,
+-- include: backup_lineage
+)
+on conflict (lineage) do update set is_embedded = $1, directory = $2, error = null, failing_since = null
+where (b.is_embedded, b.directory) is distinct from ($1, $2);
+
+-- name: record_scheduled_backup
+-- parameters: series, at
+-- index:
+update backup_status set scheduled_at = $2 where series = $1 and scheduled_at is distinct from $2;
+
+-- name: record_backup_error
+-- parameters: series, error
+-- index:
+update backup_status set error = $2, failing_since = case when $2::text is not null then coalesce(failing_since, now()) end
+where series = $1 and error is distinct from $2;
+
+-- name: can_record_backup
+-- parameters:
+-- index:
+-- A backup may run on an earlier release's schema, on a standby, or with a role that can only read.
+select exists (select from pg_attribute a
+               where a.attrelid = to_regclass('backup_status') and a.attname = 'lineage'
+                 and has_table_privilege(a.attrelid, 'insert') and has_table_privilege(a.attrelid, 'update'))
+       and not current_setting('transaction_read_only')::boolean;
+
+-- name: record_manual_backup
+-- parameters: seconds since its start
+-- index:
+insert into backup_status (manual_at, lineage) values (now() - make_interval(secs => $1),
+-- include: backup_lineage
+)
+on conflict (lineage) do update set manual_at = excluded.manual_at;
