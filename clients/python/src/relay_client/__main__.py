@@ -126,6 +126,8 @@ def run(arguments: Sequence[str], program: str) -> str:
         sys.exit("Error: Relay's URL is malformed. Check --url or RELAY_URL.")
     except psycopg.errors.UndefinedTable:
         sys.exit(f"This database has no outbox. Check --database-url, or run: {program} create-tables")
+    except psycopg.errors.DuplicateTable as error:
+        sys.exit(f"Error: {error.diag.message_primary}")
     except (psycopg.Error, RelayError, ValueError) as error:
         sys.exit(f"Error: {error}")
 

@@ -220,7 +220,7 @@ class Forwarder:
                 rejected[row_id] = result
         if rejected:
             self._reject(current, rejected)
-        self._db.query(sql.DELETE, ids=accepted)
+        self._db.change("delete", sql.DELETE, accepted)
         current.accepted += len(accepted)
         for row_id, event in list(pending.items()):
             if _sequence(row_id, event) in blocked or (event.tenant or "") in self._paused_until:
@@ -228,7 +228,7 @@ class Forwarder:
 
     def _reject(self, current: _Pass, errors: dict[int, APIError | InvalidPayload]) -> None:
         reasons = [self._db.storable(str(each)) for each in errors.values()]
-        for row_id, delay in self._db.query(sql.REJECT, ids=list(errors), errors=reasons, started=self._started):
+        for row_id, delay in self._db.change("update", sql.REJECT, list(errors), errors=reasons, started=self._started):
             if isinstance(errors[row_id], NotFoundError | PermissionDeniedError):
                 current.unknown_tenants[current.rows[row_id].tenant or ""] = delay.total_seconds()
             if not current.is_retry:

@@ -22,6 +22,7 @@ import psycopg
 from relay_client import _outbox_sql as sql
 from relay_client._database_url import connect
 from relay_client._operations import log
+from relay_client._outbox_access import MAY_HIDE_ROWS, Reach, check_access, denied
 
 MAX_WAIT_SECONDS = 180.0
 STOP_SECONDS = 3.0
@@ -53,6 +54,7 @@ class ForwarderConnection:
         self._timed_out = False
         self._waiting_since = math.inf
         self._transaction: dict[str, object] = {}
+        self._reach: dict[str, Reach] = {}
 
     @contextmanager
     def open(self) -> Iterator[None]:
@@ -85,6 +87,14 @@ class ForwarderConnection:
         finally:
             self._waiting_since = math.inf
 
+    def change(self, command: str, statement: str, ids: list[int], **params: object) -> list[tuple[Any, ...]]:
+        """Update or delete these rows. Raise if a policy skips one, because it would be posted again and again."""
+        rows = self.query(statement, ids=ids, **params)
+        if len(rows) < len(ids) and self._reach[command] is not Reach.ALL:
+            self.commit()
+            raise denied(command)
+        return rows
+
     def storable(self, text: str) -> str:
         """Escape the characters that the database may be unable to store."""
         encoding = "utf-8" if self._db.info.parameter_status("server_encoding") == "UTF8" else "ascii"
@@ -102,6 +112,7 @@ class ForwarderConnection:
             self._transaction = {"pid": pid, "start": now}
             try:
                 self.query(_LOCK)
+                self._check_access()
                 return now
             except psycopg.errors.LockNotAvailable:  # Short waits tell a busy lock from a lost connection.
                 if time.monotonic() > deadline:
@@ -112,6 +123,11 @@ class ForwarderConnection:
     def commit(self) -> None:
         self.query("commit")
         self._transaction = {}
+
+    def _check_access(self) -> None:
+        previous, self._reach = self._reach, check_access(self.query, "select", "delete")
+        if self._reach != previous and self._reach["select"] is not Reach.ALL:
+            log.warning(MAY_HIDE_ROWS)
 
     def _end_abandoned_transaction(self) -> None:
         """Free the lock if the server has not noticed that this forwarder's previous connection is gone."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -14,6 +15,7 @@ from relay_client import _outbox_sql as sql
 from relay_client import inbox, outbox
 from relay_client._database_url import connect
 from relay_client._operations import counted
+from relay_client._outbox_access import MAY_HIDE_ROWS, Reach, check_access, denied
 
 
 @contextmanager
@@ -24,16 +26,42 @@ def _transaction(url: str, *, writable: bool = True) -> Iterator[psycopg.Cursor[
         yield cursor
 
 
+def _reach(db: psycopg.Connection[Any], command: str) -> Reach:
+    def query(statement: str) -> list[tuple[Any, ...]]:
+        cursor = db.execute(statement)
+        return cursor.fetchall() if cursor.description else []
+
+    reach = check_access(query, "select", command)
+    return min(reach["select"], reach[command])
+
+
+def _warn(message: str | None) -> None:
+    sys.stderr.write(f"Warning: {message}\n")
+
+
+def _show_notice(notice: psycopg.errors.Diagnostic) -> None:
+    if notice.severity_nonlocalized == "WARNING":
+        _warn(notice.message_primary)
+
+
 def create_tables(url: str) -> None:
     with _transaction(url) as cursor:
+        cursor.connection.add_notice_handler(_show_notice)
+        cursor.execute("set local client_min_messages = warning")
         outbox.create_table(cursor)
         inbox.create_table(cursor)
 
 
 def status(url: str, limit: int, *, as_json: bool) -> str:
     with _transaction(url, writable=False) as cursor:
+        reach = _reach(cursor.connection, "select")
         [counts] = cursor.execute(sql.COUNT)
         rows = cursor.execute(sql.LIST_REJECTED, {"rows": limit}).fetchall()
+    if reach is Reach.SPECIAL and not counts["total"]:
+        raise denied("select")
+    if reach is not Reach.ALL:
+        _warn(MAY_HIDE_ROWS)
+        counts["incomplete"] = True
     pending = counts["total"] - counts["rejected"] - counts["blocked"]
     if as_json:
         return json.dumps({"pending": pending, **counts, "rejected_rows": rows})
@@ -50,15 +78,17 @@ def status(url: str, limit: int, *, as_json: bool) -> str:
 
 
 def retry(url: str, ids: list[int], tenant: str | None) -> str:
-    return f"Rows returned to the forwarder: {_change(url, sql.RETRY, ids, tenant=tenant)}"
+    return f"Rows returned to the forwarder: {_change(url, 'update', sql.RETRY, ids, tenant=tenant)}"
 
 
 def discard(url: str, ids: list[int], tenant: str | None, *, blocked: bool) -> str:
-    return f"Rows discarded: {_change(url, sql.DISCARD, ids, tenant=tenant, blocked=blocked)}"
+    return f"Rows discarded: {_change(url, 'delete', sql.DISCARD, ids, tenant=tenant, blocked=blocked)}"
 
 
-def _change(url: str, statement: str, ids: list[int], **params: object) -> int:
+def _change(url: str, command: str, statement: str, ids: list[int], **params: object) -> int:
     with _transaction(url) as cursor:
+        if _reach(cursor.connection, command) is not Reach.ALL:
+            _warn(MAY_HIDE_ROWS)
         cursor.execute(sql.LOCK)  # A forwarder may be posting these rows.
         changed = {row["id"] for row in cursor.execute(statement, {"ids": ids or None, **params})}
         if missing := sorted(set(ids) - changed):

@@ -17,6 +17,7 @@ tests/system/clients/test_enqueue_rules.py compares its rules with those of `enq
 from relay_client._double_encoding import ENCODED_TWICE
 from relay_client._event_rules import FORMATS, MAX_PAYLOAD_BYTES, OTHER_SCHEMA, RESERVED_TYPE, TOO_LARGE
 from relay_client._outbox_rows import SCHEMA_SEPARATOR
+from relay_client._tables import do_block
 
 # Control, format, separator and private characters, and the planes without characters. Other unassigned code points are
 # left to Relay, because a later version of Unicode can assign them.
@@ -178,4 +179,4 @@ begin
 end
 """
 
-CREATE_FUNCTION = "do E'{}'".format(_BLOCK.replace("'", "''").replace(";", r"\x3b"))
+CREATE_FUNCTION = do_block(_BLOCK)

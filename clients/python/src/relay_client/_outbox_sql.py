@@ -68,7 +68,7 @@ update relay_outbox set rejected_at = greatest(clock_timestamp(), %(started)s),
 where id = any (%(ids)s::bigint[])
 returning id, {_RETRY_DELAY}"""
 
-DELETE = "delete from relay_outbox where id = any (%(ids)s::bigint[])"
+DELETE = "delete from relay_outbox where id = any (%(ids)s::bigint[]) returning id"
 
 COUNT = f"""
 select count(*) as total,

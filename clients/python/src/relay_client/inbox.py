@@ -15,15 +15,16 @@ from types import CoroutineType
 from typing import Any, NoReturn, overload
 
 from relay_client._database import AsyncConnection, Query, execute
+from relay_client._tables import create_statement
 
 __all__ = ["SCHEMA", "NoTransactionWarning", "claim", "create_table"]
 
-SCHEMA = (
-    """create table if not exists relay_inbox (
+_TABLE = """create table if not exists relay_inbox (
     id text primary key,
     created_at timestamptz not null default now()
-)""",
-)
+)"""
+
+SCHEMA = (create_statement("relay_inbox", _TABLE),)
 """The statements that create the table, for use in a migration."""
 
 _SQLITE_SCHEMA = (

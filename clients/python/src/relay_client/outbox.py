@@ -22,11 +22,11 @@ from relay_client._orm_rows import find_rows, flush_row
 from relay_client._outbox_function import CREATE_FUNCTION
 from relay_client._outbox_rows import insert_event
 from relay_client._payload import encode_payload
+from relay_client._tables import create_statement
 
 __all__ = ["SCHEMA", "create_table", "enqueue", "forward"]
 
-SCHEMA = (
-    """create table if not exists relay_outbox (
+_TABLE = """create table if not exists relay_outbox (
     id bigint generated always as identity primary key,
     type text not null,
     payload bytea not null,
@@ -37,15 +37,17 @@ SCHEMA = (
     created_at timestamptz not null default now(),
     rejected_at timestamptz,
     error text
-)""",
+)"""
+
+SCHEMA = (
+    create_statement("relay_outbox", _TABLE),
     "create index if not exists relay_outbox_rejected on relay_outbox (ordering_key) where rejected_at is not null",
     CREATE_FUNCTION,
 )
 """The statements that create the table and the function `relay_enqueue`, for use in a migration."""
 
 _SQLITE_SCHEMA = (
-    SCHEMA[0]
-    .replace("bigint generated always as identity", "integer not null")
+    _TABLE.replace("bigint generated always as identity", "integer not null")
     .replace("bytea", "blob")
     .replace("gen_random_uuid()", "(lower(hex(randomblob(16))))")
     .replace("timestamptz", "datetime")

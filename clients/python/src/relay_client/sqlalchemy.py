@@ -11,6 +11,8 @@ from datetime import datetime
 import sqlalchemy as sa
 from sqlalchemy.schema import SchemaItem, conv
 
+from relay_client._tables import close_statement
+
 __all__ = ["inbox_table", "outbox_table"]
 
 
@@ -37,6 +39,13 @@ def outbox_table(metadata: sa.MetaData) -> sa.Table:
 def inbox_table(metadata: sa.MetaData) -> sa.Table:
     """Add `relay_inbox` to the metadata unless it is there, and return the table."""
     return _table("relay_inbox", metadata, sa.Column("id", sa.Text), _created_at())
+
+
+@sa.event.listens_for(sa.Table, "after_create")
+def _close_new_table(table: sa.Table, connection: sa.Connection, **_: object) -> None:
+    """Close a new outbox or inbox to web roles. This listens to the class, because Alembic builds its own `Table`."""
+    if table.fullname in ("relay_outbox", "relay_inbox") and connection.dialect.name == "postgresql":
+        connection.execute(sa.text(close_statement(table.name)))
 
 
 def _created_at() -> sa.Column[datetime]:

@@ -1,0 +1,82 @@
+"""Check that the outbox is Relay's table, and that row-level security does not hide its rows.
+
+PostgreSQL filters rows silently, so this module evaluates the role's policies on a sample row. The result is certain
+only for a policy that reads no column.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import IntEnum
+from typing import Any
+
+import psycopg
+
+from relay_client._tables import describe_foreign, is_foreign
+
+RunQuery = Callable[[str], list[tuple[Any, ...]]]
+
+_REMEDY = "As the table's owner, run `CREATE POLICY relay_forwarder ON relay_outbox TO <role> USING (true)`"
+_REMEDY += ", and exempt the role from any restrictive policy."
+MAY_HIDE_ROWS = f"Row-level security may hide some rows of relay_outbox from this role. {_REMEDY}"
+
+_STATE = f"select ({is_foreign('relay_outbox')}), row_security_active('relay_outbox')"
+_COMMANDS = {"select": "r", "update": "w", "delete": "d"}
+_POLICIES = """
+select polcmd::text, polpermissive, pg_get_expr(polqual, polrelid), strpos(polqual::text, '{VAR ') > 0
+from pg_policy where polrelid = 'relay_outbox'::regclass and polqual is not null
+    and exists (select from unnest(polroles) as role where role = 0 or pg_has_role(role, 'usage'))"""
+_SAMPLE = """json_populate_record(null::relay_outbox,
+    '{"id": 1, "type": "a", "payload": "{}", "idempotency_key": "a", "created_at": "now"}') as relay_outbox"""
+
+
+class Reach(IntEnum):
+    """The rows that policies allow. `SPECIAL` and `ORDINARY` depend on the row, and only the latter has the sample."""
+
+    NONE = 0
+    SPECIAL = 1
+    ORDINARY = 2
+    ALL = 3
+
+
+def check_access(query: RunQuery, *required: str) -> dict[str, Reach]:
+    """Return the reach of select, update and delete. Raise if a required one has none. Call it in a transaction."""
+    [(is_foreign_table, is_filtered)] = query(_STATE)
+    if is_foreign_table:
+        raise psycopg.errors.UndefinedColumn(describe_foreign("relay_outbox"))
+    if not is_filtered:
+        return dict.fromkeys(_COMMANDS, Reach.ALL)
+    policies = [
+        (code, is_permissive, _evaluate(query, condition, reads_columns=reads_columns))
+        for code, is_permissive, condition, reads_columns in query(_POLICIES)
+    ]
+    result = {}
+    for command, own_code in _COMMANDS.items():
+        own = [(is_permissive, reach) for code, is_permissive, reach in policies if code in (own_code, "*")]
+        allowed = max((reach for is_permissive, reach in own if is_permissive), default=Reach.NONE)
+        result[command] = min([allowed, *(reach for is_permissive, reach in own if not is_permissive)])
+        if command in required and result[command] is Reach.NONE:
+            raise denied(command)
+    return result
+
+
+def denied(command: str) -> psycopg.Error:
+    return psycopg.errors.InsufficientPrivilege(
+        f"Row-level security does not let this role {command} every row of relay_outbox. {_REMEDY}"
+    )
+
+
+def _evaluate(query: RunQuery, condition: str, *, reads_columns: bool) -> Reach:
+    if condition == "true":
+        return Reach.ALL
+    query("savepoint policy")
+    try:
+        [(is_allowed,)] = query(f"select ({condition}) from {_SAMPLE}")  # noqa: S608 - PostgreSQL printed the condition
+    except (psycopg.ProgrammingError, psycopg.DataError, psycopg.IntegrityError):
+        # The condition rejects the sample, or names a schema that only the policy itself may use.
+        query("rollback to policy")
+        is_allowed, reads_columns = False, True
+    query("release policy")
+    if reads_columns:
+        return Reach.ORDINARY if is_allowed else Reach.SPECIAL
+    return Reach.ALL if is_allowed else Reach.NONE

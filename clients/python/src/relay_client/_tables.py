@@ -1,0 +1,96 @@
+"""Statements that create a table in the application's database, and check who can use it.
+
+A new table is closed to PUBLIC and to web roles, such as Supabase's `anon`. An existing one keeps its privileges.
+`relay_enqueue` runs with its caller's privileges, so the table's privileges also decide who can enqueue.
+
+The statements follow the rules for portable SQL in `_outbox_function`.
+"""
+
+# ruff: noqa: S608 - only constants are interpolated
+
+_COLUMNS = {
+    "relay_outbox": "id type payload tenant idempotency_key ordering_key subject created_at rejected_at error",
+    "relay_inbox": "id created_at",
+}
+
+# The server's `web_roles` function has the same rule.
+_WEB_ROLES = """select oid from pg_roles where rolname <> current_user and not rolsuper
+            and (rolname in ('anon', 'anonymous', 'authenticated', 'web_anon') or not rolbypassrls
+                and oid in (select roleid from pg_auth_members where member = to_regrole('authenticator')))"""
+
+_GRANTEES = (
+    "string_agg(distinct case grantee when 0 then 'PUBLIC' else cast(cast(grantee as regrole) as text) end, ', ')"
+)
+
+
+def do_block(body: str) -> str:
+    return "do E'{}'".format(body.replace("'", "''").replace(";", r"\x3b"))
+
+
+def create_statement(table: str, definition: str) -> str:
+    """Return a statement that creates and closes the table, adopts an existing one, or rejects another program's."""
+    return do_block(f"""
+declare
+    roles text;
+begin
+    if to_regclass(quote_ident(current_schema()) || '.{table}') is null then
+{definition};
+{_close(table)}
+    elsif ({is_foreign(table)}) then
+        raise duplicate_table using message = '{describe_foreign(table)}';
+    end if;
+    roles = ({_exposed_to(table)});
+    if roles is not null then
+        raise warning using message = '{table} is open to ' || roles || ', which may include visitors from the web. '
+            || 'Unless you intend that, run: REVOKE ALL ON {table} FROM ' || roles;
+    end if;
+end
+""")
+
+
+def close_statement(table: str) -> str:
+    """Return a statement that closes a table that another tool has just created."""
+    return do_block(f"declare roles text; begin {_close(table)} end")
+
+
+def is_foreign(table: str) -> str:
+    """Return a query for whether the table lacks Relay's columns. A numeric column cannot hold a delivery's ID."""
+    names = _COLUMNS[table].split()
+    is_usable = " and format_type(atttypid, null) not in ('integer', 'bigint')" if table == "relay_inbox" else ""
+    return f"""select count(*) < {len(names)} from pg_attribute where attrelid = cast('{table}' as regclass)
+        and attname = any ('{{{",".join(names)}}}'){is_usable}"""
+
+
+def describe_foreign(table: str) -> str:
+    return (
+        f"The table {table} belongs to another program, so rename it, or create a schema for Relay and put it first "
+        "in the search_path."
+    )
+
+
+def _close(table: str) -> str:
+    return f"""        select {_GRANTEES}
+        into roles from pg_class, aclexplode(relacl)
+        where oid in (to_regclass('{table}'), to_regclass(pg_get_serial_sequence('{table}', 'id')))
+        and (grantee = 0 or grantee in ({_WEB_ROLES}));
+        if roles is not null then
+            execute 'revoke all on ' || concat_ws(', ', '{table}', pg_get_serial_sequence('{table}', 'id'))
+                || ' from ' || roles;
+        end if;
+        select {_GRANTEES}
+        into roles from pg_class, aclexplode(relacl) where oid = to_regclass('{table}') and grantee <> relowner;
+        if roles is not null then
+            raise warning using message = 'Default privileges give ' || roles || ' access to {table}. '
+                || 'Revoke it from any role that should not see or send events.';
+        end if;"""
+
+
+def _exposed_to(table: str) -> str:
+    """Return a query for the grantees through which PUBLIC or a web role can use the table or one of its columns."""
+    return f"""select {_GRANTEES}
+        from pg_class,
+            lateral (select relacl union all select attacl from pg_attribute where attrelid = oid) as a (acl),
+            aclexplode(acl)
+        where oid = to_regclass('{table}') and grantee <> relowner and (grantee = 0 or exists (
+            select from ({_WEB_ROLES}) as web
+            where pg_has_role(web.oid, grantee, 'usage')))"""
