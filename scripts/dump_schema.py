@@ -12,6 +12,7 @@ import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit, urlunsplit
 
+from relay.admin.backup.rewriting import make_portable
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
 from relay.tools.embedded.programs import find_programs, program_environment
@@ -50,7 +51,7 @@ def dump(dsn: str) -> str:
         timeout=_TIMEOUT_SECONDS,
         env=program_environment(PGPASSWORD=parts.password or ""),
     )
-    return normalize(result.stdout)
+    return normalize(make_portable(result.stdout))
 
 
 def normalize(text: str) -> str:

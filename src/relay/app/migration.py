@@ -8,11 +8,17 @@ from relay.app.installation import Installation, database_errors
 from relay.process.errors import CannotRun
 from relay.store.db.errors import NotMigrated, OlderProcessRunning, WriteRejected
 from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
+from relay.store.db.migrate.access import describe_web_access, revoke_web_access
 from relay.store.endpoints.older_links import check_endpoints
 
 
-async def migrate_database(installation: Installation, log: Callable[[str], None]) -> list[str]:
-    """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`."""
+async def migrate_database(
+    installation: Installation, log: Callable[[str], None], *, close_existing: bool = False
+) -> list[str]:
+    """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`.
+
+    `close_existing` also revokes the access of PUBLIC and web roles to the objects that already exist.
+    """
     for warning in installation.warnings():
         log(f"Warning: {warning}")
     async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
@@ -25,4 +31,8 @@ async def migrate_database(installation: Installation, log: Callable[[str], None
                     "The next migration is unsafe for an older version of Relay that is still running. Stop its "
                     "gateways and dispatchers, then run `relay migrate` again."
                 ) from error
+            if close_existing:
+                await revoke_web_access(database)
+            if exposure := await describe_web_access(database):
+                log(f"Warning: {exposure}")
     return applied

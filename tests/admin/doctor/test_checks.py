@@ -730,10 +730,12 @@ async def test_overdue_partitions_are_reported(database: Database) -> None:
 async def test_write_access_for_other_roles_is_a_warning(database_dsn):
     connection = await asyncpg.connect(database_dsn)
     try:
-        await connection.execute("grant select on keys to public")
+        await connection.execute("grant select on keys to pg_monitor")
         assert "privileges" not in await run_doctor(database_dsn)
-        await connection.execute("grant update (name) on keys to public")
+        await connection.execute("grant update (name) on keys to pg_monitor")
         assert (await run_doctor(database_dsn))["privileges"].level is Level.WARNING
+        await connection.execute("revoke all on keys from pg_monitor; grant select on keys to public")
+        assert "PUBLIC" in (await run_doctor(database_dsn))["privileges"].text
     finally:
-        await connection.execute("revoke all on keys from public")
+        await connection.execute("revoke all on keys from public, pg_monitor")
         await connection.close()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import sys
+from dataclasses import replace
 
 import pytest
 
@@ -104,10 +105,9 @@ async def test_migration_from_newer_version_is_rejected(harness: Harness, operat
 
 async def test_failed_migration_is_rolled_back(empty_database: Database) -> None:
     harness = Harness.for_database(empty_database)
-    await harness.sql("create table idempotency_keys (unrelated integer)")
-    with pytest.raises(Exception, match="idempotency_keys"):
-        await migrate(empty_database)
+    first, *rest = migrations()
+    with pytest.raises(Exception, match="missing_table"):
+        await migrate(empty_database, bundled=[replace(first, sql=f"{first.sql}; table missing_table"), *rest])
     assert await harness.value("select to_regclass('tenants')") is None
     assert await harness.sql("select * from schema_migrations") == []
-    await harness.sql("drop table idempotency_keys")
     assert await migrate(empty_database) == [each.name for each in migrations()]

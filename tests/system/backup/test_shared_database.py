@@ -10,7 +10,9 @@ import pytest
 
 from relay.admin.backup.archive import Archive
 from relay.process.errors import CannotRun
+from relay.store.backup.restores import RestoreRejected, load_dump
 from relay.store.db import statements
+from relay.store.db.database import Database
 from relay.tools.embedded.programs import find_programs
 from relay_client import inbox, outbox
 from tests.docs.tree import ROOT
@@ -54,6 +56,10 @@ create policy mine on tenants using (app.fold(id) = 'a');
 comment on table tenants is 'COPY a.b (c) FROM stdin;'"""
 START_PRUNING = """
 select copy_kept_events(jsonb_populate_record(null::old_days, '{"day": "2000-01-01"}'), 'early', 1, 1)"""
+ANOTHER_SERVER = """
+-- PostgreSQL 15.20 records this option, and Debian's build has lz4. The embedded server accepts neither.
+update pg_attribute set attoptions = '{pg_attver=26609392}', attcompression = 'l'
+where attrelid = 'journal'::regclass and attname = 'payload'"""
 UNUSUAL = (
     "bytea_output = escape",
     "quote_all_identifiers = on",
@@ -101,8 +107,41 @@ async def test_restore_skips_only_objects_that_the_target_cannot_take(installati
         assert await target.fetch(query) == await installation.fetch(query)
 
 
-async def test_nothing_in_a_released_backup_is_skipped():
-    assert (await Archive(RELEASED).select()).others == []
+@pytest.mark.parametrize("file", sorted(ROOT.glob("tests/released/*/database/backup.dump")), ids=lambda f: f.parts[-3])
+async def test_nothing_in_a_released_backup_is_skipped(file):
+    assert (await Archive(file).select()).others == []
+
+
+async def test_another_servers_backup_restores_beside_an_application(installation, target, database_server, tmp_path):
+    await execute(installation.dsn, ";".join(outbox.SCHEMA))
+    await execute(database_server.dsn(urlsplit(installation.dsn).path[1:]), ANOTHER_SERVER)
+    run(installation, "backup", tmp_path / "dump")
+    await execute(target.dsn, "create table schema_migrations (version text); create schema relay")
+    await execute(target.dsn, "alter default privileges grant all on tables to public")
+    await configure(target.dsn, "search_path = relay, public")
+    run(target, "restore", tmp_path / "dump")
+    await target.fetch("select relay_enqueue('order.paid', '{}')")
+    bodies = "select prosrc from pg_proc where pronamespace = current_schema()::regnamespace order by 1"
+    for query in (OBJECTS, bodies):
+        assert await target.fetch(query) == await installation.fetch(query)
+    tables = "select relname from pg_class where relnamespace = 'relay'::regnamespace"
+    assert await target.fetch(f"{tables} and has_table_privilege('public', oid, 'select')") == []
+
+
+@pytest.mark.parametrize("statement", ["alter table a set (unknown = 1)", "insert into a values (null)", "nonsense"])
+async def test_a_rejected_statement_undoes_the_restore(target, statement):
+    async def steps(_schema):
+        yield "create table a (id int not null);"
+        yield f"{statement};"
+
+    database = await Database.connect(target.dsn, name="relay restore", size=1)
+    try:
+        with pytest.raises(RestoreRejected):
+            async with load_dump(database, steps):
+                pass
+    finally:
+        await database.close()
+    assert await target.fetch(OBJECTS) == []
 
 
 @pytest.mark.parametrize(("offset", "value"), [(6, 99), (11, 3)], ids=["newer format", "zstd"])

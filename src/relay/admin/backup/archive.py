@@ -15,12 +15,21 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.admin.backup.programs import ProgramFailed, run_program
+from relay.admin.backup.rewriting import make_portable, move_to_schema, unquote
 from relay.admin.backup.selection import Entry, Selection, select_entries
 from relay.process.errors import CannotRun
 from relay.store.backup.restores import TableData
 
 _MAGIC = b"PGDMP"
-_OPTIONS = ("--no-owner", "--no-acl", "--no-tablespaces", "--no-publications", "--no-subscriptions", "--file=-")
+_OPTIONS = (
+    "--no-owner",
+    "--no-acl",
+    "--no-tablespaces",
+    "--no-table-access-method",
+    "--no-publications",
+    "--no-subscriptions",
+    "--file=-",
+)
 _NAME = r'"(?:[^"]|"")+"|[^,. ]+'
 _COPY = re.compile(rf"COPY (?:{_NAME})\.({_NAME}) \((.*)\) FROM stdin;")
 _FIRST_OBJECT = "\n-- Name: "
@@ -29,9 +38,6 @@ _NEEDS_OTHER_PROGRAM = re.compile(
 )
 _END_OF_COPY, _END_OF_ROWS = b" FROM stdin;", b"\n\\.\n"
 _NULL = "\\N"
-
-_UNSUPPORTED = re.compile(r"^(\\(un)?restrict \w+|SET transaction_timeout = 0;)$", re.MULTILINE)
-"""Commands for psql, and a setting that PostgreSQL 15 and 16 lack."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +72,7 @@ class Archive:
     async def inspect(self) -> BackupContents:
         """Read all of Relay's data. Raise `CannotRun` if it is damaged or incomplete."""
         selection = await self.select()
-        async with aclosing(self.steps(selection.schema, selection.entries)) as steps:
+        async with aclosing(self.steps(selection.entries, selection.schema, selection.schema)) as steps:
             tables = {step.table: await _read_metadata(step) async for step in steps if isinstance(step, TableData)}
         if not tables.get("schema_migrations"):
             raise CannotRun(f"{self._path} lacks some of Relay's tables. Use a file from `relay admin backup`.")
@@ -76,8 +82,8 @@ class Archive:
             [_bytea(row["sealed"]) for row in tables.get("key_marks", []) if row.get("retired_at", _NULL) == _NULL],
         )
 
-    async def steps(self, schema: str, entries: list[Entry]) -> AsyncGenerator[str | TableData]:
-        """Yield the steps that recreate these entries. May raise `CannotRun`."""
+    async def steps(self, entries: list[Entry], source: str, target: str) -> AsyncGenerator[str | TableData]:
+        """Yield the steps that recreate entries of the schema `source` in `target`. May raise `CannotRun`."""
         rest = ""
         with tempfile.NamedTemporaryFile("w") as numbers:
             numbers.writelines(f"{entry.number};\n" for entry in entries)
@@ -92,14 +98,15 @@ class Archive:
                     script, _, last_line = text.decode().rpartition("\n")
                     if (copy := _COPY.fullmatch(last_line)) is None:
                         raise CannotRun(f"{self._path} has a COPY command that Relay cannot parse.")
+                    script = make_portable(move_to_schema(script, source, target))
                     # The dump's settings go first and alone, because they affect how the rest is parsed.
-                    settings, marker, objects = _UNSUPPORTED.sub("", script).partition(_FIRST_OBJECT)
+                    settings, marker, objects = script.partition(_FIRST_OBJECT)
                     yield settings
                     if objects:
                         yield marker + objects
-                    columns = tuple(map(_unquote, re.findall(_NAME, copy[2])))
-                    yield TableData(schema, _unquote(copy[1]), columns, self._rows(output))
-        yield _UNSUPPORTED.sub("", rest)
+                    columns = tuple(map(unquote, re.findall(_NAME, copy[2])))
+                    yield TableData(target, unquote(copy[1]), columns, self._rows(output))
+        yield make_portable(move_to_schema(rest, source, target))
 
     @asynccontextmanager
     async def _read(self, *options: str) -> AsyncIterator[asyncio.StreamReader]:
@@ -148,10 +155,6 @@ async def _read_metadata(data: TableData) -> list[dict[str, str]]:
     is_wanted = data.table in ("schema_migrations", "key_marks")
     text = b"".join([chunk async for chunk in data.chunks if is_wanted]).decode(errors="replace")
     return [dict(zip(data.columns, line.split("\t"), strict=False)) for line in text.splitlines()]
-
-
-def _unquote(name: str) -> str:
-    return name[1:-1].replace('""', '"') if name.startswith('"') else name
 
 
 def _bytea(field: str) -> bytes:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from contextlib import AsyncExitStack, aclosing
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 
 from relay.admin.backup.archive import Archive, BackupContents
@@ -61,11 +62,12 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
         async with (
             installation.database("relay restore", 1, commits=_COMMITS, timeout=TIMEOUT_SECONDS) as database,
             show_progress(log, lambda: f"Restoring: {format_size(archive.bytes_read)} of {total}, then the indexes"),
-            aclosing(archive.steps(selection.schema, selection.entries)) as steps,
         ):
             with database_errors(RestoreRejected, ClockBehind):
-                async with load_dump(database, selection.schema, steps) as loaded:
+                async with load_dump(database, partial(archive.steps, selection.entries, selection.schema)) as loaded:
                     await _restore_others(loaded, archive, selection, log)
+        if loaded.schema != selection.schema:
+            log(f"The backup's schema {selection.schema} was restored as {loaded.schema}, which this connection uses")
         await _migrate(installation, log)
     if settings.database_url is None and read_keys(directory) is None:
         log(f"Keep RELAY_SECRET_KEYS set when you start Relay, or put the keys in {directory / KEY_FILE}")
@@ -78,7 +80,7 @@ async def _restore_others(loaded: LoadedDump, archive: Archive, selection: Selec
         log(f"Also restoring {len(selection.others):,} objects that are not Relay's, beyond the total above")
     for entry in selection.others:
         try:
-            async with aclosing(archive.steps(selection.schema, [entry])) as steps:
+            async with aclosing(archive.steps([entry], selection.schema, loaded.schema)) as steps:
                 await loaded.add(steps)
         except (RestoreRejected, CannotRun) as error:
             log(f"Warning: skipped {entry}: {one_line(error)}")

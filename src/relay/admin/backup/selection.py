@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from relay.store.backup.objects import is_relay_object
+from relay.store.db.migrate.names import is_relay_object
 
 _EMPTY_SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE (.+) journal_heads ", re.MULTILINE)
 _SCHEMA = re.compile(r"^\d+; \d+ \d+ TABLE DATA (.+) journal_heads ", re.MULTILINE)

@@ -17,9 +17,11 @@ from relay.app.wiring.key_warnings import key_warnings
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError
 from relay.store.db.database import CommitMode, Database
-from relay.store.db.errors import NotMigrated, QuorumNotConfigured, StoreUnavailable
+from relay.store.db.errors import NotMigrated, NotPermitted, QuorumNotConfigured, StoreUnavailable
 from relay.store.db.inspection import MIN_POSTGRES_VERSION, DatabaseInspector
 from relay.store.db.migrate import check_migrated, find_later_schema
+from relay.store.db.migrate.access import describe_web_access
+from relay.store.db.migrate.names import is_installed, require_free_names
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.replication.commit_settings import FSYNC_OFF
@@ -122,6 +124,14 @@ def _role(role: str, may_create: bool) -> Finding:
 
 
 async def _schema(database: Database) -> Findings:
+    try:
+        async with database.connection() as connection:
+            if not await is_installed(connection):  # The advice below would harm another program's tables.
+                await require_free_names(connection)
+    except NotMigrated as error:
+        return (failure("schema", str(error)),)
+    except NotPermitted:
+        pass  # The checks below name the missing ownership or privilege.
     unowned = await DatabaseInspector(database).unowned_tables()
     if unowned:
         names = _first_few(unowned)
@@ -142,10 +152,12 @@ def _first_few(names: tuple[str, ...]) -> str:
 
 
 async def _privileges(database: Database) -> Findings:
+    exposure = await describe_web_access(database)
+    findings = (warning("privileges", exposure),) if exposure else ()
     if not (roles := ", ".join(await DatabaseInspector(database).other_writers())):
-        return ()
+        return findings
     advice = "Revoke their privileges, including default privileges and membership in pg_write_all_data."
-    return (warning("privileges", f"Other roles can write Relay's tables: {roles}. {advice}"),)
+    return (*findings, warning("privileges", f"Other roles can write Relay's tables: {roles}. {advice}"))
 
 
 async def _upgrade(database: Database) -> Findings:

@@ -6,18 +6,20 @@ empty, so there is never a restored database that could issue a position twice.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterable, AsyncIterator, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator, Callable, Iterator
+from contextlib import aclosing, asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from datetime import datetime
 
 import asyncpg
 
 from relay.domain.events.restores import Restore, plan_restore
-from relay.store.backup.objects import is_relay_object
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, Queryable, transaction
+from relay.store.db.errors import WriteRejected
 from relay.store.db.migrate import MIGRATION_LOCK, migrations
+from relay.store.db.migrate.access import closing_new_objects
+from relay.store.db.migrate.names import OWN_SCHEMA_ADVICE, is_relay_object
 
 
 class RestoreRejected(Exception):
@@ -46,7 +48,8 @@ class SchemaContents:
 class LoadedDump:
     """A restore whose transaction is still open."""
 
-    def __init__(self, connection: Connection, restore: Restore) -> None:
+    def __init__(self, connection: Connection, schema: str, restore: Restore) -> None:
+        self.schema = schema
         self._connection = connection
         self.restore = restore
 
@@ -65,16 +68,20 @@ async def describe_schema(database: Database) -> SchemaContents:
 
 @asynccontextmanager
 async def load_dump(
-    database: Database, schema: str, steps: AsyncIterable[str | TableData]
+    database: Database, steps_for: Callable[[str], AsyncGenerator[str | TableData]]
 ) -> AsyncIterator[LoadedDump]:
-    """Load a dump, and commit after the block. May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`."""
+    """Load a dump into the current schema, whose name `steps_for` receives, and commit after the block.
+
+    May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`.
+    """
     async with _restoring(database) as connection:
-        _require_empty(await _describe(connection), schema)
+        schema = _require_empty(await _describe(connection))
         await _require_free_function_names(connection)
-        await _run(connection, steps)
+        async with aclosing(steps_for(schema)) as steps:
+            await _run(connection, steps)
         restore = await _record(connection, None)
         await connection.execute("analyze journal, receipts, deliveries, delivery_attempts, endpoints")
-        yield LoadedDump(connection, restore)
+        yield LoadedDump(connection, schema, restore)
 
 
 async def _run(connection: Connection, steps: AsyncIterable[str | TableData]) -> None:
@@ -105,15 +112,21 @@ async def _restoring(database: Database) -> AsyncIterator[Connection]:
         async with database.transaction() as connection:
             await on(connection).execute("prepare_bulk_session")
             await connection.execute("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
-            yield connection
+            async with closing_new_objects(connection, ("relay_outbox", "relay_inbox")):
+                yield connection
 
 
 @contextmanager
 def _rejections() -> Iterator[None]:
     try:
         yield
-    except asyncpg.PostgresError as error:
-        raise RestoreRejected(f"PostgreSQL rejected the restore, and nothing was changed: {error}") from error
+    except (asyncpg.PostgresError, WriteRejected) as error:
+        # The error's details are omitted, because they can quote payloads.
+        reason = (error.__cause__ or error).args[0]
+        raise RestoreRejected(
+            f"PostgreSQL rejected the restore, and nothing was changed: {reason}. Restore into a server with the "
+            "original's version, encoding and extensions, or use another backup."
+        ) from error
 
 
 async def _describe(connection: Queryable) -> SchemaContents:
@@ -121,17 +134,17 @@ async def _describe(connection: Queryable) -> SchemaContents:
     return contents
 
 
-def _require_empty(target: SchemaContents, schema: str) -> None:
+def _require_empty(target: SchemaContents) -> str:
+    """Return the name of the schema, which must exist and have no tables."""
     if target.tables:
         raise RestoreRejected(
             f"The database is not empty: it has tables such as {', '.join(target.tables)}. Restore into a new database "
-            "or data directory, before you run `relay migrate` or `relay up` there."
+            "or data directory, before you run `relay migrate` or `relay up` there. To share another program's "
+            f"database, {OWN_SCHEMA_ADVICE}."
         )
-    if target.name != schema:
-        raise RestoreRejected(
-            f"The backup's tables belong in the schema {schema}, but this connection uses {target.name or 'none'}. "
-            "Create that schema and put it first in the role's search_path."
-        )
+    if target.name is None:
+        raise RestoreRejected(f"The search path has no schema that Relay's role can use: {OWN_SCHEMA_ADVICE}.")
+    return target.name
 
 
 async def _require_free_function_names(connection: Connection) -> None:

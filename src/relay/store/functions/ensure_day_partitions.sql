@@ -38,6 +38,7 @@ begin
             child := child || '_again';  -- An unrelated table has that name.
         end loop;
         execute format('create table %I (like %I including all excluding statistics)', child, parent);
+        perform revoke_web_access(child::regclass);
         perform lock_alone(array[(parent || '_default')::regclass]);
         execute format('select exists (select from %1$I where %2$I >= %3$L and %2$I < %4$L)',
                        parent || '_default', key_column, day, day + 1) into has_default_rows;

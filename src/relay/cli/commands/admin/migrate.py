@@ -23,9 +23,14 @@ from relay.settings import Settings
         "DATABASE_URL=postgresql://relay@db/relay relay migrate",
     ),
 )
+@click.option(
+    "--revoke-web-access",
+    is_flag=True,
+    help="Close Relay's existing tables to PUBLIC and to web roles, such as Supabase's anon.",
+)
 @json_option
 @click.pass_obj
-def command(streams: Streams) -> None:
+def command(streams: Streams, *, revoke_web_access: bool) -> None:
     """Run database migrations.
 
     Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Run this command before the first start and
@@ -34,16 +39,16 @@ def command(streams: Streams) -> None:
     """
     settings = read_settings((*DATABASE, "initial_api_key"))
     with startup_errors():
-        applied = asyncio.run(_migrate(settings, streams))
+        applied = asyncio.run(_migrate(settings, streams, close_existing=revoke_web_access))
     streams.mark_done("the database was migrated")
     streams.result(
         {"applied": applied}, f"Applied {len(applied)} migration(s)." if applied else "The database is up to date."
     )
 
 
-async def _migrate(settings: Settings, streams: Streams) -> list[str]:
+async def _migrate(settings: Settings, streams: Streams, *, close_existing: bool) -> list[str]:
     installation, secret = find_installation(settings), settings.initial_api_key
-    applied = await migrate_database(installation, streams.note)
+    applied = await migrate_database(installation, streams.note, close_existing=close_existing)
     if secret is not None and await apply_initial_key(installation, secret, streams.note) is InitialKey.IGNORED:
         streams.note(IGNORED)
     return applied

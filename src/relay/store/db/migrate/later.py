@@ -14,6 +14,7 @@ from datetime import UTC, datetime
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate.files import Migration, migrations, pending_migrations
+from relay.store.db.migrate.names import is_installed
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +53,7 @@ async def admit_later_schema(connection: Connection, bundled: Sequence[Migration
 
 
 async def _read(connection: Connection, bundled: Sequence[Migration]) -> LaterSchema | None:
-    if not await connection.fetchval("select to_regclass('schema_migrations') is not null"):
+    if not await is_installed(connection):
         return None
     rows = await connection.fetch("select number, name, sha256, applied_at from schema_migrations order by number")
     own, later = rows[: len(bundled)], rows[len(bundled) :]

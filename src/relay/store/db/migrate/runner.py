@@ -8,16 +8,20 @@ A run changes nothing in a database that a later release has migrated, so it nev
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
+
+import asyncpg
 
 from relay.store.db.database import Connection, Database, discard_connection
 from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate.access import closing_new_objects, other_grantees
 from relay.store.db.migrate.backfills import run_backfill
 from relay.store.db.migrate.files import Migration, MigrationKind, migrations, pending_migrations
 from relay.store.db.migrate.functions import declared_functions, function_sources, install_functions, outdated_functions
 from relay.store.db.migrate.indexes import run_index_migration
 from relay.store.db.migrate.later import admit_later_schema
+from relay.store.db.migrate.names import is_installed, require_free_names
 from relay.store.db.migrate.session import MigrationSession, Pacing
 from relay.store.db.migrate.steps import Step, plan_steps
 
@@ -48,7 +52,17 @@ do $$ begin
 exception when invalid_parameter_value then
     null; -- A server on Windows cannot check.
 end $$"""
-_RESET_SESSION = "reset lock_timeout; reset client_connection_check_interval"
+_RESET_SESSION = "reset lock_timeout; reset client_connection_check_interval; reset search_path"
+
+# Otherwise, `drop … if exists` could find another program's object further along the search path.
+_USE_ONE_SCHEMA = "select set_config('search_path', coalesce(quote_ident(current_schema()), ''), false)"
+
+_NAME_CONFLICTS = (
+    asyncpg.DuplicateTableError,
+    asyncpg.DuplicateObjectError,
+    asyncpg.DuplicateFunctionError,
+    asyncpg.AmbiguousFunctionError,
+)
 
 _ONLINE_RUNNERS = {MigrationKind.INDEX: run_index_migration, MigrationKind.BACKFILL: run_backfill}
 
@@ -65,7 +79,8 @@ async def migrate(
 
     `bundled` and `functions` default to this version's files. `report` receives a message before each step, or a single
     one for a new database, and more during a long step. Raise `NotMigrated` if an applied migration differs from its
-    file, if a later release has fenced out this version, or if a step cannot get its locks.
+    file, if a later release has fenced out this version, if another program has one of Relay's names, or if a step
+    cannot get its locks.
     """
     bundled = migrations() if bundled is None else bundled
     functions = function_sources() if functions is None else functions
@@ -98,9 +113,7 @@ async def check_migrated(database: Database) -> None:
 
 
 async def _check_exact(connection: Connection, bundled: Sequence[Migration]) -> None:
-    known = await connection.fetchval("select to_regclass('schema_migrations') is not null")
-    missing = await _pending(connection, bundled) if known else bundled
-    if missing:
+    if missing := await _pending(connection, bundled):
         raise NotMigrated(f"the database is missing {len(missing)} migration(s): run `relay migrate`")
     if outdated := await outdated_functions(connection, function_sources()):
         raise NotMigrated(
@@ -131,22 +144,28 @@ async def _apply_pending(
     session: MigrationSession, report: Callable[[str], None], bundled: Sequence[Migration], functions: Mapping[str, str]
 ) -> list[str]:
     connection = session.connection
-    await connection.execute(_TABLE)
+    await connection.execute(_USE_ONE_SCHEMA)
     pending = await _pending(connection, bundled)
     if not pending and await outdated_functions(connection, functions):
         report("updating SQL functions")
         with session.step(FUNCTIONS_STEP):
-            await session.transact(partial(install_functions, connection, functions))
+            await _change(session, partial(install_functions, connection, functions))
         return [FUNCTIONS_STEP]
     is_new = len(pending) == len(bundled)
     if is_new:
         report(f"creating tables ({len(pending)} migrations)")
+        await _change(session, partial(connection.execute, _TABLE))
     steps = plan_steps(pending)
     for step in steps:
         if not is_new:
             report(f"applying {step.name}")
         with session.step(step.name):
             await _apply_step(session, step, functions, is_last=step is steps[-1])
+    if is_new and (roles := await other_grantees(connection)):
+        report(
+            f"Warning: default privileges give {', '.join(roles)} access to Relay's tables. "
+            "Revoke it from any role that should not see payloads."
+        )
     return [migration.name for migration in pending]
 
 
@@ -166,13 +185,32 @@ async def _apply_step(session: MigrationSession, step: Step, functions: Mapping[
         await record()
 
     if first.kind is MigrationKind.SCHEMA:
-        await session.transact(change_schema, step.locked_tables)
+        await _change(session, change_schema, step.locked_tables)
     else:
-        await session.transact(install_declared)
+        await _change(session, install_declared)
         await _ONLINE_RUNNERS[first.kind](session, first)
-        await session.transact(record)
+        await _change(session, record)
+
+
+async def _change(session: MigrationSession, work: Callable[[], Awaitable[object]], tables: Sequence[str] = ()) -> None:
+    """Run a transaction that may create objects."""
+
+    async def create_closed() -> None:
+        async with closing_new_objects(session.connection):
+            await work()
+
+    try:
+        await session.transact(create_closed, tables)
+    except _NAME_CONFLICTS as error:
+        raise NotMigrated(
+            f"Relay needs a name that another program uses ({error.args[0]}): rename that object or move it to "
+            "another schema, then run `relay migrate` again"
+        ) from error
 
 
 async def _pending(connection: Connection, bundled: Sequence[Migration]) -> list[Migration]:
+    if not await is_installed(connection):
+        await require_free_names(connection)
+        return list(bundled)
     rows = await connection.fetch("select number, sha256 from schema_migrations order by number")
     return pending_migrations({row["number"]: row["sha256"] for row in rows}, bundled)

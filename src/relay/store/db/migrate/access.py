@@ -1,0 +1,122 @@
+"""Close Relay's objects to PUBLIC and to web roles, such as Supabase's `anon`.
+
+- A new object is closed in the transaction that creates it. An existing one changes only on request.
+- Other roles keep their privileges, because Relay's own processes may use them.
+- Functions run with their caller's privileges, and a role with grants on only the tables calls them through PUBLIC.
+  They are therefore closed only if a web role can use the schema. Such roles then get a grant of their own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from functools import cache
+
+from relay.store.db.database import Connection, Database
+from relay.store.db.migrate.functions import function_sources
+from relay.store.db.migrate.names import is_relay_object
+
+_PUBLIC = 0
+
+_PUBLIC_FUNCTION = "passes_upgrade_fence"
+"""The planner calls this function for every role that reads a table."""
+
+# A partition or a column's sequence goes by the name of its table.
+_OBJECTS = """
+select c.oid, case t.relkind when 'v' then 'view' when 'S' then 'sequence' else 'table' end, t.relname
+from pg_class c
+join pg_class t on t.oid = coalesce(
+    (select d.refobjid from pg_depend d
+     where c.relkind = 'S' and d.classid = c.tableoid and d.objid = c.oid and d.refobjsubid > 0),
+    pg_partition_root(c.oid)::oid, c.oid)
+where c.relnamespace = (select oid from pg_namespace where nspname = current_schema())
+  and c.relkind in ('r', 'p', 'v', 'S')
+union all
+select oid, 'function', proname from pg_proc
+where pronamespace = (select oid from pg_namespace where nspname = current_schema()) and prokind = 'f'"""
+
+_GRANTEES = """
+select distinct g.grantee, case g.grantee when 0 then 'PUBLIC' else g.grantee::regrole::text end as name
+from pg_class c,
+     lateral (select c.relacl union all select attacl from pg_attribute where attrelid = c.oid) a (acl),
+     aclexplode(a.acl) g
+where c.oid = any ($1::oid[]) and g.grantee <> c.relowner order by name"""
+
+_TABLE_LIST = """
+select string_agg(oid::regclass::text, ', ') from pg_class
+where oid = any ($1::oid[]) and pg_has_role(relowner, 'usage')"""
+
+_FUNCTION_LIST = """
+select string_agg(oid::regprocedure::text, ', ') from pg_proc
+where oid = any ($1::oid[]) and proname <> $3 and pg_has_role(proowner, 'usage')
+  and exists (select from unnest($2::oid[]) web
+              where has_schema_privilege(web, pronamespace, 'usage') and has_function_privilege(web, oid, 'execute'))"""
+
+_EXPOSED_TO = """
+select string_agg(case role when 'public' then 'PUBLIC' else quote_ident(role) end, ', ' order by role)
+from (select rolname from pg_roles where oid = any ($2::oid[]) union all select 'public') r (role)
+where exists (select from pg_class c
+              where c.oid = any ($1::oid[]) and (has_any_column_privilege(role, c.oid, 'select, insert, update')
+                                                 or has_table_privilege(role, c.oid, 'delete, truncate, trigger')))"""
+
+
+@asynccontextmanager
+async def closing_new_objects(connection: Connection, other_tables: tuple[str, ...] = ()) -> AsyncIterator[None]:
+    """Close the objects of Relay, and the other tables, that the block creates. Use it inside a transaction."""
+    if not await _web_roles(connection) and not await connection.fetchval("select count(*) from pg_default_acl"):
+        yield
+        return
+    before = await _objects(connection, other_tables)
+    yield
+    if created := await _objects(connection, other_tables) - before:
+        await _close(connection, created)
+
+
+async def revoke_web_access(database: Database) -> None:
+    """Close all of Relay's existing objects that the role owns."""
+    async with database.transaction() as connection:
+        await _close(connection, await _objects(connection))
+
+
+async def describe_web_access(database: Database) -> str | None:
+    """Return a warning if PUBLIC or a web role can use any of Relay's tables."""
+    async with database.connection() as connection:
+        roles = await connection.fetchval(_EXPOSED_TO, await _objects(connection), list(await _web_roles(connection)))
+    if roles is None:
+        return None
+    return (
+        f"Relay's tables, which hold payloads, are open to {roles}. Run `relay migrate --revoke-web-access` as their "
+        "owner. If the access comes from membership in another role, revoke that membership."
+    )
+
+
+async def other_grantees(connection: Connection) -> list[str]:
+    """Return the quoted names of the roles with a grant on Relay's tables, except the owner, PUBLIC and web roles."""
+    closed = {_PUBLIC, *await _web_roles(connection)}
+    return [name for oid, name in await connection.fetch(_GRANTEES, await _objects(connection)) if oid not in closed]
+
+
+async def _close(connection: Connection, objects: set[int]) -> None:
+    web_roles = await _web_roles(connection)
+    closed = ", ".join(["public", *web_roles.values()])
+    if tables := await connection.fetchval(_TABLE_LIST, objects):
+        await connection.execute(f"revoke all on {tables} from {closed} cascade")
+    if functions := await connection.fetchval(_FUNCTION_LIST, objects, list(web_roles), _PUBLIC_FUNCTION):
+        callers = ", ".join(["pg_read_all_data", "pg_write_all_data", *await other_grantees(connection)])
+        await connection.execute(f"revoke all on function {functions} from {closed} cascade")
+        await connection.execute(f"grant execute on function {functions} to {callers}")
+
+
+async def _objects(connection: Connection, other_tables: tuple[str, ...] = ()) -> set[int]:
+    rows = await connection.fetch(_OBJECTS)
+    return {oid for oid, kind, name in rows if is_relay_object(kind, name) or name in other_tables}
+
+
+async def _web_roles(connection: Connection) -> dict[int, str]:
+    return {row["oid"]: row["name"] for row in await connection.fetch(_web_roles_query())}
+
+
+@cache
+def _web_roles_query() -> str:
+    """Return the body of `web_roles`, because the function is installed only with the last migration."""
+    return function_sources()["web_roles"].split("$$")[1]

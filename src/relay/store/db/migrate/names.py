@@ -1,0 +1,101 @@
+"""Tell Relay's objects from others in the same schema. An object is Relay's if Relay's SQL creates its name.
+
+Relay therefore installs itself only in a schema where all of those names are free.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from importlib.resources import files
+
+from relay.store.db.database import Connection
+from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate.files import read_sql_files
+from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources
+
+OWN_SCHEMA_ADVICE = "run `CREATE SCHEMA relay` as Relay's role and add `?search_path=relay` to DATABASE_URL"
+
+_CREATED = re.compile(
+    r"\bcreate (?:or replace |unique |constraint |unlogged )*(table|view|type|sequence|function|index|trigger)\s+"
+    r"(?:concurrently |if not exists |public\.)*(\w+)"
+)
+_RENAMED = re.compile(r"\balter (\w+) \S+ rename to (\w+)")
+_DAILY = re.compile(r"(journal|delivery_attempts)_(\d{8}|default)\w*")
+"""The names of partitions, of the copies that pruning makes, and of their indexes."""
+
+_INPUT_TYPE = re.compile(r"(?:^|,)\s*+(?!out )(?:inout |variadic )?\w+\s+(double precision[][]*|[]\w[]+)")
+
+_HAS_MIGRATION_TABLE = """
+select count(*) = 4 from pg_attribute
+where attrelid = to_regclass('schema_migrations') and attname in ('number', 'name', 'sha256', 'applied_at')"""
+
+# Every table also has a type of its name.
+_TAKEN_NAME = """
+select pg_describe_object(o.tableoid, o.oid, 0)
+from (select tableoid, oid, relname, relnamespace from pg_class
+      union all
+      select tableoid, oid, typname, typnamespace from pg_type where typrelid = 0) o
+where o.relname = any ($1::name[]) and o.relnamespace = to_regnamespace(quote_ident(current_schema()))
+order by o.oid limit 1"""
+
+_FUNCTIONS = """
+select proname, oid::regprocedure::text, array(select unnest(proargtypes)) from pg_proc
+where proname = any ($1::name[]) and pronamespace = to_regnamespace(quote_ident(current_schema())) order by 2"""
+
+
+def is_relay_object(kind: str, name: str) -> bool:
+    """Return whether this or an earlier version creates the object. `kind` is a lowercase keyword such as `table`."""
+    return (kind, name) in _created() or (kind in ("table", "index") and _DAILY.fullmatch(name) is not None)
+
+
+async def _has_migration_table(connection: Connection) -> bool:
+    """Return whether `schema_migrations` exists and is Relay's. Rails, Ecto and other tools use the same name."""
+    return bool(await connection.fetchval(_HAS_MIGRATION_TABLE))
+
+
+async def is_installed(connection: Connection) -> bool:
+    """Return whether at least one migration is applied."""
+    return await _has_migration_table(connection) and await connection.fetchval(
+        "select exists (table schema_migrations)"
+    )
+
+
+async def require_free_names(connection: Connection) -> None:
+    """Raise `NotMigrated` unless a first migration can use the current schema without touching another's objects."""
+    if await connection.fetchval("select current_schema()") is None:
+        raise NotMigrated(f"the search path has no schema that Relay's role can use: {OWN_SCHEMA_ADVICE}")
+    names = {name for kind, name in _created() if kind not in ("function", "trigger")}
+    if await _has_migration_table(connection):
+        names.remove("schema_migrations")
+    taken = await connection.fetchval(_TAKEN_NAME, names) or await _find_taken_function(connection)
+    # Another process may have begun to migrate since the caller's check.
+    if taken and not await is_installed(connection):
+        raise NotMigrated(f"the {taken} belongs to another program, so Relay needs its own schema: {OWN_SCHEMA_ADVICE}")
+
+
+async def _find_taken_function(connection: Connection) -> str | None:
+    """Describe a function that Relay would replace. One with other argument types can stay beside Relay's."""
+    names = [name for kind, name in _created() if kind == "function"]
+    for name, signature, types in await connection.fetch(_FUNCTIONS, names):
+        for arguments in re.findall(rf"\bcreate (?:or replace )?function {name}\(([^)]*)", _all_sql()):
+            own_types = _INPUT_TYPE.findall(arguments)
+            if types == await connection.fetchval(
+                "select array(select to_regtype(unnest($1::text[]))::oid)", own_types
+            ):
+                return f"function {signature}"
+    return None
+
+
+def _all_sql() -> str:
+    schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
+    functions = PLACEHOLDERS | function_sources()
+    return re.sub("-- .*", "", "\n".join([schema, *read_sql_files("migrations").values(), *functions.values()])).lower()
+
+
+@cache
+def _created() -> frozenset[tuple[str, str]]:
+    sql = _all_sql()
+    retired = files("relay.store").joinpath("functions/retired.txt").read_text(encoding="utf-8")
+    functions = [("function", name) for name in re.findall(r"^\w+$", retired, re.MULTILINE)]
+    return frozenset(_CREATED.findall(sql) + _RENAMED.findall(sql) + functions)
