@@ -206,6 +206,11 @@ async def _change(session: MigrationSession, work: Callable[[], Awaitable[object
             f"Relay needs a name that another program uses ({error.args[0]}): rename that object or move it to "
             "another schema, then run `relay migrate` again"
         ) from error
+    except (asyncpg.InvalidFunctionDefinitionError, asyncpg.DependentObjectsStillExistError) as error:
+        raise NotMigrated(
+            f"an object that Relay did not create prevents a migration ({' '.join(str(error).split())}): move or "
+            "remove it, then run `relay migrate` again"
+        ) from error
 
 
 async def _pending(connection: Connection, bundled: Sequence[Migration]) -> list[Migration]:
