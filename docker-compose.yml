@@ -8,8 +8,11 @@
 #   SETTINGS_FILE                                the file with Relay's settings, if you use --env-file (default: .env)
 name: relay
 
+x-logging: &logging {driver: json-file, options: {max-size: 10m, max-file: "5"}}
+
 x-relay: &relay
   restart: unless-stopped
+  logging: *logging
   init: true # Handles signals from the moment the container starts.
   read_only: true
   tmpfs: [/tmp]
@@ -52,6 +55,7 @@ services:
   postgres:
     image: postgres:18
     restart: unless-stopped
+    logging: *logging
     environment:
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-relay}
       POSTGRES_RELAY_PASSWORD: ${POSTGRES_RELAY_PASSWORD:-relay}
@@ -131,6 +135,7 @@ services:
   prometheus:
     image: prom/prometheus:v3.5.0
     restart: unless-stopped
+    logging: *logging
     command: [--config.file=/etc/prometheus/prometheus.yml, --storage.tsdb.path=/prometheus, --storage.tsdb.retention.time=15d]
     volumes:
       - ./ops/prometheus:/etc/prometheus:ro
@@ -150,6 +155,7 @@ services:
   grafana:
     image: grafana/grafana:12.1.1
     restart: unless-stopped
+    logging: *logging
     volumes:
       - ./ops/grafana/grafana.ini:/etc/grafana/grafana.ini:ro
       - ./ops/grafana/provisioning:/etc/grafana/provisioning:ro

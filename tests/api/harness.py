@@ -44,6 +44,7 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
+from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
@@ -58,6 +59,7 @@ from relay.store.journal.append import Journal
 from relay.store.journal.feed import JournalFeed
 from relay.store.journal.matching import StoredEvents
 from relay.store.maintenance.health import HealthStore
+from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.pull import PullQueue
@@ -342,6 +344,7 @@ class Harness:
                 responses=ResponseStore(database),
                 authenticator=authenticator,
                 health=health,
+                disk=DiskForecast(database, DEFAULT_RETENTION, runtime),
                 intake=health,
                 barrier=barrier,
                 runtime=runtime,

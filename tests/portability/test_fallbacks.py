@@ -78,7 +78,7 @@ def test_drive_cache_is_flushed_where_fsync_does_not(tmp_path, monkeypatch):
     def fail(_descriptor, _command):
         raise OSError(errno.EIO, "I/O error")
 
-    server = ServerEnvironment("18.6", "", 2**30, tmp_path, 5432, "relay")
+    server = ServerEnvironment("18.6", 2**30, tmp_path, 5432, "relay")
     assert "fsync_writethrough" not in settings_text(server, {})
     monkeypatch.setattr(fcntl, "F_FULLFSYNC", 51, raising=False)
     assert "wal_sync_method = 'fsync_writethrough'" in settings_text(server, {})

@@ -42,6 +42,22 @@ groups:
             second. Accepted events are safe, but senders must retry the failed ones.
           runbook: docs/operations.md#relayeventsturnedaway
 
+      - alert: RelayDiskLow
+        # The size is 0 with an external database.
+        expr: >-
+          min by (installation) (
+            relay_disk_available_bytes < clamp_max(relay_disk_size_bytes / 5, 5 * 1024 ^ 3)
+            or (relay_disk_available_bytes and relay_disk_days_left < 7 and relay_disk_size_bytes > 0)
+          )
+        for: 1m
+        labels:
+          severity: warn
+        annotations:
+          summary: Disk space is running low
+          description: >-
+            New events have {{ $value | humanize1024 }}B left on the embedded database's volume. After that, they get 503.
+          runbook: docs/operations.md#relaydisklow
+
       - alert: RelayVendorEventsRejected
         expr: sum by (installation, provider) (increase(gateway_vendor_rejects_total[1h])) > 0
         labels:

@@ -452,3 +452,44 @@ tests:
       - alertname: RelayPartitionsRunningOut
         eval_time: 15m
         exp_alerts: []
+
+  - name: an external database, a healthy volume, one that fills within a week, and one that is nearly full
+    interval: 1m
+    input_series:
+      - series: 'relay_disk_size_bytes{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '0x4 2147483648x14'
+      - series: 'relay_disk_available_bytes{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '0x4 1073741824x9 1048576x4'
+      - series: 'relay_disk_days_left{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '0x4 30x4 6x4 30x4'
+    alert_rule_test:
+      - alertname: RelayDiskLow
+        eval_time: 4m
+        exp_alerts: []
+      - alertname: RelayDiskLow
+        eval_time: 9m
+        exp_alerts: []
+      - alertname: RelayDiskLow
+        eval_time: 14m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: Disk space is running low
+              description: "New events have 1GiB left on the embedded database's volume. After that, they get 503."
+              runbook: "docs/operations.md#relaydisklow"
+      - alertname: RelayDiskLow
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warn, installation: compose}
+            exp_annotations:
+              summary: Disk space is running low
+              description: "New events have 1MiB left on the embedded database's volume. After that, they get 503."
+              runbook: "docs/operations.md#relaydisklow"
+
+  - name: no disk metrics
+    interval: 1m
+    input_series: []
+    alert_rule_test:
+      - alertname: RelayDiskLow
+        eval_time: 5m
+        exp_alerts: []

@@ -34,11 +34,13 @@ from relay.app.installation import (
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.database_warnings import log_database_warnings
+from relay.app.wiring.disk import monitor_disk
 from relay.app.wiring.early_health import with_early_health
 from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.key_usage import record_key_usage
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
 from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
@@ -73,6 +75,7 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
+from relay.store.disk.forecast import DiskForecast
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
@@ -201,7 +204,8 @@ async def run_gateway(
                 parts = _Parts(gateway, authenticator, validators, scripts, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
                 apis = LazyApp(partial(_load_apis, work.settings, deps, pools, metrics))
-                async with record_key_usage(authenticator.credential_cache.used, deps.credentials, runtime):
+                key_usage = record_key_usage(authenticator.credential_cache.used, deps.credentials, runtime)
+                async with key_usage, monitor_disk(deps.disk, runtime, emit):
                     await _serve(work, gateway, apis, deps, anonymous)
 
 
@@ -385,6 +389,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         portal_origin=settings.portal_origin,
         authenticator=parts.authenticator,
         health=HealthStore(pools.checks),
+        disk=DiskForecast(pools.api, retention_windows(settings), gateway.runtime),
         intake=HealthStore(pools.appends),
         barrier=parts.barrier,
         runtime=gateway.runtime,

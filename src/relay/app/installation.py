@@ -11,10 +11,11 @@ import os
 import tempfile
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from relay.app.wiring.embedded import embedded_dsn
+from relay.app.wiring.runtime import system_runtime
 from relay.domain.auth.secret import Secret
 from relay.domain.files.text import InvalidFile
 from relay.portability.files import flush_to_disk
@@ -38,10 +39,13 @@ from relay.store.db.errors import (
     UnexpectedPooler,
 )
 from relay.store.db.migrate import check_migrated
+from relay.store.disk.guard import DiskGuard
+from relay.store.disk.volume import Volume
 from relay.store.encryption.keys import EncryptionKeyMismatch, register_keys
 from relay.store.encryption.vault import InvalidKey, Vault, new_key
 from relay.store.maintenance.health import HealthStore
 from relay.tools.embedded.files import fsync_directory, write_atomically
+from relay.tools.embedded.layout import ServerPaths
 
 KEY_FILE = "secret-keys"
 
@@ -68,6 +72,8 @@ class Installation:
     keys: tuple[Secret, ...]
     pooler: Secret | None = None
     """The connection string of an optional pooler, for work that needs no session state."""
+    volume: Volume | None = field(default=None, compare=False)
+    """The embedded database's volume."""
 
     def warnings(self) -> list[str]:
         """Return a warning for each connection parameter that Relay ignores or replaces."""
@@ -91,7 +97,9 @@ class Installation:
         Raise `CannotRun` if the database is unavailable.
         """
         with database_errors():
-            return await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, timeout=timeout)
+            database = await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, timeout=timeout)
+        database.disk = None if self.volume is None else DiskGuard(self.volume, system_runtime())
+        return database
 
     @asynccontextmanager
     async def pooled(self, name: str, size: int, *, timeout: float) -> AsyncIterator[Database]:
@@ -152,7 +160,7 @@ def find_installation(settings: Settings) -> Installation:
     keys = settings.secret_keys or read_keys(directory)
     if keys is None:
         raise CannotRun(f"{directory / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")
-    return Installation(Secret(dsn), keys)
+    return Installation(Secret(dsn), keys, volume=Volume(ServerPaths(directory).home))
 
 
 def _with_defaults(setting: str, dsn: Secret) -> Secret:

@@ -32,6 +32,7 @@ from relay.store.catalog.schemas import SchemaStore
 from relay.store.dead_letters.jobs import BulkJobStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
+from relay.store.disk.forecast import DiskForecast
 from relay.store.endpoints.config import EndpointStore
 from relay.store.endpoints.destinations import Destinations
 from relay.store.endpoints.health import EndpointHealthReader
@@ -132,6 +133,7 @@ class ServiceDeps:
     rejections: RejectionStore
     retrier: Retrier
     source_tester: SourceTester
+    disk: DiskForecast
     runtime: Runtime
     emit: Listener
     egress: EgressPolicy

@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
+from relay.domain.disk import DiskState
 from relay.services.deps import ServiceDeps
 from relay.services.readiness import OK, DurabilityShown, ReadinessShown
+from relay.store.db.errors import StoreUnavailable
+from relay.web.wording.disk import TITLES
 
 
 async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> ReadinessShown:
@@ -13,4 +18,8 @@ async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> Re
     confirmed, of = deps.barrier.durability
     ready = all(result == OK for result in checks.values())
     durability, warnings = DurabilityShown(confirmed=confirmed, of=of), list(deps.readiness.warnings)
+    # A full disk is only a warning, because pull consumers, acknowledgments and the console still need the gateway.
+    with suppress(StoreUnavailable):  # The database check reports a volume that is gone.
+        if (disk := deps.disk.cached_status()) is not None and disk.state is not DiskState.OK:
+            warnings.append(f"{TITLES[disk.state]}.")
     return ReadinessShown(ready=ready, checks=checks, durability=durability, warnings=warnings or None)

@@ -24,6 +24,9 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
         t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
         t.QuorumLost,  # The failed events are counted individually.
         t.QuorumRegained,
+        t.DiskSpaceLow,  # Gauges show the disk's state.
+        t.DiskFilled,
+        t.DiskRecovered,
         h.BacklogLimited,
         t.DeliveriesClaimed,
         t.SendsFailedHere,  # Counted as hand-backs.

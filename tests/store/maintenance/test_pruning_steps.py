@@ -17,6 +17,7 @@ from tests.store.harness import TENANT, attempt, event, idempotency_key, single_
 from tests.store.maintenance.test_retention import NOTHING, dead, delivered, row_counts, verifies
 from tests.store.verification import redrive
 from tests.support.partitions import backdate, prune_day
+from tests.support.volumes import simulated_volume
 
 pytestmark = [pytest.mark.slow, pytest.mark.own_database]
 
@@ -273,3 +274,36 @@ async def test_earlier_release_does_not_block_readers_for_a_large_copy(harness, 
             await reader.execute("lock table journal in access share mode nowait")
     assert await harness.count_rows("journal") == 3
     assert await day.finish() == (PruneResult.THINNED, 6, 3)
+
+
+@pytest.mark.parametrize("has_begun", [False, True])
+async def test_copy_that_does_not_fit_is_left_to_a_later_pass(harness, day, tmp_path, has_begun):
+    with simulated_volume(harness.database, tmp_path) as volume:
+        if has_begun:
+            await day.advance_to("copy")
+            await day.step()
+        volume.leave(0.1)
+        assert await day.finish() == (PruneResult.THINNED, 6, 3)
+        assert await harness.value("select to_regclass($1)", day.copy) is None
+        await harness.sql(ERASE, day.kept[0])
+
+        volume.leave(90)
+        await day.finish()
+        assert await harness.value(f"select pg_table_size('{day.table}')") < 4 * PAYLOAD_BYTES
+        assert await day.payloads() == set(day.kept[1:])
+
+
+async def test_emptied_table_returns_its_space_only_to_a_full_disk(harness, tmp_path):
+    await harness.enqueue(3, await harness.add_endpoint())
+    await harness.sql(
+        "do $$ begin insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)"
+        " select overlay(id::text placing to_hex(268435456 + n) from 29)::uuid, receipt_id, endpoint_id, tenant,"
+        " journal_day, due_at from deliveries, generate_series(1, 4000) n;"
+        " raise no_data_found; exception when no_data_found then null; end $$"
+    )
+    retention = Retention(harness.database)
+    with simulated_volume(harness.database, tmp_path) as volume:
+        assert await retention.return_unused_space() is None
+        volume.leave(90)
+        assert [await retention.return_unused_space() for _ in range(2)] == ["deliveries", None]
+    assert len((await harness.claim()).deliveries) == 3

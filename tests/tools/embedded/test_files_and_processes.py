@@ -26,7 +26,7 @@ from relay.tools.embedded.programs import program_environment
 from relay.tools.embedded.sockets import is_usable_socket_dir
 
 GIB = 1024**3
-ENVIRONMENT = ServerEnvironment("18.6", "--without-icu", 8 * GIB, Path("/data/pg/r1.run"), 5432, "relay-r1-1")
+ENVIRONMENT = ServerEnvironment("18.6", 8 * GIB, Path("/data/pg/r1.run"), 5432, "relay-r1-1")
 
 
 @pytest.mark.parametrize("text", ["", "\n", "ready\n", "12x\n"])
@@ -109,14 +109,8 @@ def test_setting_value_is_escaped() -> None:
 
 @pytest.mark.parametrize(("memory", "buffers"), [(128 * 1024**2, "32MB"), (GIB, "128MB"), (64 * GIB, "256MB")])
 def test_shared_buffers_scale_with_memory(memory: int, buffers: str) -> None:
-    text = settings_text(ServerEnvironment("18.6", "", memory, ENVIRONMENT.sockets, 5432, "c"), {})
+    text = settings_text(ServerEnvironment("18.6", memory, ENVIRONMENT.sockets, 5432, "c"), {})
     assert f"\nshared_buffers = '{buffers}'\n" in text
-
-
-@pytest.mark.parametrize(("built_with", "compression"), [("'--with-lz4'", "lz4"), ("'--without-icu'", "off")])
-def test_wal_compression_requires_lz4(built_with: str, compression: str) -> None:
-    text = settings_text(ServerEnvironment("18.6", built_with, GIB, ENVIRONMENT.sockets, 5432, "c"), {})
-    assert f"\nwal_compression = '{compression}'\n" in text
 
 
 def test_container_limit_caps_usable_memory(tmp_path: Path) -> None:

@@ -14,13 +14,16 @@ import httpx
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.sender import private_cas
+from relay.domain.disk import DiskState, DiskStatus
 from relay.net import CaBundleNotFound
 from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun
 from relay.process.sockets import listen, local_url
 from relay.settings import BindAddress, Settings, SettingsError, security_warnings
 from relay.settings.loader import unknown_variable_warnings
+from relay.store.disk.volume import Volume
 from relay.web.server.tls import tls_from_settings
+from relay.web.wording.disk import REMEDY, TITLES
 
 PORT_TIMEOUT_SECONDS = 2.0
 
@@ -100,15 +103,18 @@ def diagnose_disk(settings: Settings) -> Findings:
         return ()
     directory = settings.data_dir.expanduser().absolute()
     try:
-        existing = next(each for each in (directory, *directory.parents) if each.exists())
+        existing = next(each for each in (directory / "pg", directory, *directory.parents) if each.exists())
+        state = DiskStatus(Volume(existing).measure(), None).state
         usage = shutil.disk_usage(existing)
     except OSError as error:
         return (failure("disk", f"Cannot access {directory}: {error.strerror}."),)
     free_fraction = usage.free / usage.total if usage.total else 0.0
     text = f"{usage.free / GIB:.1f} GiB free for {directory}, {free_fraction:.0%} of the disk"
+    if state is DiskState.FULL:
+        return (failure("disk", f"{text}. {TITLES[state]}. {REMEDY}"),)
     if free_fraction < FULL and usage.free < ENOUGH_FREE_BYTES:
-        return (failure("disk", f"{text}. Free up space now, or the database will stop."),)
-    if free_fraction < NEARLY_FULL and usage.free < ENOUGH_FREE_BYTES:
+        return (failure("disk", f"{text}. Free up space now, or Relay will reject events."),)
+    if state is DiskState.LOW or (free_fraction < NEARLY_FULL and usage.free < ENOUGH_FREE_BYTES):
         return (warning("disk", f"{text}. Free up space soon."),)
     return (ok("disk", text),)
 

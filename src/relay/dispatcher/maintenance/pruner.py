@@ -50,6 +50,7 @@ class Pruner:
         await self._prune_rejections()
         if self.runtime.monotonic() >= self._retention_due and await self._apply_retention():
             self._retention_due, self._is_blocked = self.runtime.monotonic() + RETENTION_INTERVAL_SECONDS, False
+        await self.store.return_unused_space()
         return Round(is_held_up=self._is_blocked)
 
     async def _prune_keys(self) -> None:

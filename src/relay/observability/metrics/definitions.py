@@ -269,6 +269,27 @@ CLOCK_SKEW = _gauge(
     "Seconds by which the local clock is ahead of the database's; negative if it is behind",
     trigger=Trigger(t.ClockCompared, "ahead_seconds"),
 )
+DISK_SIZE_BYTES = _gauge(
+    "relay_disk_size_bytes",
+    _GATEWAY,
+    Merge.LATEST,
+    "Size of the embedded database's volume; with an external database, all disk metrics are 0",
+    trigger=Trigger(t.DiskMeasured, "size_bytes"),
+)
+DISK_AVAILABLE_BYTES = _gauge(
+    "relay_disk_available_bytes",
+    _GATEWAY,
+    Merge.LATEST,
+    "Space for new events on the embedded database's volume, without the reserve",
+    trigger=Trigger(t.DiskMeasured, "available_bytes"),
+)
+DISK_DAYS_LEFT = _gauge(
+    "relay_disk_days_left",
+    _GATEWAY,
+    Merge.LATEST,
+    "Days until the embedded database rejects events at the last week's traffic; +Inf if retention prevents that",
+    trigger=Trigger(t.DiskMeasured, "days_left"),
+)
 GLOBAL_WAIT = _histogram(
     "relay_global_wait_seconds",
     _DISPATCHER,

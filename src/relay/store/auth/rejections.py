@@ -22,6 +22,7 @@ from relay.store.auth.source_rows import SourceRow, readable_secret
 from relay.store.auth.wrong_secrets import SuspectSource, find_wrong_secrets
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database
+from relay.store.disk.guard import UNGUARDED
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
@@ -70,7 +71,9 @@ class RejectionStore:
     async def keep(self, tenant: str, source_id: UUID, rejections: Sequence[NewRejection]) -> tuple[set[UUID], Usage]:
         """Store the rejections that fit. Return their ids, and the source's usage. Can raise `KeysRetired`."""
         kept = set()
-        async with self._database.transaction() as connection:
+        disk = self._database.disk
+        space = UNGUARDED if disk is None else disk.writing(sum(each.request.size for each in rejections))
+        async with space, self._database.transaction() as connection:
             await on(connection).execute("lock_rejections", source_id)
             ((count, size, stored),) = await on(connection).fetch("measure_rejections", source_id)
             usage, fingerprints = Usage(count, size), set(stored)

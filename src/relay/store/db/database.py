@@ -29,6 +29,7 @@ from relay.store.db.pool import ConnectionPool, is_closed
 from relay.store.db.shared_transaction import SharedTransaction, current_shared, sharing
 from relay.store.db.timelines import is_tracking_timelines, record_timeline
 from relay.store.db.upgrade_gate import ANNOUNCING_SESSIONS, CONNECTING, SCHEMA_SETTING, announce_schema, schema_number
+from relay.store.disk.guard import DiskGuard
 
 DEFAULT_TIMEOUT_SECONDS = 30.0
 """Time limit for one use of a connection, from requesting the connection to the end of its transaction."""
@@ -131,6 +132,12 @@ class Database(StatementRunner):
         self._timeout = timeout
         self._setup_sql = setup_sql
         self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
+        self.disk: DiskGuard | None = None
+        """The guard of the embedded database's volume. Writes that can wait or be rejected consult it."""
+
+    @property
+    def is_disk_full(self) -> bool:
+        return self.disk is not None and not self.disk.measure().available
 
     @property
     def timeout(self) -> float:

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 from collections.abc import Callable
 from pathlib import Path
 
-from relay.domain.disk import DiskSpace
+from relay.domain.disk import MIB, DiskSpace
 from relay.portability.allocation import allocate_file
 
 RESERVE_FILE = "reserve"
+WORKING_BYTES = 6 * MIB
 
 _UNLIMITED = 1 << 50
 """The assumed size of a file system that reports none, as some FUSE mounts do."""
@@ -41,6 +43,13 @@ class Volume:
         space = self.measure()
         if space.free < 2 * space.reserve_file:
             self._reserve_file.unlink(missing_ok=True)
+
+    def shrink_reserve_if_needed(self) -> None:
+        """Release just enough to keep `WORKING_BYTES` free, because a program that fills the disk would take it all."""
+        size = max(self.measure().free - WORKING_BYTES, 0)
+        if size < file_size(self._reserve_file):
+            with os.fdopen(os.open(self._reserve_file, os.O_WRONLY | os.O_NOFOLLOW), "wb") as file:
+                file.truncate(size)
 
     def hold_reserve_if_possible(self) -> None:
         space = self.measure()

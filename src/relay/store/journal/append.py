@@ -25,7 +25,11 @@ from relay.domain.events.idempotency import VENDOR_KEY_SECONDS
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreBusy, WriteRejected
+from relay.store.disk.guard import UNGUARDED
 from relay.store.queue.claims import LeaseOffer
+
+ROW_BYTES = 500
+"""The approximate size of an envelope, a receipt or a delivery, with its index entries."""
 
 MIN_BYTES_PER_SECOND = 1024 * 1024
 """An append has time to store its largest payload at this rate, even beyond the pool's time limit."""
@@ -173,8 +177,10 @@ class Journal:
         rows: Sequence[asyncpg.Record] = ()
         needed = max((len(event.envelope.payload) for event in group), default=0) / MIN_BYTES_PER_SECOND
         timeout = needed if needed > self._database.timeout else None
+        disk = self._database.disk
+        space = UNGUARDED if disk is None else disk.writing(_stored_bytes(group))
         borrowed = self._database.long_transaction(timeout) if timeout else self._database.connection()
-        async with _release_if_unknown(offer, group), borrowed as connection:
+        async with space, _release_if_unknown(offer, group), borrowed as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(group[0]):
                 arguments = _one_event_arguments(versions, group[0], customers, seconds)
                 arguments |= offer.arguments() if offer else {}
@@ -274,6 +280,10 @@ class Journal:
 
 _RESULTS = {result.value: result for result in AppendResult}
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
+
+
+def _stored_bytes(group: Sequence[NewEvent]) -> int:
+    return sum(len(event.envelope.payload) + ROW_BYTES * (2 + len(event.fan_out)) for event in group)
 
 
 def _appended(row: asyncpg.Record, partition: int) -> Appended:

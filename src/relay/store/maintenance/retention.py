@@ -22,6 +22,9 @@ STEP_ROWS = 1000
 STEP_BYTES = 8 * 1024 * 1024
 """A pruning step ends with the event that reaches either `STEP_ROWS` deliveries or this many stored bytes."""
 
+MAX_REWRITE_ROWS = 100_000
+REWRITE_ROW_BYTES = 1024
+
 
 @dataclass(frozen=True, slots=True)
 class RetentionPeriods:
@@ -165,8 +168,24 @@ class Retention:
             row = await on(connection).fetch_one(
                 "advance_pruning", day, ids.first_of(day), ids.last_of(day), days, rows, size
             )
-        assert row is not None, "expected one row, got none"
-        return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
+            assert row is not None, "expected one row, got none"
+            result = PruneResult(row["result"])
+            if result is PruneResult.UNFINISHED and (disk := self._database.disk) is not None:
+                needed = await on(connection).fetch_value("bytes_to_copy", day)
+                if needed and not disk.prepare_copy(needed):
+                    await on(connection).execute("abandon_day_copy", day)
+                    result = PruneResult.THINNED if row["gone"] else PruneResult.KEPT
+        return PrunedDay(day, result, row["gone"], row["kept"])
+
+    async def return_unused_space(self) -> str | None:
+        """If the disk is full, rewrite one table that is nearly empty, and return its name."""
+        if self._database.disk is None or (space := self._database.disk.measure()).available:
+            return None
+        rows = min(space.free // (4 * space.servers * REWRITE_ROW_BYTES), MAX_REWRITE_ROWS)
+        async with self._database.transaction(self._step_seconds) as connection:
+            await set_lock_timeout(connection)
+            table: str | None = await on(connection).fetch_value("rewrite_emptied_table", rows, REWRITE_ROW_BYTES)
+        return table
 
     async def overdue(self, periods: RetentionPeriods) -> RetentionBacklog:
         """Count the days of data whose deletion is at least a day overdue."""

@@ -152,3 +152,21 @@ with unneeded as materialized (
 )
 delete from secrets s using unneeded u where s.id = u.id
 returning s.id;
+
+-- name: bytes_to_copy
+-- parameters: day date
+-- index: old_days_pkey
+-- Estimate the space that a day's copy still needs. Each event takes about 400 more bytes in headers and indexes.
+select greatest(o.kept_bytes * 1.05 + o.kept * 400
+                - coalesce(pg_total_relation_size(to_regclass(day_copy_name(o.day))), 0), 0)::bigint
+from old_days o where o.day = $1 and o.phase = 'copy';
+
+-- name: abandon_day_copy
+-- parameters: day date
+-- index:
+select abandon_day_copy($1);
+
+-- name: rewrite_emptied_table
+-- parameters: rows integer, row bytes integer
+-- index:
+select rewrite_emptied_table($1, $2);

@@ -59,6 +59,7 @@ class RecoveryTaskSteps(JobSteps):
     """Advances the recovery of one endpoint."""
 
     kind = RECOVERY_TASKS
+    needs_space = True
 
     def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
         super().__init__(database)

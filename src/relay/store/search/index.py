@@ -72,6 +72,8 @@ class WordIndex:
 
     async def claim(self, now: datetime) -> Lease | None:
         """Lease a block that is due, or else a new one. Return None if there is neither. Raise `StoreBusy`."""
+        if self.database.is_disk_full:
+            return None
         async with self.database.transaction() as connection:
             lease = await on(connection).fetch_one("claim_search_block", LEASE, into=Lease)
             if lease is None and await self._add_block(connection, ids.first_at(now - SETTLE)):

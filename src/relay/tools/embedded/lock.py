@@ -6,6 +6,7 @@ directory.
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
 from pathlib import Path
@@ -30,7 +31,11 @@ class FileLock:
                 "it first, or use another data directory."
             ) from error
         os.ftruncate(self._descriptor, 0)
-        os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
+        try:
+            os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
+        except OSError as error:
+            if error.errno not in (errno.ENOSPC, errno.EDQUOT):  # Only the message above needs the process id.
+                raise
 
     def release(self) -> None:
         os.close(self._descriptor)

@@ -37,6 +37,7 @@ async def _load(visit: PageVisit) -> Overview:
         await find_troubled_endpoints(visit.client, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
         await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
+        disk=await visit.deps.services.disk.status() if visit.is_operator else None,
     )
 
 
@@ -59,7 +60,7 @@ async def watch_overview(visit: PageVisit) -> Response:
         )
         yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
 
-    return visit.stream("overview", poll, interval=POLL_SECONDS, write=write)
+    return visit.stream(("overview", visit.is_operator), poll, interval=POLL_SECONDS, write=write)
 
 
 routes = [

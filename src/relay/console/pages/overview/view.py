@@ -12,6 +12,7 @@ from typing import NamedTuple
 from urllib.parse import urlencode
 
 from relay.console.links import tenant_url
+from relay.console.pages.overview.disk import DiskCard, disk_card
 from relay.console.pages.overview.signals import (
     DEAD_LETTERS,
     STATES,
@@ -22,10 +23,12 @@ from relay.console.pages.overview.signals import (
     oldest_card,
 )
 from relay.domain import ids
+from relay.domain.disk import DiskState, DiskStatus
 from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
 from relay.store.auth.wrong_secrets import SuspectSource
 from relay.store.endpoints.health import EndpointSummary
 from relay.ui.wording import FAILING, Status, endpoint_label
+from relay.web.wording.disk import REMEDY, TITLES
 from relay.web.wording.limits import DISABLED, PAUSED
 from relay.web.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
 
@@ -108,11 +111,12 @@ class Overview:
     inflow: SignalCard
     customer_letters: int
     processes: str
+    disk: DiskCard | None
 
     @property
     def needs_action(self) -> bool:
-        """Whether the tenant has a problem of its own. Commit latency covers the whole installation."""
-        return any(each.kind != "commit" for each in self.alerts)
+        """Whether the tenant has a problem of its own. Slow commits and low disk space do not stop its events."""
+        return any(each.kind not in {"commit", "disk-low"} for each in self.alerts)
 
 
 def overview(
@@ -121,11 +125,15 @@ def overview(
     troubled: Sequence[EndpointSummary] = (),
     with_vendor_dead_letters: Sequence[str] = (),
     wrong_secrets: Sequence[SuspectSource] = (),
+    *,
+    disk: DiskStatus | None = None,
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
     commit, oldest = commit_card(signals.commit_latency), oldest_card(signals)
+    volume = None if disk is None else disk_card(disk)
     alerts = [
+        *_disk_alerts(volume),
         *_process_alerts(signals),
         *_failure_alerts(customers, rows),
         *_dead_letter_alerts(signals, bool(with_vendor_dead_letters)),
@@ -141,6 +149,7 @@ def overview(
         holds=_holds(signals),
         limited=[(_limited_link(tenant, each, troubled), each) for each in signals.limited_backlogs[:MAX_BACKLOGS]],
         more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
+        disk=volume,
         commit=commit,
         oldest=oldest,
         inflow=inflow_card(signals),
@@ -198,6 +207,12 @@ def _more(customers: CustomersShown | None, rows: Sequence[Row]) -> Link | None:
     if customers and customers.failing > sum(each.customer is not None for each in rows[:MAX_ROWS]):
         return Link("View all failing customers", "/console/customers/failing")
     return Link("View all endpoints", ENDPOINTS) if len(rows) > MAX_ROWS else None
+
+
+def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
+    if disk is not None and disk.state is not DiskState.OK:
+        action = Link("View disk space", "#disk")
+        yield Alert(f"disk-{disk.state}", disk.badge.tone, TITLES[disk.state], action, REMEDY)
 
 
 def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:

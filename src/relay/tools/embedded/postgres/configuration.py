@@ -13,6 +13,7 @@ from pathlib import Path
 from relay.portability.files import fsync_leaves_drive_cache
 
 SETTINGS_FILE = "relay.conf"
+WAL_FILE = "relay-wal.conf"
 HBA_FILE = "pg_hba.conf"
 STATISTICS_TARGET = 10
 
@@ -41,7 +42,6 @@ class ServerEnvironment:
     """The values from which a server's settings are generated. `memory` is in bytes."""
 
     version: str
-    built_with: str
     memory: int
     sockets: Path
     port: int
@@ -68,7 +68,7 @@ def settings_text(
     """Return the text of `relay.conf`. `overrides` come last, so they take precedence."""
     settings = [
         *_access(environment),
-        *_durability(environment),
+        *_durability(),
         *_memory(environment),
         *_autovacuum(),
         *_logging(environment),
@@ -79,6 +79,25 @@ def settings_text(
         for name, value in overrides.items()
     ]
     header = f"# Written by Relay at each start, for PostgreSQL {environment.version}. Changes to this file are lost.\n"
+    return header + "\n".join(map(str, settings)) + "\n"
+
+
+def wal_settings_text(limit: int, *, is_replicated: bool) -> str:
+    """Return the text of `relay-wal.conf`. `limit` is the server's share of the volume, in bytes."""
+    size = limit // _MIB
+    settings = [
+        PostgresSetting("max_wal_size", f"{size}MB", "Avoid extra checkpoints, as far as the volume allows."),
+        PostgresSetting("min_wal_size", f"{min(size, 256)}MB", "Reuse segments instead of creating them under load."),
+        PostgresSetting(
+            "max_slot_wal_keep_size",
+            f"{min(2 * size, 4096)}MB",
+            "Keep an offline standby from filling the disk with WAL. Beyond this limit, the standby is rebuilt.",
+        ),
+    ]
+    if is_replicated:
+        comment = "Keep WAL that other standbys may need after a promotion."
+        settings.append(PostgresSetting("wal_keep_size", f"{min(size // 2, 256)}MB", comment))
+    header = "# Written by Relay when the free space changes. Changes to this file are lost.\n"
     return header + "\n".join(map(str, settings)) + "\n"
 
 
@@ -108,8 +127,7 @@ def _access(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
     )
 
 
-def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
-    compression = "lz4" if "--with-lz4" in environment.built_with else "off"
+def _durability() -> Sequence[PostgresSetting]:
     write_through = PostgresSetting("wal_sync_method", "fsync_writethrough", "Flush the drive's cache too.")
     return (
         *([write_through] if fsync_leaves_drive_cache() else []),
@@ -117,13 +135,7 @@ def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         PostgresSetting("synchronous_commit", "on", "A commit returns only when it is on disk."),
         PostgresSetting("full_page_writes", "on", "Allow recovery from torn pages."),
         PostgresSetting("wal_level", "replica", "Allow adding standbys without a restart."),
-        PostgresSetting(
-            "max_slot_wal_keep_size",
-            "4GB",
-            "Keep an offline standby from filling the disk with WAL. Beyond this limit, the standby is rebuilt.",
-        ),
-        PostgresSetting("max_wal_size", "3GB", "Avoid extra checkpoints, each of which causes full-page writes."),
-        PostgresSetting("min_wal_size", "256MB", "Reuse WAL segments instead of creating them under load."),
+        PostgresSetting("include_if_exists", WAL_FILE, "The size of the WAL follows the volume."),
         PostgresSetting(
             "checkpoint_timeout",
             "15min",
@@ -131,8 +143,8 @@ def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         ),
         PostgresSetting(
             "wal_compression",
-            compression,
-            "Use lz4 if available. Avoid pglz: it saves 40% of the space but costs 75 µs of CPU time per page.",
+            "off",
+            "Not every build can recover WAL that uses lz4, and pglz costs 75 µs of CPU time per page.",
         ),
     )
 

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from relay.portability.resources import usable_memory
+from relay.store.disk.volume import Volume
 from relay.tools.embedded.account import Account, ProgramRunner, RunMode, account_for, find_runner
 from relay.tools.embedded.credentials import PORT, DatabasePasswords, read_credentials, write_credentials
 from relay.tools.embedded.errors import NoUsableAccount, UnusableDataDirectory
@@ -28,6 +29,7 @@ from relay.tools.embedded.postgres.configuration import (
     ServerEnvironment,
     settings_text,
 )
+from relay.tools.embedded.postgres.full_disk import make_space_to_start
 from relay.tools.embedded.postgres.launch import (
     StartupProgress,
     await_ready,
@@ -39,6 +41,7 @@ from relay.tools.embedded.postgres.launch import (
 )
 from relay.tools.embedded.postgres.log import LogFile, LogTrimmer
 from relay.tools.embedded.postgres.postmaster import Postmaster
+from relay.tools.embedded.postgres.wal import wal_limit, write_wal_settings
 from relay.tools.embedded.programs import PostgresPrograms, find_programs
 from relay.tools.embedded.query import PsqlClient
 from relay.tools.embedded.replication.base_backup import copy_server
@@ -119,6 +122,7 @@ class ServerStartup:
         self._undo.callback(lock.release)
         repair_permissions(self._layout, account, self._report)
         self._remove_leftovers()
+        make_space_to_start(self._layout, Volume(self._layout.home), self._report)
         runner = self._runner(account)
         sockets = prepare_socket_dir(self._layout, account)
         if exists:
@@ -269,7 +273,6 @@ class ServerStartup:
         group = self._spec.group
         environment = ServerEnvironment(
             version=self._programs.version,
-            built_with=self._programs.built_with,
             memory=usable_memory() // (len(group.names) if group is not None else 1),
             sockets=sockets,
             port=PORT,
@@ -299,3 +302,5 @@ class ServerStartup:
     ) -> None:
         for name, text in self._changed_settings(directory, sockets, credentials).items():
             write_atomically(directory / name, text, owner=runner.account.chown_ids)
+        limit, is_replicated = wal_limit(Volume(self._layout.home)), self._spec.group is not None
+        write_wal_settings(directory, limit, is_replicated=is_replicated, owner=runner.account.chown_ids)

@@ -68,7 +68,6 @@ def replication_settings(group: ReplicationGroup, name: str, sockets: Mapping[st
             "latest",
             "When this server is a standby, follow the new primary after a failover.",
         ),
-        PostgresSetting("wal_keep_size", "256MB", "Keep WAL that other standbys may need after a promotion."),
         PostgresSetting("wal_retrieve_retry_interval", "500ms", "Find a new primary quickly."),
         PostgresSetting(
             "wal_receiver_timeout", "10s", "Use a short timeout, because all servers are on the same machine."

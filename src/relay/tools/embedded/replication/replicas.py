@@ -15,6 +15,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from relay.store.disk.volume import Volume
 from relay.tools.embedded.account import account_for
 from relay.tools.embedded.errors import EmbeddedError, StartFailed, UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths, translate_os_errors
@@ -44,6 +45,7 @@ from relay.tools.embedded.replication.roles import (
     read_roles,
 )
 from relay.tools.embedded.server import EmbeddedServer, ignore_progress
+from relay.tools.embedded.space import SpaceKeeper
 from relay.tools.embedded.timing import DEFAULT_TIMING, Timing
 
 STREAMING_TIMEOUT_SECONDS = 15.0
@@ -81,6 +83,7 @@ class EmbeddedReplicas:
         self._servers: dict[str, EmbeddedServer] = {}
         self._watchdogs = {name: StandbyWatchdog(timing.standstill) for name in self._names}
         self._next_monitor_at = 0.0
+        self._space: SpaceKeeper | None = None
 
     @property
     def pids(self) -> tuple[int, ...]:
@@ -109,6 +112,7 @@ class EmbeddedReplicas:
                 roles = self._read_roles()
             self._bring_up(roles, progress)
             self._await_standbys(progress)
+            self._keep_space(progress)
             undo.pop_all()
 
     def repair(
@@ -120,7 +124,9 @@ class EmbeddedReplicas:
         """
         progress = _startup_progress(on_progress, cancel)
         with translate_os_errors(self._layout):
-            return self._bring_up(self._read_roles(), progress)
+            is_healthy = self._bring_up(self._read_roles(), progress)
+            self._keep_space(progress)
+            return is_healthy
 
     def stop(self) -> None:
         """Stop all servers, starting with the primary so that the standbys receive all of its WAL.
@@ -153,6 +159,11 @@ class EmbeddedReplicas:
             # With standbys, `max_connections` can only grow, because a standby's must be at least the primary's.
             recorded = [recorded_max_connections(programs, self._cluster(name)) for name in existing]
             self._connections = max([self._connections, *recorded])
+
+    def _keep_space(self, progress: StartupProgress) -> None:
+        self._space = self._space or SpaceKeeper(Volume(self._layout.home))
+        running = {self._cluster(name): each.client() for name, each in self._servers.items() if each.alive()}
+        self._space.step(running, progress.report)
 
     def _cluster(self, name: str) -> Path:
         return ServerPaths(self._data_dir, name).cluster
@@ -192,6 +203,7 @@ class EmbeddedReplicas:
         if server.started:
             progress.report(f"Server {name} stopped unexpectedly. Restarting it")
         server.stop()  # Release the dead server's resources.
+        self._space = None  # A new keeper checks everything again.
         server.start_with(progress)
         if self._group is not None:
             create_slots(server.client(), self._group.others(name))

@@ -1,0 +1,35 @@
+"""Telemetry events about the embedded database's volume."""
+
+from __future__ import annotations
+
+from relay.domain.telemetry.declaration import DEBUG, ERROR, INFO, WARNING, TelemetryEvent, telemetry_event
+
+
+@telemetry_event(DEBUG)
+class DiskMeasured(TelemetryEvent):
+    """The embedded database's volume was measured."""
+
+    size_bytes: int
+    available_bytes: int
+    days_left: float
+
+
+@telemetry_event(WARNING)
+class DiskSpaceLow(TelemetryEvent):
+    """The embedded database's volume is nearly full, or will be within a week. Enlarge it or shorten retention."""
+
+    available_bytes: int
+
+
+@telemetry_event(ERROR)
+class DiskFilled(TelemetryEvent):
+    """The embedded database's volume is down to its reserve. New events get 503, and deliveries continue."""
+
+    available_bytes: int
+
+
+@telemetry_event(INFO)
+class DiskRecovered(TelemetryEvent):
+    """The embedded database's volume has enough space again."""
+
+    available_bytes: int

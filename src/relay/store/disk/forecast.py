@@ -1,0 +1,49 @@
+"""Report the volume's space, and how long it lasts at the last week's traffic. Any process can do this."""
+
+from __future__ import annotations
+
+import math
+
+from relay.domain.disk import MIB, DiskSpace, DiskStatus
+from relay.domain.runtime import Runtime
+from relay.store.db.database import Database
+from relay.store.maintenance.growth import measure_growth
+from relay.store.maintenance.retention import RetentionPeriods
+
+GROWTH_SECONDS = 600.0
+"""How long a measurement of the growth is used, unless the available space changes by a tenth."""
+
+
+class DiskForecast:
+    """The status of a database's volume. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database, periods: RetentionPeriods, runtime: Runtime) -> None:
+        self._runtime = runtime
+        self._database = database
+        self._periods = periods
+        self._daily_growth = 0.0
+        self._remaining_growth = 0
+        self._available_then = 0
+        self._expires_at = -math.inf
+
+    async def status(self) -> DiskStatus | None:
+        """Return None for an external database. A full volume needs no query, because its server may be down."""
+        status = self.cached_status()
+        if status is None or not status.space.available or not self._is_outdated(status.space):
+            return status
+        growth = await measure_growth(self._database, self._periods)
+        self._daily_growth = (growth.event_bytes + growth.attempt_bytes) / growth.days
+        self._remaining_growth = growth.projected_bytes(self._periods) - growth.database_bytes
+        self._available_then, self._expires_at = status.space.available, self._runtime.monotonic() + GROWTH_SECONDS
+        return self.cached_status()
+
+    def cached_status(self) -> DiskStatus | None:
+        """Return the current space with the last known growth."""
+        if self._database.disk is None:
+            return None
+        space = self._database.disk.measure()
+        return DiskStatus(space, space.days_left(self._daily_growth, self._remaining_growth))
+
+    def _is_outdated(self, space: DiskSpace) -> bool:
+        change = abs(space.available - self._available_then)
+        return self._runtime.monotonic() >= self._expires_at or change > max(self._available_then // 10, MIB)

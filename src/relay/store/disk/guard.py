@@ -1,0 +1,112 @@
+"""Keep new data out of the volume's reserve.
+
+The guard measures the volume again after each mebibyte that it admits, so a burst cannot pass between two samples.
+Near the reserve, lock files limit the concurrent large writes of all processes to the number that fit.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import math
+import os
+from collections.abc import AsyncIterator
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext
+from pathlib import Path
+
+from relay.domain.disk import MIB, DiskSpace
+from relay.domain.runtime import Runtime
+from relay.store.db.errors import DiskFull, StoreUnavailable
+from relay.store.disk.volume import Volume
+
+SAMPLE_SECONDS = 0.1
+SAMPLE_BYTES = MIB
+CONCURRENT_WRITES = 64
+"""A large write needs no turn if this many of its size fit."""
+TURN_SECONDS = 5.0
+_POLL_SECONDS = 0.02
+
+AT_RESERVE = "the database's disk is full, apart from the reserve for deliveries and pruning"
+UNGUARDED = nullcontext()
+
+
+class DiskGuard:
+    """One pool's view of the volume. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, volume: Volume, runtime: Runtime) -> None:
+        self._runtime = runtime
+        self._volume = volume
+        self._space = DiskSpace(0, 0)
+        self._expires_at = -math.inf
+        self._admitted = 0
+
+    def measure(self) -> DiskSpace:
+        try:
+            self._space = self._volume.measure()
+        except OSError as error:
+            raise _unreadable(error) from error
+        self._expires_at, self._admitted = self._runtime.monotonic() + SAMPLE_SECONDS, 0
+        return self._space
+
+    def check(self, size: int = 0) -> None:
+        """Raise `DiskFull` unless `size` bytes of new data fit."""
+        self._admitted += size
+        if self._admitted >= SAMPLE_BYTES or self._runtime.monotonic() >= self._expires_at:
+            self.measure()
+        if not self._space.admits(size):
+            raise DiskFull(AT_RESERVE)
+
+    def writing(self, size: int) -> AbstractAsyncContextManager[None]:
+        """Return the context in which to write `size` bytes of new data. Raise `DiskFull` if they do not fit."""
+        self.check(size)
+        if size < SAMPLE_BYTES or self._space.admits(size * CONCURRENT_WRITES):
+            return UNGUARDED
+        return self._turn(size)
+
+    def prepare_copy(self, size: int) -> bool:
+        """Return whether pruning may copy `size` bytes, and give it the reserve file's space if it needs that now."""
+        try:
+            self._volume.release_reserve_if_needed()
+        except OSError as error:
+            raise _unreadable(error) from error
+        return self.measure().can_copy(size)
+
+    @asynccontextmanager
+    async def _turn(self, size: int) -> AsyncIterator[None]:
+        deadline = self._runtime.monotonic() + TURN_SECONDS
+        while (descriptor := self._lock_slot(size)) is None:
+            if self._runtime.monotonic() >= deadline:
+                raise DiskFull("the database's disk has no space beside the large writes that are in progress")
+            await self._runtime.sleep(_POLL_SECONDS)
+            self.check(size)
+        try:
+            self.check(size)
+            yield
+        finally:
+            os.close(descriptor)
+
+    def _lock_slot(self, size: int) -> int | None:
+        """Lock one of as many files as writes of this size fit. Return its descriptor, or None if all are locked."""
+        for slot in range(1, CONCURRENT_WRITES):
+            if not self._space.admits(size * slot):
+                break
+            try:
+                return _lock(self._volume.directory / f"write-{slot}.lock")
+            except BlockingIOError:
+                continue
+            except OSError as error:
+                raise _unreadable(error) from error
+        return None
+
+
+def _lock(path: Path) -> int:
+    descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o600)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError:
+        os.close(descriptor)
+        raise
+    return descriptor
+
+
+def _unreadable(error: OSError) -> StoreUnavailable:
+    return StoreUnavailable(f"cannot use the database's volume: {error}")

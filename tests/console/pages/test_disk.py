@@ -1,0 +1,73 @@
+"""A filling volume is announced to the operator, rejects only new data, and needs no restart afterward."""
+
+import os
+from urllib.parse import urlsplit
+
+import pytest
+
+from relay.store.jobs.steps import StepFailed
+from relay.store.replays.steps import ReplaySteps
+from tests.support.credentials import bearer
+from tests.support.volumes import simulated_volume
+
+EVENT = {"type": "invoice.paid", "payload": 1}
+
+
+@pytest.fixture
+def volume(harness, tmp_path):
+    with simulated_volume(harness.relay.database, tmp_path) as simulated:
+        yield simulated
+
+
+async def test_warning_comes_first_and_deliveries_continue(harness, browser, volume):
+    relay = harness.relay
+    key = await relay.credentials.key("operator", "admin", "ingest")
+    relay.default_headers[:] = [bearer(key.secret)]
+    await browser.sign_in(key.secret)
+    await relay.create()
+    source = (
+        await relay.send("POST", "/v1/sources", {"name": "shop", "provider": "token", "type_prefix": "shop"})
+    ).json()
+    await relay.post_event()
+    assert (await browser.get("/console/")).values("data-disk") == ["ok"]
+
+    volume.leave(150)
+    assert "disk-low" in (await browser.get("/console/")).values("data-alert")
+    assert (await relay.get("/readyz")).json()["warnings"]
+
+    volume.leave(99)
+    assert "disk-full" in (await browser.get("/console/")).values("data-alert")
+    for path, body in (
+        ("/v1/events", EVENT),
+        ("/v1/events/batch", [EVENT]),
+        (urlsplit(source["ingest_url"]).path, EVENT),
+    ):
+        assert (await relay.send("POST", path, body)).status == 503, path
+    assert await relay.count("journal") == 1
+    assert await relay.claim()
+
+    volume.leave(101)
+    await relay.post_event()
+
+
+async def test_replay_waits_for_space(harness, volume):
+    relay = harness.relay
+    await relay.post_event()
+    endpoint = await relay.create()
+    reply = await relay.send("POST", f"/v1/endpoints/{endpoint['id']}/replays", {"since": "2020-01-01", "mode": "all"})
+    assert reply.status == 202, reply
+    await relay.sql("update replays set next_step_at = now()")
+    volume.leave(99)
+    with pytest.raises(StepFailed):
+        await ReplaySteps(relay.database, entropy=os.urandom).take_step()
+    assert await relay.count("deliveries") == 0
+
+
+async def test_only_the_operator_sees_the_disk(harness, browser, volume):
+    await harness.relay.post_event()
+    volume.leave(99)
+    await harness.relay.credentials.key("operator")
+    await browser.sign_in((await harness.relay.credentials.key("admin")).secret)
+    page = await browser.get("/console/")
+    assert (page.status, page.values("data-disk")) == (200, [])
+    assert "disk-full" not in page.values("data-alert")

@@ -1,0 +1,42 @@
+"""The guard notices a burst between two samples, even from several processes."""
+
+import asyncio
+from dataclasses import replace
+
+import pytest
+
+from relay.app.wiring.runtime import system_runtime
+from relay.domain.disk import MIB
+from relay.store.db.errors import DiskFull
+from relay.store.disk.guard import DiskGuard
+from relay.store.disk.volume import Volume
+from tests.support.volumes import SimulatedVolume
+
+FROZEN = replace(system_runtime(), monotonic=lambda: 0.0)
+
+
+def test_volume_is_measured_again_after_a_mebibyte(tmp_path):
+    disk = SimulatedVolume(tmp_path)
+    guard = DiskGuard(disk.volume, FROZEN)
+    guard.check()
+    disk.leave(99)
+    guard.check(MIB // 2)
+    with pytest.raises(DiskFull):
+        guard.check(MIB // 2)
+
+
+async def test_concurrent_large_writes_leave_half_of_the_reserve(tmp_path):
+    disk = SimulatedVolume(tmp_path)
+    disk.leave(200)
+
+    async def write():
+        async with DiskGuard(disk.volume, FROZEN).writing(25 * MIB):
+            await asyncio.sleep(0)
+            disk.free -= 50 * MIB
+
+    results = await asyncio.gather(*(write() for _ in range(5)), return_exceptions=True)
+    assert (sum(isinstance(each, DiskFull) for each in results), disk.free) == (2, 50 * MIB)
+
+
+def test_file_system_without_a_size_is_never_full(tmp_path):
+    assert Volume(tmp_path, lambda _: (0, 0, 0)).measure().admits(25 * MIB)

@@ -1,0 +1,147 @@
+"""`relay up` on a real volume of 500 MiB, which events or another program fill."""
+
+import asyncio
+import base64
+import os
+import signal
+import subprocess
+import sys
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+from tests.support.installation import (
+    LOOPBACK,
+    Installation,
+    Service,
+    add_endpoint,
+    api,
+    children,
+    eventually,
+    free_port,
+    kill,
+)
+from tests.support.postgres import throwaway_directory
+from tests.support.volumes import private_volume
+from tests.system.conftest import LONG_TIMEOUTS, managed
+
+pytestmark = [pytest.mark.slow, pytest.mark.real_start, pytest.mark.timeout(600)]
+
+CLOCK_SHIM = Path(__file__).parents[2] / "support/jumping"
+DEADLINE = 120
+QUERY = """
+import asyncio, asyncpg, pathlib, sys
+from relay.tools.embedded import running_dsn
+async def main():
+    connection = await asyncpg.connect(running_dsn(pathlib.Path(sys.argv[1])))
+    print(await connection.fetchval(sys.argv[2]))
+    await connection.close()
+asyncio.run(main())
+"""
+
+
+@pytest.fixture
+def volume():
+    with throwaway_directory() as directory, private_volume(directory / "volume", 500) as mounted:
+        yield mounted
+
+
+@pytest.fixture
+def installation(volume, tmp_path, request):
+    yield from managed(Installation(tmp_path, None, {**LONG_TIMEOUTS, "RELAY_DATA_DIR": str(volume.path)}), request)
+
+
+def up(installation, volume, **environment):
+    environment |= {name: f"{LOOPBACK}:{free_port()}" for name in ("RELAY_BIND", "RELAY_METRICS_BIND")}
+    log = installation.directory / f"up-{len(installation.services)}.log"
+    service = Service("up", ("up", "--single-process"), installation.environment | environment, log, volume.enter)
+    installation.services.append(service)
+    service.start()
+    assert service.started
+    return service
+
+
+def crash(service, volume):
+    server = int((volume.outside / "pg/r1/postmaster.pid").read_text().split()[0])
+    service.kill()
+    for pid in (server, *children(server)):
+        kill(pid, signal.SIGKILL)
+
+
+def query(volume, sql):
+    command = [*volume.enter, sys.executable, "-c", QUERY, volume.path, sql]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True, timeout=DEADLINE).stdout.strip()
+
+
+def post(service, size=0):
+    body = b'{"type": "a.b", "data": "%s"}' % base64.b64encode(os.urandom(size))
+    with api(service) as client:
+        return client.post("/v1/events", content=body, headers={"Content-Type": "application/json"}).status_code
+
+
+def change(service, endpoint, action):
+    with api(service) as client:
+        client.post(f"/v1/endpoints/{endpoint['id']}/{action}").raise_for_status()
+
+
+def until(condition, description):
+    asyncio.run(eventually(lambda: asyncio.to_thread(condition), DEADLINE, description))
+
+
+def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(installation, volume, receiver):
+    offset = installation.directory / "offset"
+    offset.write_text(str(-4 * 86_400))
+    relay = up(installation, volume, PYTHONPATH=str(CLOCK_SHIM), CLOCK_OFFSET_FILE=str(offset))
+    for age in (4, 3):
+        day = datetime.now(UTC).date() - timedelta(days=age)
+        bounds = f"from ('{day}') to ('{day + timedelta(days=1)}')"
+        query(volume, f"create table if not exists journal_{day:%Y%m%d} partition of journal for values {bounds}")
+    endpoint = add_endpoint(relay, receiver.url())
+    change(relay, endpoint, "pause")
+    accepted = 0
+    while (status := post(relay, 375_000)) == 202:
+        accepted += 1
+    assert (status, accepted > 500) == (503, True)
+    until(lambda: "append_failed" in relay.log.read_text(), "the rejection is logged")
+    log = relay.log.read_text()
+    assert log.index("disk_space_low") < log.index("append_failed")
+    with api(relay) as client:
+        assert "relay_disk_size_bytes 5.24288e+08" in client.get("/metrics").text
+
+    crash(relay, volume)
+    relay = up(installation, volume)
+    change(relay, endpoint, "resume")
+    receiver.wait_for(accepted, DEADLINE)
+    delivered = "select count(*) from receipts where outcome = 'delivered'"
+    until(lambda: int(query(volume, delivered)) == accepted, "every event is delivered")
+
+    query(volume, "update receipts set closed_at = closed_at - interval '4 days'")
+    assert relay.stop() == 0
+    relay = up(installation, volume, RELAY_RETAIN_DELIVERED_DAYS="1")
+    until(lambda: "days_dropped" in relay.log.read_text() and post(relay) == 202, "retention has made space")
+    assert {post(relay, 375_000) for _ in range(100)} == {202}
+    assert "No space left" not in (volume.outside / "pg/r1.log").read_text()
+
+
+@pytest.mark.parametrize("has_reserve", [True, False])
+def test_volume_that_another_program_fills_starts_delivers_and_resumes(installation, volume, receiver, has_reserve):
+    relay = up(installation, volume)
+    endpoint = add_endpoint(relay, receiver.url())
+    change(relay, endpoint, "pause")
+    assert {post(relay, 1000) for _ in range(20)} == {202}
+    crash(relay, volume)
+    if not has_reserve:
+        # An earlier release kept no reserve, and its failed recovery has already deleted the caches.
+        for path in (volume.outside / "pg/reserve", *volume.outside.rglob("pg_internal.init")):
+            path.unlink()
+    volume.fill()
+
+    relay = up(installation, volume)
+    assert post(relay) == 503
+    change(relay, endpoint, "resume")
+    receiver.wait_for(20, DEADLINE)
+
+    volume.empty()
+    until(lambda: post(relay) == 202, "events are accepted again")
+    until((volume.outside / "pg/reserve").exists, "the reserve is held again")
