@@ -23,6 +23,14 @@ _JOINERS = b"_-.@"
 _SPACE_OUT = bytes(b if b > 127 or chr(b).isalnum() or b in _JOINERS else 32 for b in range(256)).lower()
 _SPACE_JOINERS = bytes.maketrans(_JOINERS, b" " * len(_JOINERS))
 
+_OPTIONAL_ESCAPES = (
+    "",
+    "<>&\u2028\u2029",  # Go and Rails
+    "<>&='\u2028\u2029",  # Gson
+    "<>&+'`\"",  # .NET
+)
+"""The characters that common JSON encoders write as code points although they need not."""
+
 MatchField = Literal["event_id", "subject", "payload"]
 
 
@@ -41,7 +49,12 @@ def is_form(content_type: str) -> bool:
 
 def spellings(text: str, *, in_form: bool) -> list[bytes]:
     """Return the byte strings that stand for the text, in lowercase."""
-    found = [text, *(json.dumps(text, ensure_ascii=only_ascii)[1:-1] for only_ascii in (True, False))]
+    found = [text]
+    for only_ascii in (True, False):
+        escapes = {ord(each): json.dumps(each, ensure_ascii=only_ascii)[1:-1] for each in set(text)}
+        found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP
+        for optional in _OPTIONAL_ESCAPES:
+            found.append(text.translate(escapes | {code: f"\\u{code:04x}" for code in map(ord, optional)}))
     if in_form:
         found += [quote(text, safe=""), quote_plus(text)]
     return list(dict.fromkeys(each.encode().lower() for each in found))
