@@ -14,6 +14,7 @@ from relay.domain.events.subject import subject_digest
 from relay.store.db.database import Database
 from relay.store.db.filters import ReceiptFilter
 from relay.store.history.listing import History
+from relay.store.journal.payload_memory import LARGE_BYTES, turn
 from relay.store.search.events import EventSearch, Position, SearchLimits
 from relay.store.search.matcher import Query
 from relay.web.outages import outage_problem
@@ -88,6 +89,13 @@ async def test_exact_matches_and_whole_words_do_not_wait_for_partial_ones(harnes
     assert await pages(harness, "1042", receipt=receipt_at(0)) == [["#3", "#2", "1042", "#0"], ["#4"]]
 
 
+async def test_text_is_found_as_common_json_encoders_write_it(harness):
+    php, go = rb"\u00e9\/?a=b&c+d", r"é/?a=b\u0026c+d".encode()
+    gson, dotnet = r"é/?a\u003db\u0026c+d".encode(), rb"\u00E9/?a=b\u0026c\u002Bd"
+    await harness.append(*(event_at(n, each) for n, each in enumerate((php, go, gson, dotnet))))
+    assert await pages(harness, "é/?a=b&c+d", limits=SearchLimits()) == [["#3", "#2", "#1", "#0"]]
+
+
 async def test_frequent_matches_come_newest_first(harness):
     await harness.append(*(event_at(n, b"paid" if n % 2 else b"unpaid") for n in range(6)))
     assert await pages(harness, "paid", limit=2) == [["#5", "#4"], ["#3", "#2"], ["#1", "#0"]]
@@ -108,6 +116,40 @@ async def test_event_that_commits_after_its_block_was_built_is_found(harness):
     await build_index(harness)
     await harness.append(event_at(1.5, b"needle"))
     assert await pages(harness, "needle") == [["#1.5"]]
+
+
+@pytest.mark.parametrize("rebuilt_after", [0, 1])
+async def test_late_event_appears_once_if_its_block_is_rebuilt_between_pages(harness, rebuilt_after):
+    await harness.append(*(event_at(n, b"needle" if n == 6 else b"{}") for n in range(12)))
+    await build_index(harness)
+    await harness.append(event_at(1.5, b"needle"))
+    searching = each_page(harness, "needle")
+    found = [await anext(searching) for _ in range(rebuilt_after)]
+    await harness.sql("select erase_events($1)", [receipt_at(2)])
+    await build_index(harness)
+    assert found + [page async for page in searching] == [["#6"], ["#1.5"]]
+
+
+async def test_large_payloads_keep_their_place_among_small_ones(harness):
+    await harness.append(*(event_at(n, b"paid".ljust(LARGE_BYTES + 1 if n in (1, 5) else 0)) for n in range(6)))
+    found = await pages(harness, "paid", limits=SearchLimits(600), limit=2)
+    assert found == [["#5", "#4"], ["#3", "#2"], ["#1", "#0"]]
+
+
+async def test_search_that_waits_for_memory_delays_no_other(harness):
+    large, small = await add_customers(harness, 2)
+    await harness.append(event_at(0, b"paid".ljust(LARGE_BYTES + 1), large), event_at(1, b"paid", small))
+    search = EventSearch(harness.database)
+
+    async def look(tenant):
+        page = await search.page(Query(tenant, "paid", ReceiptFilter()), Position(), limit=5, deliveries=0)
+        return [each.event_id for each, _ in page.items]
+
+    async with asyncio.TaskGroup() as tasks, turn(TENANT, 1 << 50):
+        waiting = tasks.create_task(look(large))
+        assert await tasks.create_task(look(small)) == ["#1"]
+        assert not waiting.done()
+    assert waiting.result() == ["#0"]
 
 
 async def test_text_that_spans_two_parts_of_a_large_payload_is_found(harness):

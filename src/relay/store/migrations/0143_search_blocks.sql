@@ -7,6 +7,7 @@ select lock_alone(array['journal'::regclass, 'receipts'::regclass]);
 create table search_blocks (
     first_id uuid primary key,
     end_id uuid not null,
+    added_at timestamptz not null default now(),
     -- When to build the block, or null if it is built.
     due_at timestamptz,
     lease_token uuid,

@@ -4,9 +4,11 @@ A search reads events newest first for as long as its pages fill. Once a page do
 older events: for exact IDs, for the subject, for whole words, and for the rest. An event's content decides which pass
 returns it, so it appears once even if the index changes between pages.
 
-The last pass reads every event, and also returns the whole words that the index lacks, such as those of a late commit.
+The last pass reads every event, and also returns the whole words that the index lacks. An event that was stored after
+its block was added always belongs to that pass, because a rebuild can add its words between two pages.
 
 A process examines one window at a time, and tenants take turns. Searches therefore leave the other connections free.
+Large payloads have their own turns, so that a wait for their memory delays no other search.
 """
 
 from __future__ import annotations
@@ -28,7 +30,8 @@ from relay.store.db.filters import ReceiptFilter
 from relay.store.db.paging import Page
 from relay.store.history.listing import NEWEST, OLDEST, load_receipts
 from relay.store.history.receipts import ReceiptView
-from relay.store.search.index import IdRange, likely_ranges, millisecond_of
+from relay.store.journal.payload_memory import LARGE_BYTES
+from relay.store.search.index import IdRange, is_newer_than_block, likely_ranges, millisecond_of
 from relay.store.search.matcher import Candidate, Matcher, Pass, Query
 
 PAGE_SECONDS = 2.0
@@ -75,6 +78,7 @@ class EventSearch:
         self._database = database
         self._limits = limits or SearchLimits()
         self._turns = FairLock()
+        self._large_turns = FairLock()
 
     async def page(
         self, query: Query, start: Position, *, limit: int, deliveries: int
@@ -84,26 +88,28 @@ class EventSearch:
             start = start._replace(before=min(start.before, ids.first_at(query.filters.until)))
         clock = asyncio.get_running_loop().time
         deadline = clock() + self._limits.seconds
-        async with self._turn(query.caller):
+        async with self._turn(self._turns, query.caller):
             matcher = await Matcher.prepare(self._database, query, start.before)
         walk = _Walk(self._database, query, matcher, self._limits, start, limit)
         while True:
-            async with self._turn(query.caller):
+            async with self._turn(self._large_turns if walk.large else self._turns, query.caller):
                 await walk.step()
+                if walk.large:
+                    continue
                 if walk.is_page_ready or (walk.at.current is not Pass.RECENT and clock() >= deadline):
                     return await walk.page(deliveries)
 
     @asynccontextmanager
-    async def _turn(self, caller: str) -> AsyncIterator[None]:
+    async def _turn(self, turns: FairLock, caller: str) -> AsyncIterator[None]:
         try:
             async with asyncio.timeout(self._limits.wait_seconds):
-                await self._turns.acquire(caller)
+                await turns.acquire(caller)
         except TimeoutError:
             raise TooManySearches("too many searches are in progress") from None
         try:
             yield
         finally:
-            self._turns.release()
+            turns.release()
 
 
 class _Walk:
@@ -114,6 +120,8 @@ class _Walk:
     ) -> None:
         self.at = start
         self.is_page_ready = False
+        # The current window's large payloads, which the next step examines.
+        self.large: list[Candidate] = []
         self._database = database
         self._query = query
         self._matcher = matcher
@@ -128,7 +136,22 @@ class _Walk:
         self._is_finished = False
 
     async def step(self) -> None:
-        """Examine the next window."""
+        """Examine the next window, or the large payloads of the current one."""
+        if self.large:
+            await self._collect(self.large)
+            self.large = []
+        else:
+            await self._read_window()
+        if self.large:
+            return
+        if len(self._found) > self._limit:
+            self._found.sort(key=lambda each: (each[0].current, -each[0].before.int))
+            del self._found[self._limit :]
+            self.at, self.is_page_ready = self._found[-1][0], True
+        else:
+            self._advance(self._ranges[0].end if self._ranges else self._planned_to)
+
+    async def _read_window(self) -> None:
         filters = self._filters()
         if not self._ranges:
             ranges, self._planned_to = await self._plan() if filters else ([], self._first)
@@ -137,14 +160,10 @@ class _Walk:
             within = self._ranges.popleft()
             events = self._windows.popleft() if self._windows else self._limits.windows[-1]
             candidates, floor = await self._matcher.candidates(filters, within, events, self._limits.window_bytes)
-            await self._collect(candidates)
+            await self._collect([each for each in candidates if each.size <= LARGE_BYTES])
+            self.large = [each for each in candidates if each.size > LARGE_BYTES]
             if floor > within.first:
                 self._ranges.appendleft(IdRange(within.first, floor))
-        if len(self._found) > self._limit:
-            self._found.pop()
-            self.at, self.is_page_ready = self._found[-1][0], True
-        else:
-            self._advance(self._ranges[0].end if self._ranges else self._planned_to)
 
     def _advance(self, before: UUID) -> None:
         current, split = self.at.current, self.at.split
@@ -191,11 +210,15 @@ class _Walk:
         current, checked_to = self.at.current, NEWEST
         likely: list[IdRange] = []
         for event in candidates:
-            if len(self._found) > self._limit:
+            # A large payload can be newer than the matches that filled the page.
+            if len(self._found) > self._limit and not self.large:
                 return
             if (found := await self._matcher.match(event)) is None:
                 continue
             (its_pass, match), receipt = found, event.receipt_id
+            needs_index = its_pass is Pass.WORDS and current >= Pass.WORDS
+            if needs_index and await is_newer_than_block(self._database, receipt, event.committed_at):
+                its_pass = Pass.REST
             if current is Pass.REST and its_pass is Pass.WORDS:
                 if receipt < checked_to:
                     remaining = IdRange(candidates[-1].receipt_id, millisecond_of(receipt).end)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from enum import IntEnum
 from typing import NamedTuple
 from uuid import UUID
@@ -72,6 +73,7 @@ class Candidate(NamedTuple):
     receipt_id: UUID
     event_id: str
     content_type: str
+    committed_at: datetime
     size: int
     payload: bytes | None
     has_subject: bool

@@ -35,14 +35,14 @@ select s.ids[1] as newest, s.ids[cardinality(s.ids)] as oldest, cardinality(s.id
 with event as (
     select j.* from unnest($receipts::uuid[], $days::date[]) as w (id, day)
     cross join lateral (
-        select j0.receipt_id, j0.event_id, j0.content_type, j0.payload from journal j0
+        select j0.receipt_id, j0.event_id, j0.content_type, j0.committed_at, j0.payload from journal j0
         where j0.day = w.day and j0.receipt_id = w.id offset 0
     ) j
     where $receipts is not null
     union all
-    select j.receipt_id, j.event_id, j.content_type, j.payload from unnest($days) as d (day)
+    select j.receipt_id, j.event_id, j.content_type, j.committed_at, j.payload from unnest($days) as d (day)
     cross join lateral (
-        select j0.receipt_id, j0.event_id, j0.content_type, j0.payload, j0.tenant from journal j0
+        select j0.receipt_id, j0.event_id, j0.content_type, j0.committed_at, j0.payload, j0.tenant from journal j0
         where j0.day = d.day and j0.receipt_id >= $first_id::uuid and j0.receipt_id < $end_id::uuid
         order by j0.receipt_id desc offset 0
     ) j
@@ -54,7 +54,8 @@ with event as (
            ) is true as has_subject
     from event e
 )
-select s.receipt_id, s.event_id, s.content_type, s.size, s.has_subject, s.total >= $max_bytes::bigint as is_last,
+select s.receipt_id, s.event_id, s.content_type, s.committed_at, s.size, s.has_subject,
+       s.total >= $max_bytes::bigint as is_last,
        case when s.size <= $small_bytes::integer then s.payload end as payload,
        (select r.void_at is null from receipts r where r.id = s.receipt_id) is true as is_visible
 from sized s
