@@ -1111,6 +1111,7 @@ CREATE TABLE public.schemas (
 CREATE TABLE public.search_blocks (
     first_id uuid NOT NULL,
     end_id uuid NOT NULL,
+    added_at timestamp with time zone DEFAULT now() NOT NULL,
     due_at timestamp with time zone,
     lease_token uuid,
     offsets integer[],
@@ -1592,9 +1593,9 @@ END;
 
 CREATE INDEX deliveries_in_order ON public.deliveries USING btree (endpoint_id, order_key, (((status = 'dead'::public.delivery_status) OR (due_at = public.parked_at()))), order_no) WHERE ((order_key IS NOT NULL) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'in_flight'::public.delivery_status, 'dead'::public.delivery_status])));
 
-CREATE INDEX deliveries_late ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE 
+CREATE INDEX deliveries_late ON public.deliveries USING btree (endpoint_id, COALESCE(success_at, claimed_at)) WHERE 
 CASE
-    WHEN ((status = 'delivered'::public.delivery_status) AND (attempts = 1)) THEN ((last_error IS NOT NULL) OR public.is_claimed_late(id, claimed_at))
+    WHEN ((status = 'delivered'::public.delivery_status) AND (attempts = 1)) THEN (public.may_have_failed(last_error, acked_token, dead_at, due_at, claimed_at) OR public.is_claimed_late(id, COALESCE(success_at, claimed_at)))
     ELSE NULL::boolean
 END;
 
@@ -1615,6 +1616,10 @@ CREATE INDEX deliveries_to_delivered ON public.deliveries USING btree (endpoint_
 CREATE INDEX deliveries_to_pending ON public.deliveries USING btree (endpoint_id, id) WHERE ((status = 'pending'::public.delivery_status) AND (endpoint_id IS NOT NULL));
 
 CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE ((attempts > 1) OR ((attempts = 1) AND (status = ANY (ARRAY['pending'::public.delivery_status, 'dead'::public.delivery_status]))));
+
+CREATE INDEX delivery_attempts_delayed ON ONLY public.delivery_attempts USING btree (at) WHERE (wait_ms > (60000)::double precision);
+
+CREATE INDEX delivery_attempts_default_delayed ON public.delivery_attempts_default USING btree (at) WHERE (wait_ms > (60000)::double precision);
 
 CREATE UNIQUE INDEX disabled_periods_open ON public.disabled_periods USING btree (endpoint_id) WHERE (enabled_at IS NULL);
 
@@ -1781,6 +1786,8 @@ CREATE INDEX tenants_top_level ON public.tenants USING btree (id) WHERE (parent 
 CREATE UNIQUE INDEX tenants_uid ON public.tenants USING btree (parent, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
 
 CREATE INDEX transformations_secret ON public.transformations USING btree (secret_id) WHERE (secret_id IS NOT NULL);
+
+ALTER INDEX public.delivery_attempts_delayed ATTACH PARTITION public.delivery_attempts_default_delayed;
 
 ALTER INDEX public.delivery_attempts_pkey ATTACH PARTITION public.delivery_attempts_default_pkey;
 

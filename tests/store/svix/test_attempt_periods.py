@@ -80,3 +80,36 @@ async def test_counts_continue_beyond_one_batch(harness, endpoint):
     for batch in (1, 3, 100):
         counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID, batch)
         assert counts == {"success": 16, "fail": 28, "pending": 0, "sending": 4}
+
+
+@pytest.mark.parametrize("move", [ACK, RETRY, DEAD, DeliveryTransition("receive")])
+async def test_attempt_long_after_its_claim_is_in_its_own_period(harness, move):
+    endpoint = await harness.add_endpoint()
+    await harness.enqueue(1, endpoint)
+    claimed = await harness.claim_one(lease=3_600)
+    made = attempt(claimed, move, dead=DeadReason.EXHAUSTED if move is DEAD else None)
+    await harness.record(made._replace(phases=made.phases._replace(wait_ms=1_800_000)))
+    since, until = (claimed.claimed_at + timedelta(minutes=each) for each in (29, 31))
+    period = Selection(5, low=ids.first_at(since), high=ids.first_at(until))
+    listed = await AttemptStore(harness.database).list(TENANT, period, AttemptFilter(endpoint=endpoint))
+    assert [each.delivery_id for each in listed.items] == [claimed.id]
+    pages = ExportReader(harness.database).attempts(TENANT, [endpoint], since, until)
+    assert [each.delivery_id async for page in pages for each in page] == [claimed.id]
+
+
+@pytest.mark.parametrize(("move", "is_acked_first"), [(RETRY, True), (RETRY, False), (DEAD, False)])
+async def test_failure_is_listed_and_counted_after_an_explicit_ack_and_an_erasure(harness, move, is_acked_first):
+    endpoint = await harness.add_endpoint()
+    receipts = await harness.enqueue(1, endpoint)
+    claimed = await harness.claim_one()
+    ack = ("select ack_deliveries($1, $2, $3, $4)", [TENANT], receipts, [claimed.id], [None])
+    if is_acked_first:
+        await harness.sql(*ack)
+    await harness.record(attempt(claimed, move, reason="503", dead=DeadReason.EXHAUSTED if move is DEAD else None))
+    await harness.sql(*ack)
+    await harness.sql("select erase_events($1)", receipts)
+    assert await harness.statuses() == {"delivered": 1}
+    failed = AttemptFilter(endpoint=endpoint, is_success=False)
+    assert len((await AttemptStore(harness.database).list(TENANT, Selection(5), failed)).items) == 1
+    counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID)
+    assert (counts["success"], counts["fail"]) == (0, 1)

@@ -1,4 +1,4 @@
--- Return an endpoint's irregular deliveries that may have been claimed in a period.
+-- Return an endpoint's irregular deliveries that may have been claimed or attempted in a period. An id can repeat.
 --
 -- A regular delivery succeeded at its first attempt, soon after its event, so its id tells when it was attempted. All
 -- others with an attempt are irregular. A repeated delivery records only its last claim, which can follow the period.
@@ -10,10 +10,17 @@ returns table (id uuid) language sql stable as $$
      order by d.claimed_at offset 0)
     union all
     (select d.id from deliveries d
-     where d.endpoint_id = p_endpoint and d.claimed_at between p_since and p_until
+     where d.endpoint_id = p_endpoint and coalesce(d.success_at, d.claimed_at) between p_since and p_until
        and case when d.status = 'delivered' and d.attempts = 1
-                then d.last_error is not null or is_claimed_late(d.id, d.claimed_at) end
-     order by d.claimed_at offset 0)
+                then may_have_failed(d.last_error, d.acked_token, d.dead_at, d.due_at, d.claimed_at)
+                     or is_claimed_late(d.id, coalesce(d.success_at, d.claimed_at)) end
+     order by coalesce(d.success_at, d.claimed_at) offset 0)
     union all
     (select d.id from deliveries_to(p_endpoint, 'in_flight') d where d.attempts = 1 order by d.endpoint_id, d.id offset 0)
+    union all
+    -- An attempt can follow its claim by as much as the longest lease.
+    (select a.delivery_id from delivery_attempts a
+     where a.wait_ms > 60000 and a.at between p_since and p_until
+       and (select d.endpoint_id from deliveries d where d.id = a.delivery_id) = p_endpoint
+     order by a.at offset 0)
 $$;

@@ -40,7 +40,8 @@ order by w.n, e.name, e.id limit $4;
 select w.n, d.id from unnest($1::uuid[]) with ordinality as w (id, n)
 cross join lateral (select case when w.n = 1 then $2::uuid else '00000000-0000-0000-0000-000000000000' end as id) after
 cross join lateral (
-    select d0.id from irregular_deliveries(w.id, $5, $6) d0 where after.id < $3::uuid and d0.id > after.id and d0.id < $3
+    select distinct d0.id from irregular_deliveries(w.id, $5, $6) d0
+    where after.id < $3::uuid and d0.id > after.id and d0.id < $3
     union all
     select d1.id from unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
     cross join lateral (

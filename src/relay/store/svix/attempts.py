@@ -27,7 +27,7 @@ WINDOWS = (200, 1_000, 5_000, 20_000)
 ERASED_RESPONSE = "EXPUNGED"
 
 _MARGIN = timedelta(minutes=2)
-"""The longest time between an attempt and its claim, or the ID of its regular delivery. It covers a default lease."""
+"""The time within which an attempt follows its claim, or its regular delivery's ID. Later attempts are irregular."""
 
 _MILLISECOND = timedelta(milliseconds=1)
 _LAST_MS = 1 << 47  # An ID can hold a later time than `datetime` can.

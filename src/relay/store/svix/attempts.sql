@@ -9,10 +9,11 @@ with troubled as not materialized (
     where d.endpoint_id = $endpoint::uuid and d.claimed_at between $since and $until
       and (d.attempts > 1 or d.attempts = 1 and d.status in ('pending', 'dead'))
 ), late as not materialized (
-    select d.claimed_at from deliveries d
-    where d.endpoint_id = $endpoint and d.claimed_at between $since and $until
+    select coalesce(d.success_at, d.claimed_at) from deliveries d
+    where d.endpoint_id = $endpoint and coalesce(d.success_at, d.claimed_at) between $since and $until
       and case when d.status = 'delivered' and d.attempts = 1
-               then d.last_error is not null or is_claimed_late(d.id, d.claimed_at) end
+               then may_have_failed(d.last_error, d.acked_token, d.dead_at, d.due_at, d.claimed_at)
+                    or is_claimed_late(d.id, coalesce(d.success_at, d.claimed_at)) end
 )
 select array((select * from troubled where $is_ascending::boolean order by 1 offset $window limit 1)
              union all (select * from troubled where not $is_ascending order by 1 desc offset $window limit 1)
