@@ -458,3 +458,13 @@ async def test_dead_letter_keeps_its_error_after_its_attempts_expire(harness, re
     before = await case.expect(reason, ERROR)
     await harness.sql("delete from delivery_attempts")
     await case.expect(reason, f'"{ERROR}"', before["diagnosis"]["text"].partition(":")[0])
+
+
+async def test_skipped_endpoint_is_found_behind_many_that_do_not_match(harness, case):
+    await case.start("disable", when_disabled="skip")
+    await harness.sql(
+        "with own as (delete from skipped_subscriptions returning *) insert into skipped_subscriptions"
+        " select endpoint_id, tenant, from_version - 1500 + n, until_version, event_types, filter,"
+        " case when n < 1500 then '{other}' else channels end, reason from own, generate_series(1, 1500) n"
+    )
+    await case.expect("skipped_while_disabled")

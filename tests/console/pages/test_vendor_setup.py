@@ -143,3 +143,12 @@ async def test_source_that_is_created_again_with_another_secret_warns(harness, a
         path = f"{SOURCES}/new/github"
         page = await admin.post(path, (await admin.get(path)).form("name") | {"secret": "other"})
     assert len(page.texts("data-warning")) == 1
+
+
+async def test_duplicate_url_is_rejected_beyond_the_first_page_of_handlers(admin, monkeypatch):
+    monkeypatch.setattr("relay.services.endpoints.fan_out.MAX_HANDLERS", 1)
+    setup = await start(admin)
+    await save_secret(admin, setup, "right")
+    for url in (URL, f"{URL}/2"):
+        await add_handler(admin, setup, url)
+    assert "url-error" in (await add_handler(admin, setup)).values("id")

@@ -132,3 +132,11 @@ async def test_wal_stats_reflect_writes_immediately(harness: Harness, health: He
     after = await health.wal_stats()
     assert after.transactions - before.transactions >= 3
     assert after.bytes - before.bytes > 3 * 50
+
+
+async def test_many_dispatchers_hide_no_gateway(harness: Harness, health: HealthStore) -> None:
+    await harness.sql(
+        "insert into heartbeats select gen_random_uuid(), $1, now() from generate_series(1, 100)", DISPATCHER
+    )
+    await health.record_heartbeat(new_id(), GATEWAY)
+    assert [each.kind for each in await health.heartbeats()] == [*[DISPATCHER] * 100, GATEWAY]

@@ -1,4 +1,4 @@
-"""Find the endpoints that each source feeds, and the event types that it has sent. Every read has a bound."""
+"""Find the endpoints that each source feeds, and the event types that it has sent."""
 
 from __future__ import annotations
 
@@ -85,8 +85,15 @@ def _match(sources: Sequence[Producer], subscribers: Mapping[UUID, Subscriber]) 
 
 @query()
 async def list_handlers(ctx: Context, source: str) -> list[EndpointShown]:
-    """Return the newest webhook endpoints that have this source."""
-    return [each for each in await list_linked(ctx.client, source) if DRIVERS[each.transport].is_webhook]
+    """Return all webhook endpoints that have this source, newest first."""
+    wanted = {"source": source, "limit": MAX_HANDLERS}
+    handlers: list[EndpointShown] = []
+    while True:
+        page = await list_endpoints(ctx.client, parse_body(EndpointListQuery, wanted))
+        handlers += (each for each in page.data if DRIVERS[each.transport].is_webhook)
+        if page.next_cursor is None:
+            return handlers
+        wanted["cursor"] = page.next_cursor
 
 
 @query()

@@ -92,10 +92,11 @@ select prune_rejections($1, $2);
 -- name: find_accepted_bodies
 -- parameters: tenant, source id, first receipt id, digests bytea[]
 -- index: sources_pkey or sources_page, receipts_page, journal_pkey
+-- The caller asks about the last few seconds, which bounds the scan.
 select j.payload_sha256
 from sources s
 cross join lateral (
-    (select r0.id, r0.journal_day from receipts r0 where r0.tenant = $1 and r0.id >= $3 order by r0.id limit 20000)
+    (select r0.id, r0.journal_day from receipts r0 where r0.tenant = $1 and r0.id >= $3 order by r0.id offset 0)
     union all
     select r0.id, r0.journal_day from receipts r0 where r0.tenant = $1 and r0.id = (s.last_duplicate ->> 'receipt_id')::uuid
 ) r

@@ -23,9 +23,6 @@ from relay.store.journal.matching import read_events
 from relay.store.journal.routing_rules import read_rule
 from relay.store.maintenance.health import PRESENT_SECONDS
 
-MAX_SKIPPED = 1000
-"""Maximum number of disabled endpoints whose subscriptions are compared with an event."""
-
 
 class LastAttempt(NamedTuple):
     """A delivery's latest recorded attempt. A late one ended after its lease, and had no effect on the delivery."""
@@ -115,7 +112,7 @@ async def read_skipped(
     An erased event has none, because it can no longer be matched or replayed. Neither has a test event.
     """
     patterns = list(matching_patterns(event_type))
-    rows = await on(connection).fetch("skipped_subscriptions", tenant, rules_version, patterns, routed_to, MAX_SKIPPED)
+    rows = await on(connection).fetch("skipped_subscriptions", tenant, rules_version, patterns, routed_to)
     if not rows:
         return ()
     events, _ = await read_events(connection, tenant, [receipt])

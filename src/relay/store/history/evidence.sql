@@ -26,7 +26,7 @@ cross join lateral (select * from endpoint_state s0 where s0.endpoint_id = d.end
 where d.tenant = $1;
 
 -- name: skipped_subscriptions
--- parameters: tenant, rules version, patterns text[], endpoints to omit uuid[], limit
+-- parameters: tenant, rules version, patterns text[], endpoints to omit uuid[]
 -- index: skipped_subscriptions_tenant, endpoints_pkey
 -- A past subscription's source is part of its stored filter.
 select k.endpoint_id, k.filter::text, k.channels, k.event_types, k.reason, e.name,
@@ -42,4 +42,4 @@ from skipped_subscriptions k
 cross join lateral (select * from endpoints e0 where e0.id = k.endpoint_id offset 0) e
 where k.tenant = $1 and k.from_version <= $2 and (k.until_version is null or k.until_version > $2)
   and k.event_types && $3::text[] and k.endpoint_id <> all ($4::uuid[])
-order by e.removed_at is not null, e.name limit $5;
+order by e.removed_at is not null, e.name;

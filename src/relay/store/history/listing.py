@@ -200,13 +200,11 @@ async def load_receipts(
     if not max_deliveries:
         return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for view in delivery_views(
-        await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries)
-    ):
+    shown = delivery_views(await on(connection).fetch("show_deliveries_of_receipts", tenants, receipts, max_deliveries))
+    for view in shown:
         deliveries[view.receipt_id].append(view)
-    receipt_by_delivery = {delivery.id: receipt for receipt, views in deliveries.items() for delivery in views}
+    receipt_by_delivery = {each.id: each.receipt_id for each in shown}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)
-    for generation in await past_generations(connection, rows):
-        if generation.delivery_id in receipt_by_delivery:
-            past[receipt_by_delivery[generation.delivery_id]].append(generation)
+    for generation in await past_generations(connection, shown):
+        past[receipt_by_delivery[generation.delivery_id]].append(generation)
     return tuple(receipt_view(row, tuple(deliveries[row["id"]]), tuple(past[row["id"]])) for row in rows)

@@ -200,7 +200,8 @@ class ReceiptReader:
             if row is None:
                 return None
             deliveries = await on(connection).fetch("receipt_deliveries", tenant, receipt, first, last)
-            view = receipt_view(row, delivery_views(deliveries), await past_generations(connection, [row]))
+            shown = delivery_views(deliveries)
+            view = receipt_view(row, shown, await past_generations(connection, shown))
             return replace(view, evidence=await _read_evidence(connection, view))
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
@@ -279,9 +280,9 @@ def _awaited_event(delivery: UUID, receipt: UUID, stored_event_id: str | None) -
     return AwaitedEvent(delivery, receipt, stored_event_id or ids.write(ids.EVENT, receipt))
 
 
-async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Record]) -> tuple[PastGeneration, ...]:
-    """Load the state that these receipts' deliveries had before each re-drive."""
-    redriven = [row["id"] for row in receipts if row["redriven"]]
+async def past_generations(connection: Connection, deliveries: Sequence[DeliveryView]) -> tuple[PastGeneration, ...]:
+    """Load the state that these deliveries had before each re-drive."""
+    redriven = [each.id for each in deliveries if each.generation]
     if not redriven:
         return ()
     return tuple(await on(connection).fetch("past_generations", redriven, into=PastGeneration))

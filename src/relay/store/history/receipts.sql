@@ -26,17 +26,14 @@ order by d.id;
 select d.* from shown_deliveries d where d.tenant = $1 and d.id = $2;
 
 -- name: past_generations
--- parameters: receipts uuid[]
+-- parameters: deliveries uuid[]
 -- index: past_generations_pkey
--- Return the generations that a re-drive ended. The caller has checked the receipts' tenant.
--- The limit bounds the response for a receipt that was re-driven very often.
+-- Return the generations that a re-drive ended. The caller has checked the deliveries' tenant.
+-- A delivery that was re-driven very often shows its latest ones.
 select g.delivery_id, g.redriven_at, g.acked_at, g.dead_at
-from unnest($1::uuid[]) as r (id)
+from unnest($1::uuid[]) as d (id)
 cross join lateral (
-    select * from past_generations g0
-    where g0.delivery_id between overlay(r.id::text placing '00000000' from 29)::uuid
-                             and overlay(r.id::text placing 'ffffffff' from 29)::uuid
-    order by g0.delivery_id, g0.generation limit 10000
+    select * from past_generations g0 where g0.delivery_id = d.id order by g0.generation desc limit 10000
 ) g
 order by g.delivery_id, g.redriven_at;
 

@@ -4,7 +4,6 @@
 -- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey, deliveries_pkey
 -- Summarize each receipt's progress. For a closed receipt, read no deliveries if its tenant never had a script.
--- The limit bounds the cost of an event with a very large fan-out.
 select r.id, r.expected, r.acked, r.reason::text as reason, r.outcome::text as outcome,
        d.dead, d.received, d.retrying, coalesce(d.dead_error, d.retry_error) as last_error,
        case when r.acked > 0 and r.tenant = any (array(
@@ -32,7 +31,7 @@ cross join lateral (
                         and overlay(r.id::text placing 'ffffffff' from 29)::uuid
           and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
           and (d0.attempts > 0 or d0.last_error is not null or d0.status = 'dead')
-        order by d0.id limit 10000
+        order by d0.id offset 0
     ) o
 ) d
 where r.tenant = any ($1::text[]) and r.void_at is null;

@@ -52,8 +52,6 @@ PRESENT_SECONDS = 30.0
 HEARTBEAT_RETENTION_SECONDS = 3600.0
 _HEARTBEAT_PRUNING_INTERVAL = timedelta(minutes=1)
 
-MAX_HEARTBEATS = 100
-
 
 @dataclass(frozen=True, slots=True)
 class ConnectionsAllowed:
@@ -262,8 +260,8 @@ class HealthStore:
         return count
 
     async def heartbeats(self) -> tuple[Heartbeat, ...]:
-        """Return up to `MAX_HEARTBEATS` processes that sent a heartbeat in the last hour."""
-        return tuple(await self._database.fetch("list_heartbeats", MAX_HEARTBEATS, into=Heartbeat))
+        """Return the processes that sent a heartbeat in the last hour."""
+        return tuple(await self._database.fetch("list_heartbeats", into=Heartbeat))
 
     async def current_time(self) -> datetime:
         current_time: datetime = await self._database.fetch_value("read_clock")

@@ -37,10 +37,10 @@ delete from heartbeats where reported_at < now() - $1 * interval '1 second';
 select count(*) from heartbeats where kind = $1 and reported_at > now() - $2 * interval '1 second';
 
 -- name: list_heartbeats
--- parameters: limit
+-- parameters:
 -- index:
 select h.process, h.kind, extract(epoch from now() - h.reported_at)::double precision as seconds
-from heartbeats h order by h.kind, h.reported_at desc, h.process limit $1;
+from heartbeats h order by h.kind, h.reported_at desc, h.process;
 
 -- name: last_heartbeat
 -- parameters: kind text
