@@ -1,12 +1,13 @@
-"""Run one version of Relay on a new database."""
+"""Run one version of Relay on a new database, or on a copy of a seeded one."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import math
+import subprocess
 import tempfile
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -16,6 +17,7 @@ import httpx
 
 from benchmarks.progress import progress
 from benchmarks.versions import Version
+from relay.store.encryption.vault import new_key
 from relay.tools.embedded import running_dsn
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.loadtest.generator.client import encode_request
@@ -129,10 +131,29 @@ class Deployment:
         return encode_request(self.url + path, [*common.items(), *headers.items()], body)
 
 
-async def _start_postgres(stack: contextlib.AsyncExitStack) -> BenchEnvironment:
+@dataclass(frozen=True, slots=True)
+class Snapshot:
+    """The data directory of a stopped deployment, with its API key and its encryption key."""
+
+    data: Path
+    key: str
+    encryption_key: str
+
+    def copy_to(self, data: Path) -> None:
+        # Unlike `shutil`, `cp` keeps the files' owner, which PostgreSQL checks.
+        if subprocess.run(["cp", "-a", self.data, data], check=False, timeout=TIMEOUT_SECONDS).returncode:
+            raise RuntimeError(f"cannot copy the seeded database to {data}")
+
+
+async def _start_postgres(
+    stack: contextlib.AsyncExitStack, data: Path | None, snapshot: Snapshot | None
+) -> BenchEnvironment:
     """Start a server that counts statements. Loading the extension takes a restart."""
     directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
-    servers = EmbeddedReplicas(directory / "data")
+    data = data or directory / "data"
+    if snapshot:
+        snapshot.copy_to(data)
+    servers = EmbeddedReplicas(data)
     stack.callback(servers.stop)
     servers.start()
     async with contextlib.AsyncExitStack() as setup:
@@ -140,7 +161,7 @@ async def _start_postgres(stack: contextlib.AsyncExitStack) -> BenchEnvironment:
         await superuser.execute("alter system set shared_preload_libraries = pg_stat_statements")
     servers.stop()
     servers.start()
-    return BenchEnvironment(servers, running_dsn(directory / "data"), directory, progress)
+    return BenchEnvironment(servers, running_dsn(data), directory, progress)
 
 
 async def _connect(stack: contextlib.AsyncExitStack, dsn: str, database: str | None = None) -> asyncpg.Connection:
@@ -152,10 +173,20 @@ async def _connect(stack: contextlib.AsyncExitStack, dsn: str, database: str | N
 
 
 @contextlib.asynccontextmanager
-async def deploy(version: Version, *, scale: float = 1.0, count_calls: bool = False) -> AsyncIterator[Deployment]:
-    """Create and migrate a database. Afterward, stop everything, and print Relay's logs if the block failed."""
+async def deploy(
+    version: Version,
+    *,
+    scale: float = 1.0,
+    count_calls: bool = False,
+    data: Path | None = None,
+    snapshot: Snapshot | None = None,
+) -> AsyncIterator[Deployment]:
+    """Create and migrate a database. Afterward, stop everything, and print Relay's logs if the block failed.
+
+    A database in `data` outlives the block. With a `snapshot`, the database is a copy of it, and is not migrated.
+    """
     async with contextlib.AsyncExitStack() as stack:
-        env = await _start_postgres(stack)
+        env = await _start_postgres(stack, data, snapshot)
         # An inherited PYTHONPATH could make both versions import the same code.
         env.settings |= {"PYTHONPATH": "", "PYTHONDONTWRITEBYTECODE": ""}
         sql = await _connect(stack, env.dsn)
@@ -163,8 +194,11 @@ async def deploy(version: Version, *, scale: float = 1.0, count_calls: bool = Fa
         http = await stack.enter_async_context(httpx.AsyncClient(trust_env=False, timeout=TIMEOUT_SECONDS))
         relay = Deployment(version, env, sql, monitor, http, stack, scale)
         try:
-            await relay.migrate(version)
-            await monitor.execute("create schema bench; create extension pg_stat_statements schema bench")
+            if snapshot:
+                relay.key, env.settings["RELAY_SECRET_KEYS"] = snapshot.key, snapshot.encryption_key
+            else:
+                await relay.migrate(version)
+                await monitor.execute("create schema bench; create extension pg_stat_statements schema bench")
             # Otherwise, autovacuum would clean up after the migrations during a measurement.
             await sql.execute(f"vacuum (analyze) {await sql.fetchval(_CATALOGS)}")
             if count_calls:
@@ -176,3 +210,13 @@ async def deploy(version: Version, *, scale: float = 1.0, count_calls: bool = Fa
             for log in sorted(env.directory.glob("*.log")):
                 progress(f"{log.name} of {version.name}:\n{log.read_text()[-3000:]}")
             raise
+
+
+async def take_snapshot(
+    version: Version, seed: Callable[[Deployment], Awaitable[None]], data: Path, *, scale: float
+) -> Snapshot:
+    """Create a database in `data`, fill it with `seed`, and stop it."""
+    async with deploy(version, scale=scale, data=data) as relay:
+        relay.env.settings["RELAY_SECRET_KEYS"] = encryption_key = new_key().expose()
+        await seed(relay)
+    return Snapshot(data, relay.key, encryption_key)

@@ -1,4 +1,4 @@
-"""Measure what a deployment uses: CPU time, statements, commits, WAL, disk, Python calls and memory."""
+"""Measure what a deployment uses: CPU time, statements, buffers, commits, WAL, disk, Python calls and memory."""
 
 from __future__ import annotations
 
@@ -22,12 +22,13 @@ STATEMENTS, CALLS = "statements", "Python calls"
 # Commits are counted by transaction ID, because pg_stat_database lags by up to ten seconds. The disk size leaves out
 # free space and visibility maps. They start at 32 KB per table, which would distort a short run.
 _COUNTS = """
-select (select sum(calls) from bench.pg_stat_statements(false) where userid <> current_user::regrole)::bigint,
+select sum(calls)::bigint, sum(shared_blks_hit + shared_blks_read)::bigint,
        pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
        (pg_current_wal_insert_lsn() - '0/0')::bigint,
        (select sum(pg_relation_size(oid)) from pg_class)::bigint
+from bench.pg_stat_statements(false) where userid <> current_user::regrole
 """
-_COUNT_NAMES = (STATEMENTS, "write commits", "WAL bytes", "disk bytes")
+_COUNT_NAMES = (STATEMENTS, "buffers", "write commits", "WAL bytes", "disk bytes")
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import functools
 import importlib
 import itertools
 import pkgutil
-from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager
+import tempfile
+from collections.abc import AsyncIterator, Awaitable, Callable, Container, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Any
 
 from benchmarks import scenarios
-from benchmarks.deployment import Deployment, deploy
+from benchmarks.deployment import Deployment, Snapshot, deploy, take_snapshot
 from benchmarks.meter import CALLS, STATEMENTS, Figures
 from benchmarks.progress import announced
 from benchmarks.versions import Version
@@ -30,6 +33,7 @@ class Scenario:
     summary: str
     measure: Callable[..., Awaitable[Figures]]
     cases: Mapping[str, Mapping[str, Any]]
+    seed: Callable[..., Awaitable[None]] | None = None
 
     def with_cases(self, names: Container[str]) -> Scenario:
         return replace(self, cases={name: case for name, case in self.cases.items() if name in names})
@@ -39,7 +43,8 @@ def find_scenarios() -> dict[str, Scenario]:
     found = {}
     for each in pkgutil.iter_modules(scenarios.__path__):
         name, module = each.name.replace("_", "-"), importlib.import_module(f"{scenarios.__name__}.{each.name}")
-        found[name] = Scenario(name, module.__doc__.splitlines()[0], module.measure, getattr(module, "CASES", {"": {}}))
+        cases, seed = getattr(module, "CASES", {"": {}}), getattr(module, "seed", None)
+        found[name] = Scenario(name, module.__doc__.splitlines()[0], module.measure, cases, seed)
     return found
 
 
@@ -60,20 +65,34 @@ async def run_scenario(
 
     async def measure(case: str, version: Version, step: str, *, traced: bool) -> Figures:
         with announced(f"{scenario.name}{case and ':'}{case}, {version.name}: {step}"):
-            async with deploy(version, scale=scale, count_calls=traced) as relay:
+            async with deploy(version, scale=scale, count_calls=traced, snapshot=snapshots.get(case)) as relay:
                 return await scenario.measure(relay, **scenario.cases[case])
 
     results: Results = {case: {version.name: {} for version in versions} for case in scenario.cases}
     turns = list(itertools.product(scenario.cases, versions))
-    for number in range(rounds):
-        for case, version in turns[:: -1 if number % 2 else 1]:
-            figures = await measure(case, version, f"round {number + 1} of {rounds}", traced=False)
-            for name, value in figures.items():
-                results[case][version.name].setdefault(name, []).append(value)
-    for case, version in turns:
-        samples = results[case][version.name]
-        uses_meter = any(name.startswith(STATEMENTS) for name in samples)
-        if count_calls and uses_meter:
-            figures = await measure(case, version, "counting Python calls", traced=True)
-            samples |= {name: [value] for name, value in figures.items() if name.startswith(CALLS)}
+    async with _seeded(scenario, versions[0], scale) as snapshots:
+        for number in range(rounds):
+            for case, version in turns[:: -1 if number % 2 else 1]:
+                figures = await measure(case, version, f"round {number + 1} of {rounds}", traced=False)
+                for name, value in figures.items():
+                    results[case][version.name].setdefault(name, []).append(value)
+        for case, version in turns:
+            samples = results[case][version.name]
+            uses_meter = any(name.startswith(STATEMENTS) for name in samples)
+            if count_calls and uses_meter:
+                figures = await measure(case, version, "counting Python calls", traced=True)
+                samples |= {name: [value] for name, value in figures.items() if name.startswith(CALLS)}
     return results
+
+
+@asynccontextmanager
+async def _seeded(scenario: Scenario, version: Version, scale: float) -> AsyncIterator[dict[str, Snapshot]]:
+    """Yield a snapshot for each case if the scenario has a `seed`, and delete them afterward."""
+    snapshots = {}
+    with ExitStack() as stack:
+        for case, arguments in scenario.cases.items() if scenario.seed else ():
+            data = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")), "data")
+            with announced(f"{scenario.name}{case and ':'}{case}, {version.name}: seeding"):
+                seed = functools.partial(scenario.seed, **arguments)
+                snapshots[case] = await take_snapshot(version, seed, data, scale=scale)
+        yield snapshots

@@ -95,6 +95,12 @@ async def copy_endpoint(relay: Deployment, tenants: list[str], total: int) -> No
     await relay.sql.execute(f"{_RELOAD_RULES}; analyze endpoints, endpoint_state")
 
 
+async def move_endpoints(relay: Deployment, url: str) -> None:
+    """Point every endpoint at this URL, before the services start."""
+    await relay.sql.execute("update endpoints set url = $1", url)
+    await relay.sql.execute("vacuum (analyze) endpoints")
+
+
 async def add_sources(relay: Deployment) -> None:
     """Give each customer a vendor source, and wait until the gateway has loaded them."""
     await relay.call("POST", "/v1/sources", {"name": "stripe", "provider": "stripe", "secret": f"whsec_{'0' * 32}"})

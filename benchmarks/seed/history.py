@@ -101,7 +101,12 @@ async def events(
             await sql.execute(_PENDING, day, timeout=TIMEOUT_SECONDS)
         else:
             await sql.execute(_RECEIPTS, day, timeout=TIMEOUT_SECONDS)
-            await sql.execute(_DELIVERIES, day, with_attempts, timeout=TIMEOUT_SECONDS)
+            await deliver_staged(sql, day, with_attempts=with_attempts)
+
+
+async def deliver_staged(sql: Connection, day: date, *, with_attempts: bool) -> None:
+    """Insert a successful delivery for each row of the temporary table `old_events`."""
+    await sql.execute(_DELIVERIES, day, with_attempts, timeout=TIMEOUT_SECONDS)
 
 
 async def finish(superuser: Connection) -> None:

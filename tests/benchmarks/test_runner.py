@@ -46,7 +46,7 @@ def test_many_cases_get_a_row_each():
 async def test_rounds_alternate_and_the_counting_round_gives_only_calls():
     turns = []
 
-    def deploy(version, *, scale, count_calls):
+    def deploy(version, *, scale, count_calls, snapshot):
         return contextlib.nullcontext((version.name, count_calls))
 
     async def measure(relay, *, case):
@@ -141,7 +141,7 @@ def test_run_writes_times_and_counts(tmp_path):
     "name",
     [
         *("aged:aged", "claims:paused", "console:", "customers:mixed", "ordering:parked", "scale:keys"),
-        *("neighbors:reorder", "neighbors:keys"),
+        *("neighbors:reorder", "neighbors:keys", "search:million"),
     ],
 )
 async def test_scenario_with_its_own_sql_fits_the_schema(name):
