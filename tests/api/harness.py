@@ -68,6 +68,7 @@ from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
+from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
@@ -312,6 +313,7 @@ class Harness:
                 receipts=receipts,
                 history=History(database),
                 search=EventSearch(database),
+                search_cursors=SearchCursors(vault),
                 endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
                 replays=ReplayStore(database),

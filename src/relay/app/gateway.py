@@ -99,6 +99,7 @@ from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
+from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
@@ -355,6 +356,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
         search=EventSearch(pools.api),
+        search_cursors=SearchCursors(vault),
         event_types=EventTypeStore(pools.api),
         imports=ImportStore(pools.api),
         endpoints_health=EndpointHealthReader(pools.api),

@@ -51,6 +51,7 @@ from relay.store.queue.pull import PullQueue
 from relay.store.recoveries.jobs import RecoveryStore
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
+from relay.store.search.cursors import SearchCursors
 from relay.store.search.events import EventSearch
 from relay.store.svix.attempts import AttemptStore
 from relay.store.svix.imports import ImportStore
@@ -99,6 +100,7 @@ class ServiceDeps:
     receipts: ReceiptReader
     history: History
     search: EventSearch
+    search_cursors: SearchCursors
     dead_letters: DeadLetters
     redrives: RedriveStore
     erasures: ErasureStore

@@ -54,8 +54,6 @@ from relay.web import paging, timestamps
 from relay.web.bodies import Disconnected
 from relay.web.problems import ErrorCode, reject
 
-_BY_POSITION = paging.CursorCodec(Position.to_bytes, Position.from_bytes)
-
 
 class ReceiptQuery(PageQuery):
     """A filter for listing receipts."""
@@ -153,7 +151,8 @@ async def _search_page(
     bound_to: Sequence[str | None],
 ) -> ReceiptPage:
     assert params.search is not None, "other lists use _list_page"
-    listing = paging.Paginator("receipts", _BY_POSITION, bound_to)
+    cursors = ctx.deps.search_cursors
+    listing = paging.Paginator("receipts", paging.CursorCodec(cursors.write, cursors.read), bound_to)
     start = Position() if params.cursor is None else listing.read_cursor(params.cursor)
     named = uuid_in(params.search)
     within = tenant if isinstance(tenant, str) else tenant.organization

@@ -2,7 +2,7 @@
 
 An entry has five bytes: two of a word's hash, one for the organization and two for the tenant that used it. The rest of
 the hash selects a bucket. A search looks for the prefix that its caller may read, so other tenants' words affect its
-cursors and duration only through chance collisions. To save space, a word that many of the block's tenants use has one
+duration only through chance collisions. To save space, a word that many of the block's tenants use has one
 entry for all of them.
 
 The hashes have no key: they lie beside the payloads, and are deleted with them. A change to them or to the rules for

@@ -1,0 +1,39 @@
+"""Encrypt a search's position after its first pass.
+
+Such a position can be the next block that may have the word. Tenants share blocks, so it must not be readable.
+"""
+
+from __future__ import annotations
+
+from base64 import b64decode, b64encode
+
+from relay.domain.auth.secret import Secret
+from relay.store.encryption.vault import DecryptionFailed, Vault
+from relay.store.search.events import Position
+
+_PLAIN_BYTES = len(Position().to_bytes())
+_PURPOSE = "at:"
+"""Keeps a stored secret's ciphertext from being accepted as a cursor."""
+
+
+class SearchCursors:
+    """Converts positions to bytes and back. A position in the first pass is the same as any other list's."""
+
+    def __init__(self, vault: Vault) -> None:
+        self._vault = vault
+
+    def write(self, position: Position) -> bytes:
+        raw = position.to_bytes()
+        return raw if len(raw) == _PLAIN_BYTES else self._vault.encrypt(Secret(_PURPOSE + b64encode(raw).decode()))
+
+    def read(self, raw: bytes) -> Position:
+        """Return the position, or raise `ValueError`."""
+        if len(raw) == _PLAIN_BYTES:
+            return Position.from_bytes(raw)
+        try:
+            text = self._vault.decrypt(raw).expose()
+        except DecryptionFailed:
+            raise ValueError("no key decrypts the cursor") from None
+        if not text.startswith(_PURPOSE):
+            raise ValueError("the ciphertext is not a cursor")
+        return Position.from_bytes(b64decode(text.removeprefix(_PURPOSE)))
