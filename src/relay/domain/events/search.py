@@ -54,7 +54,8 @@ def spellings(text: str, *, in_form: bool) -> list[bytes]:
         escapes = {ord(each): json.dumps(each, ensure_ascii=only_ascii)[1:-1] for each in set(text)}
         found.append(text.translate(escapes | {ord("/"): "\\/"}))  # PHP
         for optional in _OPTIONAL_ESCAPES:
-            found.append(text.translate(escapes | {code: f"\\u{code:04x}" for code in map(ord, optional)}))
+            code_points = {code: f"\\u{code:04x}" for code in map(ord, optional)}
+            found.append(text.translate(escapes | code_points))
     if in_form:
         found += [quote(text, safe=""), quote_plus(text)]
     return list(dict.fromkeys(each.encode().lower() for each in found))
