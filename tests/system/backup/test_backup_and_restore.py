@@ -407,6 +407,14 @@ def postgres_15(monkeypatch):
     return directory
 
 
+def test_backup_and_restore_use_the_configured_programs(installation, tmp_path):
+    (tmp_path / "old.dump").write_bytes(b"PGDMP" + bytes(100))
+    installation.environment["RELAY_POSTGRES_BIN"] = str(tmp_path)
+    for command, file, program in (("backup", "new.dump", "pg_dump"), ("restore", "old.dump", "pg_restore")):
+        result = installation.run(command, str(tmp_path / file))
+        assert (result.returncode, str(tmp_path / program) in result.stderr) == (1, True), result.stderr
+
+
 @pytest.fixture
 def old_data_dir(postgres_15, monkeypatch):
     """A data directory in which the first embedded server is created by PostgreSQL 15."""
@@ -430,12 +438,13 @@ def test_embedded_database_is_upgraded_from_postgresql_15(make, old_data_dir, po
     finally:
         server.stop()
     assert_fails(old, "backup", tmp_path / "relay.dump")
-    run_documented(old, UPGRADE.replace("/usr/lib/postgresql/15/bin", str(postgres_15)))
+    run_documented(old, UPGRADE.replace("/usr/lib/postgresql/18/bin", str(postgres_15)))
     assert running_dsn(old_data_dir) is None
 
     new = make(None)
     (new.directory / "data").mkdir()
     (new.directory / "data" / "secret-keys").write_text(keys["RELAY_SECRET_KEYS"])
+    (new.directory / "data" / "external-database").touch()  # A restore makes the embedded database the current one.
     run(new, "restore", old.directory / "relay.dump")
     assert (new.directory / "data/pg/r1/PG_VERSION").read_text().strip() == find_programs().major
     assert new.up().started

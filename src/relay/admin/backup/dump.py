@@ -15,7 +15,14 @@ from pathlib import Path
 
 from relay.admin.backup.archive import Archive
 from relay.admin.backup.files import Headroom, new_file
-from relay.admin.backup.programs import TIMEOUT_SECONDS, ProgramFailed, format_size, run_program, show_progress
+from relay.admin.backup.programs import (
+    TIMEOUT_SECONDS,
+    ProgramFailed,
+    configured_program,
+    format_size,
+    run_program,
+    show_progress,
+)
 from relay.admin.backup.selection import summarize
 from relay.admin.database import existing_database
 from relay.admin.threads import DaemonThreadExecutor
@@ -75,6 +82,7 @@ async def _manual_dump(
 ) -> AsyncIterator[Dump]:
     """Start the database if needed, and show progress. Record the backup if the block succeeds."""
     async with existing_database(settings, log, programs) as dsn:
+        pg_dump = pg_dump or configured_program(settings, "pg_dump")
         dump, started = Dump(Installation(dsn, ()), log, pg_dump), time.monotonic()
         async with show_progress(log, lambda: f"Writing {name}: {format_size(dump.size)}"):
             yield dump

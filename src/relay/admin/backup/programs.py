@@ -13,6 +13,7 @@ from relay.app.installation import one_line
 from relay.app.local_database import LogMessage
 from relay.app.wiring.runtime import background_task
 from relay.process.errors import CannotRun
+from relay.settings import Settings
 from relay.tools.embedded import EmbeddedError
 from relay.tools.embedded.programs import find_programs, program_environment
 
@@ -29,6 +30,11 @@ _MAX_ERROR_BYTES = 1_000
 
 class ProgramFailed(CannotRun):
     """A program exited with an error. The message is the start of its error output."""
+
+
+def configured_program(settings: Settings, name: str) -> Path | None:
+    """Return the program's path in RELAY_POSTGRES_BIN, or None to use the bundled one."""
+    return None if settings.postgres_bin is None else settings.postgres_bin.expanduser() / name
 
 
 @asynccontextmanager

@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 
 from relay.admin.backup.archive import Archive, BackupContents
-from relay.admin.backup.programs import TIMEOUT_SECONDS, format_size, show_progress
+from relay.admin.backup.programs import TIMEOUT_SECONDS, configured_program, format_size, show_progress
 from relay.admin.backup.selection import Selection
 from relay.admin.database import count_replicas, existing_database, warn_of_new_database
 from relay.app.installation import (
@@ -25,6 +25,7 @@ from relay.app.installation import (
 )
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
+from relay.app.volume import forget_external_database
 from relay.domain.events.restores import ClockBehind, Restore
 from relay.process.errors import CannotRun
 from relay.settings import Settings, check_database
@@ -43,7 +44,7 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
     """Fill an empty database from a backup, and migrate it. May raise `CannotRun` or `SettingsError`."""
     check_database(settings)
     directory = settings.data_dir.expanduser().absolute()
-    archive = Archive(path, pg_restore)
+    archive = Archive(path, pg_restore or configured_program(settings, "pg_restore"))
     async with show_progress(log, lambda: f"Checking {path}: {format_size(archive.bytes_read)} of rows"):
         contents = await archive.inspect()
     total = format_size(archive.bytes_read)
@@ -68,6 +69,8 @@ async def restore_backup(settings: Settings, path: Path, log: LogMessage, pg_res
                     await _restore_others(loaded, archive, selection, log)
         if loaded.schema != selection.schema:
             log(f"The backup's schema {selection.schema} was restored as {loaded.schema}, which this connection uses")
+        if settings.database_url is None:
+            forget_external_database(directory)
         await _migrate(installation, log)
     if settings.database_url is None and read_keys(directory) is None:
         log(f"Keep RELAY_SECRET_KEYS set when you start Relay, or put the keys in {directory / KEY_FILE}")

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from relay.admin.backup.dump import Dump, describe_obstacles, file_errors
 from relay.admin.backup.files import PARTIAL_SUFFIX, Headroom, new_file
-from relay.admin.backup.programs import format_size
+from relay.admin.backup.programs import configured_program, format_size
 from relay.admin.threads import DaemonThreadExecutor
 from relay.app.installation import KEY_FILE, Installation, database_errors, find_installation, one_line
 from relay.app.local_database import LogMessage
@@ -122,7 +122,8 @@ class Schedule:
         ]
 
     async def _write(self, installation: Installation, backup: BackupFile, prefix: str) -> None:
-        dump, path = Dump(installation, self.warn), self.directory / backup.name
+        dump = Dump(installation, self.warn, configured_program(self.settings, "pg_dump"))
+        path = self.directory / backup.name
         with new_file(path, prefix=prefix) as file:
             if obstacles := await dump.to_file(file, self._headroom(), f"--lock-wait-timeout={LOCK_SECONDS}s"):
                 raise CannotRun(f"A new backup {describe_obstacles(obstacles)}")
