@@ -130,7 +130,7 @@ def test_restarts_on_a_volume_with_fs_group(image, installation, settings, tmp_p
 
 
 def test_switches_postgresql_builds_after_a_crash(image, installation, settings, tmp_path):
-    volume, build = new_volume(tmp_path / "volume"), downloaded("postgresql").resolve()
+    volume, build = new_volume(tmp_path / "volume"), downloaded("postgresql")
     options, receipts = (f"-v={volume}:/var/lib/relay", f"-v={build}:{build}:ro"), []
     for programs in ("", f"{build}/bin", ""):
         environment = settings | {"RELAY_POSTGRES_BIN": programs}

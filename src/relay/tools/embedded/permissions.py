@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from relay.store.disk.volume import RESERVE_FILE
 from relay.tools.embedded.account import Account
 from relay.tools.embedded.errors import UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths
@@ -29,7 +30,7 @@ def repair_permissions(layout: ServerPaths, account: Account, report: Callable[[
     """Make a server's files private. The caller must hold its lock. May raise `UnusableDataDirectory` or `OSError`."""
     _restrict(layout.home, stat.S_IWGRP | stat.S_IWOTH, 0o700 if account.is_current else 0o711, report)
     logs = layout.home.glob(f"{layout.log.name}*")
-    make_private([layout.credentials, layout.lock, layout.supervisor_lock, *logs], report)
+    make_private([layout.credentials, layout.lock, layout.supervisor_lock, layout.home / RESERVE_FILE, *logs], report)
     if layout.cluster.is_symlink() or not layout.cluster.exists() or _is_private(layout.cluster, account):
         return
     report(f"Repairing the permissions of {layout.cluster}")

@@ -23,11 +23,10 @@ _VERSION_TIMEOUT_SECONDS = 30.0
 
 @dataclass(frozen=True, slots=True)
 class PostgresPrograms:
-    """A PostgreSQL installation, with its version (such as `18.6`) and build options."""
+    """A PostgreSQL installation, with its version (such as `18.6`)."""
 
     directory: Path
     version: str
-    built_with: str
 
     @property
     def major(self) -> str:
@@ -49,7 +48,7 @@ def find_programs(directory: Path | None = None) -> PostgresPrograms:
             f"Cannot find or run {', '.join(missing)} in {directory}. Set RELAY_POSTGRES_BIN to the directory with "
             "PostgreSQL's server and client programs, such as /usr/lib/postgresql/18/bin."
         )
-    command = [str(directory / "pg_config"), "--version", "--configure"]
+    command = [str(directory / "pg_config"), "--version"]
     try:
         result = subprocess.run(
             command,
@@ -61,8 +60,7 @@ def find_programs(directory: Path | None = None) -> PostgresPrograms:
         )
     except (OSError, subprocess.SubprocessError) as error:
         raise StartFailed(f"PostgreSQL's programs in {directory} do not run on this machine: {error}") from error
-    version, built_with = result.stdout.splitlines()[:2]
-    return PostgresPrograms(directory, version.removeprefix("PostgreSQL "), built_with)
+    return PostgresPrograms(directory, result.stdout.strip().removeprefix("PostgreSQL "))
 
 
 def _bundled_directory() -> Path:
