@@ -31,7 +31,8 @@ def _monotonic():
 
 
 async def _sleep(seconds):
-    deadline = _monotonic() + seconds
+    # Some loops pause in proportion to their last step. A step during which the clock jumped did not take days.
+    deadline = _monotonic() + (seconds if seconds < 86_400 else 0)
     while True:
         await asyncio.sleep(min(deadline - _monotonic(), 0.1))
         if _monotonic() >= deadline:

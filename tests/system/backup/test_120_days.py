@@ -13,6 +13,7 @@ import subprocess
 import time
 from contextlib import closing
 
+import asyncpg
 import pytest
 
 from relay.tools.embedded import running_dsn
@@ -43,7 +44,7 @@ class Container:
 
     def __init__(self, relay, root):
         self.relay, self.volume, self.backups, self.clock = relay, root / "volume", root / "backups", root / "clock"
-        self.offset = 0
+        self.offset, self.connection, self.connected_to = 0, None, None
         self.clock.write_bytes(bytes(8))
         build = [find_program("cc").path, "-shared", "-fPIC", "-o", root / "clock.so", ADVANCING / "clock.c"]
         subprocess.run(build, check=True, timeout=START_SECONDS)
@@ -84,6 +85,9 @@ class Container:
 
     async def wait_until(self, condition):
         """Skip a minute every second, so that work that met a backup's locks is retried."""
+        if self.connected_to is not self.service:
+            self.disconnect()
+            self.connection, self.connected_to = await asyncpg.connect(self.relay.dsn), self.service
         skipped_at = time.monotonic()
 
         async def check():
@@ -91,9 +95,13 @@ class Container:
             if time.monotonic() > skipped_at + 1:
                 self.advance(60)
                 skipped_at = time.monotonic()
-            return await self.relay.value(condition)
+            return await self.connection.fetchval(condition)
 
         await eventually(check, 2 * START_SECONDS, f"on day {self.offset // DAY}: {condition}")
+
+    def disconnect(self):
+        if self.connection is not None:
+            self.connection.terminate()
 
     def disk_use(self):
         """Return the bytes on the volume outside the WAL, the bytes of WAL, and the bytes of backups."""
@@ -112,9 +120,11 @@ class Container:
 
 
 @pytest.fixture
-def container(tmp_path):
+async def container(tmp_path):
     with throwaway_directory() as root, closing(Installation(tmp_path, None)) as relay:
-        yield Container(relay, root)
+        started = Container(relay, root)
+        yield started
+        started.disconnect()
 
 
 async def live_one_day(container, day):
@@ -132,6 +142,8 @@ async def live_one_day(container, day):
         await container.wait_until(DELIVERED)
     container.advance(DAY)
     if day not in SHUTDOWN:
+        # Wake the checkpointer and autovacuum, which sleep in real time.
+        await container.connection.execute("select pg_reload_conf()")
         await container.wait_until(MAINTAINED)
 
 
@@ -147,8 +159,10 @@ async def test_120_days_and_a_lost_volume(container, receiver):
 
     assert len(set(receiver.bodies("/ok"))) == (120 - len(SHUTDOWN)) * DAILY_EVENTS
     # By day 100, retention and the seven backups have caught up with the shutdown.
-    for first, second, before, after in zip(use[1], use[20], use[100], use[119], strict=True):
-        assert after - before <= (second - first) / 4, use
+    data, wal, backup_bytes = zip(*use.values(), strict=True)
+    for sizes in (data, backup_bytes):
+        assert sizes[119] - sizes[100] <= (sizes[20] - sizes[1]) / 4, sizes
+    assert max(wal[100:]) <= 2 * max(wal[:40]), wal
     doctor = json.loads(relay.run("doctor").stdout)["checks"]
     assert {each["level"] for each in doctor if each["check"] in ("backups", "retention", "dispatcher")} == {"ok"}
     recent = "select array_agg(id order by id) from receipts where type = 'order' and closed_at > $1"
