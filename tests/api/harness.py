@@ -38,6 +38,7 @@ from relay.store.auth.portal import PortalSessions
 from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.tenants import TenantStore
+from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
@@ -312,6 +313,7 @@ class Harness:
                 destinations=destinations,
                 receipts=receipts,
                 history=History(database),
+                backups=BackupStore(database),
                 search=EventSearch(database),
                 search_cursors=SearchCursors(vault),
                 endpoints_health=EndpointHealthReader(database),

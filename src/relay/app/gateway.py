@@ -69,6 +69,7 @@ from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
+from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.db.database import CommitMode, Database
@@ -355,6 +356,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
+        backups=BackupStore(pools.api),
         search=EventSearch(pools.api),
         search_cursors=SearchCursors(vault),
         event_types=EventTypeStore(pools.api),

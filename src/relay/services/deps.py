@@ -27,6 +27,7 @@ from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.portal import PortalSessions
 from relay.store.auth.rejections import RejectionStore
 from relay.store.auth.tenants import TenantStore
+from relay.store.backup.status import BackupStore
 from relay.store.catalog.event_types import EventTypeStore
 from relay.store.catalog.schemas import SchemaStore
 from relay.store.dead_letters.jobs import BulkJobStore
@@ -99,6 +100,7 @@ class ServiceDeps:
     destinations: Destinations
     receipts: ReceiptReader
     history: History
+    backups: BackupStore
     search: EventSearch
     search_cursors: SearchCursors
     dead_letters: DeadLetters

@@ -20,8 +20,9 @@ from relay.process.errors import CannotRun
 from relay.settings import read
 from relay.store.backup.restores import record_restore
 from relay.store.backup.status import BackupStore
-from tests.support.installation import RELAY, START_SECONDS, Installation, eventually, post
-from tests.support.small_disk import small_disk
+from tests.support.installation import RELAY, START_SECONDS, Installation, Service, api, eventually, post
+from tests.support.postgres import throwaway_directory
+from tests.support.volumes import private_volume
 
 EVENT = b'{"type": "invoice.paid"}'
 
@@ -90,6 +91,8 @@ async def test_up_writes_a_backup_and_reports_it(installation, pool, directory):
     (file,) = files(directory)
     assert (file.suffix, file.stat().st_mode & 0o777) == (".dump", 0o600)
     assert (await Archive(file).inspect()).key_markers
+    with api(up) as client:
+        assert 'data-backups="recent"' in client.get("/console/settings").text
     assert up.stop() == 0
 
 
@@ -164,31 +167,39 @@ async def test_interrupted_backup_displaces_none_and_is_repeated(installation, p
 @pytest.mark.slow
 async def test_backup_does_not_fill_the_data_volume(tmp_path):
     with (
-        small_disk() as disk,
-        closing(Installation(tmp_path, None, {"RELAY_DATA_DIR": str(disk.directory / "data")})) as relay,
+        throwaway_directory() as root,
+        private_volume(root / "volume", 400) as volume,
+        closing(Installation(tmp_path, None, {"RELAY_DATA_DIR": str(volume.path / "data")})) as relay,
     ):
-        up = relay.up("--single-process")
+        up = Service("up", ("up", "--single-process"), relay.environment, tmp_path / "up.log", volume.enter)
+        relay.services.append(up)
+        up.configure(bind="127.0.0.1:0", metrics_bind="127.0.0.1:0", backup_dir=str(volume.path / "backups"))
+        up.start()
+        (good,) = await wait_for_files(volume.outside / "backups", "*.dump")
         for _ in range(40):
             assert post(up, json.dumps({"type": "a", "data": os.urandom(400_000).hex()}).encode()).status_code == 202
-        assert doctor_level(relay) == "warning"
-        schedule = Schedule(read(relay.environment), disk.directory / "backups", print, print)
-        await schedule.check(datetime.now(UTC))
-        assert doctor_level(relay) == "ok"
-        good = files(schedule.directory)
-        usage = shutil.disk_usage(disk.directory)
+        assert up.stop() == 0
+
+        os.utime(good, (0, 0))
+        usage = shutil.disk_usage(volume.outside)
         # The next backup can start, but not finish.
-        (disk.directory / "other").write_bytes(bytes(usage.free - usage.total // 4 - 5_000_000))
-        with pytest.raises(CannotRun):
-            await schedule.check(datetime.now(UTC) + timedelta(days=1))
-        assert files(schedule.directory) == good
+        (volume.outside / "other").write_bytes(bytes(usage.free - usage.total // 4 - 5_000_000))
+        up.start()
+
+        async def is_failing():
+            with api(up) as client:
+                return 'data-backups="failing"' in client.get("/console/settings").text
+
+        await eventually(is_failing, START_SECONDS, "the console shows the failure")
+        assert files(good.parent) == [good]
         assert post(up, EVENT).status_code == 202
 
 
 @pytest.mark.slow
 async def test_full_directory_keeps_its_backups(schedule, pool, directory, week):
-    with small_disk() as disk:
-        full = shutil.copytree(directory, disk.directory / "backups")
-        disk.fill()
+    with private_volume(directory.with_name("volume"), 1) as volume:
+        full = shutil.copytree(directory, volume.outside / "backups")
+        volume.fill()
         with pytest.raises(CannotRun):
             await Schedule(schedule.settings, full, print, print).check(datetime.now(UTC))
         assert [each.name for each in files(full)] == [each.name for each in week]

@@ -37,6 +37,7 @@ async def _load(visit: PageVisit) -> Overview:
         await find_troubled_endpoints(visit.client, MAX_ROWS + 1),
         await find_vendor_dead_letters(visit.client, 1) if signals.depth.dead else (),
         await find_wrong_secrets(visit.client, MAX_SOURCES + 1),
+        backups=await visit.deps.services.backups.status() if visit.is_operator else None,
         disk=await visit.deps.services.disk.status() if visit.is_operator else None,
     )
 

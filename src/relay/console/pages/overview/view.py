@@ -23,11 +23,13 @@ from relay.console.pages.overview.signals import (
     oldest_card,
 )
 from relay.domain import ids
+from relay.domain.backups import BackupState, BackupStatus
 from relay.domain.disk import DiskState, DiskStatus
 from relay.services.signals.service import CustomersShown, InflowShown, LimitedBacklogShown, SignalsShown
 from relay.store.auth.wrong_secrets import SuspectSource
 from relay.store.endpoints.health import EndpointSummary
 from relay.ui.wording import FAILING, Status, endpoint_label
+from relay.web.wording.backups import describe_backups
 from relay.web.wording.disk import REMEDY, TITLES
 from relay.web.wording.limits import DISABLED, PAUSED
 from relay.web.wording.signals import describe_customers, format_count, format_seconds, suggest_remedy
@@ -112,6 +114,7 @@ class Overview:
     customer_letters: int
     processes: str
     disk: DiskCard | None
+    backups: str | None
 
     @property
     def needs_action(self) -> bool:
@@ -127,6 +130,7 @@ def overview(
     wrong_secrets: Sequence[SuspectSource] = (),
     *,
     disk: DiskStatus | None = None,
+    backups: BackupStatus | None = None,
 ) -> Overview:
     customers, processes = signals.customers, signals.processes
     rows = _rows(tenant, signals, troubled)
@@ -137,6 +141,7 @@ def overview(
         *_process_alerts(signals),
         *_failure_alerts(customers, rows),
         *_dead_letter_alerts(signals, bool(with_vendor_dead_letters)),
+        *_backup_alerts(backups),
         *_secret_alerts(wrong_secrets),
         *_delay_alerts(commit, oldest, is_explained=any(each.pending for each in rows)),
     ]
@@ -150,6 +155,7 @@ def overview(
         limited=[(_limited_link(tenant, each, troubled), each) for each in signals.limited_backlogs[:MAX_BACKLOGS]],
         more_limited=len(signals.limited_backlogs[MAX_BACKLOGS:]),
         disk=volume,
+        backups=None if backups is None or backups.state is BackupState.EXTERNAL else describe_backups(backups),
         commit=commit,
         oldest=oldest,
         inflow=inflow_card(signals),
@@ -213,6 +219,11 @@ def _disk_alerts(disk: DiskCard | None) -> Iterator[Alert]:
     if disk is not None and disk.state is not DiskState.OK:
         action = Link("View disk space", "#disk")
         yield Alert(f"disk-{disk.state}", disk.badge.tone, TITLES[disk.state], action, REMEDY)
+
+
+def _backup_alerts(status: BackupStatus | None) -> Iterator[Alert]:
+    if status is not None and status.state in (BackupState.FAILING, BackupState.OVERDUE):
+        yield Alert("backups", "warn", f"Backups are {status.state}", _PROCESSES, describe_backups(status))
 
 
 def _process_alerts(signals: SignalsShown) -> Iterator[Alert]:

@@ -13,6 +13,7 @@ from relay.services.status import check_readiness
 from relay.store.db.errors import StoreUnavailable
 from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicationStatus
+from relay.web.wording.backups import describe_backups
 
 PATH = "/console/settings"
 
@@ -65,8 +66,9 @@ async def show_durability(visit: PageVisit) -> Response:
         else:
             durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
         heartbeats = await visit.deps.services.health.heartbeats()
+        backups = await visit.deps.services.backups.status() if visit.is_operator else None
     except StoreUnavailable:
-        durability, heartbeats = None, ()
+        durability, heartbeats, backups = None, (), None
     return visit.page(
         "settings/durability.html",
         title="Settings",
@@ -75,6 +77,8 @@ async def show_durability(visit: PageVisit) -> Response:
         of=health.durability.of,
         durability=durability,
         heartbeats=heartbeats,
+        backups=backups,
+        describe_backups=describe_backups,
     )
 
 
