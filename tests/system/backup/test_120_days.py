@@ -9,6 +9,7 @@ import os
 import random
 import re
 import shutil
+import signal
 import subprocess
 import time
 from contextlib import closing
@@ -143,7 +144,7 @@ async def live_one_day(container, day):
     container.advance(DAY)
     if day not in SHUTDOWN:
         # Wake the checkpointer and autovacuum, which sleep in real time.
-        await container.connection.execute("select pg_reload_conf()")
+        os.kill(int((container.volume / "pg/r1/postmaster.pid").read_text().split()[0]), signal.SIGHUP)
         await container.wait_until(MAINTAINED)
 
 
