@@ -156,11 +156,15 @@ def delivery_status(delivery: DeliveryShown | DeliveryDetail) -> Status:
         return Status("Failed", "bad", _FINAL_FAILURES.get(delivery.reason, "An error on our side stopped this event."))
     if delivery.waiting_for == "ack":
         return Status("Sent", "wait", "Your endpoint received this event but has not confirmed it yet.")
+    will_retry = is_failed(dict(delivery))
+    if delivery.status == "in_flight" and will_retry:
+        return Status("Failed, will retry", "warn", "We are trying again now.")
     if delivery.status == "in_flight":
         return Status("Sending", "wait", "This event is being sent.")
     waiting = _WAITS.get("paused" if delivery.endpoint_state in ("paused", "disabled") else delivery.waiting_for)
-    if has_failed(delivery):
-        return Status("Failed, will retry", "warn", waiting or "We will try again automatically.")
+    if will_retry:
+        plan = "We will try again automatically." if has_failed(delivery) else "This event is queued to be resent."
+        return Status("Failed, will retry", "warn", waiting or plan)
     return Status("Pending", "wait", waiting or "This event is queued to be sent.")
 
 
@@ -168,8 +172,6 @@ def listed_status(delivery: DeliveryShown) -> Status:
     """Return a delivery's status in a list. It says "Failed" only if the list of failed deliveries has it."""
     if delivery.discarded_at:
         return ERASED if delivery.reason == DeadReason.ERASED else Status("Discarded", "wait")
-    if delivery.status != "dead" and is_failed(dict(delivery)):
-        return Status("Failed, will retry", "warn")
     return delivery_status(delivery)
 
 

@@ -49,6 +49,7 @@ def test_a_customers_event_is_found_read_and_resent(organization, send):
     assert found() == found("--endpoint", "hooks") == [failed, delivered]
     assert found("--customer", ada) == found("--search", "inv_4711") == found("--endpoint", endpoint) == [delivered]
     assert [found("--status", each) for each in ("delivered", "failed", "pending")] == [[delivered], [failed], []]
+    assert found("--search", " inv_4711 ") == [delivered]
     assert organization.run("events", "list", "--endpoint", "typo").returncode == 1
     assert {"ada", "bob", "Delivered", "Failed"} <= set(
         run_on_terminal(organization, "events", "list", columns=100).split()
@@ -222,3 +223,35 @@ def test_a_json_export_applies_without_changes(organization):
 )
 def test_resend_rejects_options_that_it_would_ignore(offline, line):
     assert offline.run("events", "resend", *line.split()).returncode == 2
+
+
+@pytest.mark.parametrize(
+    ("status", "state", "outcomes"),
+    [("pending", "open", (None, None)), ("delivered", "closed", ("closed_incomplete", "delivered"))],
+)
+def test_status_is_filtered_for_a_gateway_of_0_4_0(status, state, outcomes):
+    other, wanted = (
+        {
+            "receipt_id": each,
+            "received_at": "",
+            "outcome": outcome,
+            "delivery_count": 1,
+            "deliveries": [{"status": each}],
+        }
+        for each, outcome in zip(("dead", status), outcomes, strict=True)
+    )
+
+    def respond(call):
+        if f"state={state}" not in call.path:
+            return 400, {
+                "type": "/docs#bad_filter",
+                "code": "bad_filter",
+                "status": 400,
+                "title": "",
+                "detail": "state",
+            }
+        is_last = "cursor=" in call.path
+        return 200, {"data": [wanted if is_last else other], "next_cursor": None if is_last else "next"}
+
+    with scripted(respond) as api:
+        assert Shell(RELAY_URL=api.url, RELAY_TENANT="*").run_json("events", "list", "--status", status) == [wanted]

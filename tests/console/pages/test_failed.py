@@ -38,6 +38,9 @@ async def test_every_list_agrees(harness, browser, history):
     assert listed(await browser.get(f"/console/{endpoint}?status=failed")) == expected
     for path in ("events", endpoint):
         assert labels(await browser.get(f"/console/{path}"))[0].startswith("Failed") == bool(expected)
+    label = labels(await browser.get("/console/events"))[0]
+    page = await browser.get(f"/console/receipts/{receipt}")
+    assert ("Failed, will retry" in page.markup) == label.startswith("Failed, will retry")
 
 
 async def test_failed_tab_reaches_behind_a_backlog_and_offers_a_resend(harness, browser):

@@ -6,6 +6,7 @@ from urllib.parse import quote
 import pytest
 
 from relay.console.links import tenant_url
+from relay.console.pages.events.listing import PAGE_SIZE
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
@@ -211,3 +212,11 @@ async def test_portal_branding_is_validated_and_saved(harness, browser, incident
     incident.organization.act_in()
     portal = (await harness.relay.get(f"/v1/tenants/{incident.organization.id}")).json()["portal"]
     assert (portal["color"], portal["frame_ancestors"]) == ("#112233", ["https://a.test", "https://b.test"])
+
+
+async def test_exact_event_id_opens_behind_a_page_of_newer_matches(harness, browser):
+    wanted = await harness.relay.post_event(Idempotency_Key="order-1")
+    for number in range(PAGE_SIZE + 1):
+        await harness.relay.post_event(Idempotency_Key=f"order-1{number}")
+    assert (await browser.get("/console/events?q=order-1")).location == f"/console/receipts/{wanted['receipt_id']}"
+    assert len(listed(await browser.get("/console/events?q=order-"))) == PAGE_SIZE

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 from base64 import b64encode
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from itertools import chain
 from typing import Any
 
 import click
 
-from relay.api_client import ApiClient
+from relay.api_client import ApiClient, ApiError
 from relay.cli.api import exact_json
 from relay.cli.api.command import api_command
 from relay.cli.api.customers import include_customers, tenant_columns, with_customers
@@ -28,6 +28,9 @@ from relay.cli.output.tables import Columns, show_list
 from relay.command_errors import CommandFailed
 
 _STATUSES = ("pending", "delivered", "failed", "open", "closed")
+
+_WIDER_STATES = {"pending": "open", "delivered": "closed"}
+"""The state to ask for instead of one that gateways before 0.5.0 reject."""
 
 _COLUMNS: Columns = {
     "received": "received_at",
@@ -82,7 +85,9 @@ def list_all(
     """
     include_customers(relay)
     filters |= {"consumer": endpoint_name(relay, filters["consumer"]), "state": status}
-    batches = fetch_batches(relay, receipt.PATH, {**filters, **relay.scope}, limit, streams)
+    if search := filters["search"]:
+        filters["search"] = search.strip() or search
+    batches = _fetch_events(relay, streams, {**filters, **relay.scope}, limit)
     first = next(batches, []) if streams.is_live_terminal else list(chain.from_iterable(batches))
     if not first:
         _require_endpoint(relay, filters["consumer"])
@@ -90,6 +95,31 @@ def list_all(
     for rest in batches:
         streams.line("\nMore matches")
         _show_events(relay, streams, rest, filters)
+
+
+def _fetch_events(
+    relay: ApiClient, streams: Streams, query: Mapping[str, str | None], limit: int | None
+) -> Iterator[list[dict[str, Any]]]:
+    """Yield batches of events. Filter by status here if the gateway is too old to do it."""
+    state, seen = query["state"] or "", set[str]()
+
+    def is_wanted(event: Mapping[str, Any]) -> bool:
+        if event["receipt_id"] in seen:  # During an upgrade, a newer gateway may have served the first pages.
+            return False
+        if state == "delivered":
+            return str(event["outcome"]).startswith("delivered")
+        deliveries = _with_all_deliveries(relay, event)["deliveries"]
+        return any(each["status"] in ("pending", "in_flight") for each in deliveries)
+
+    try:
+        for batch in fetch_batches(relay, receipt.PATH, query, limit, streams):
+            seen.update(each["receipt_id"] for each in batch)
+            yield batch
+    except ApiError as error:
+        if state not in _WIDER_STATES or (error.problem or {}).get("code") != "bad_filter":
+            raise
+        wider = {**query, "state": _WIDER_STATES[state]}
+        yield from fetch_batches(relay, receipt.PATH, wider, limit and limit - len(seen), streams, is_wanted)
 
 
 def _show_events(

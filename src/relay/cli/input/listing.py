@@ -62,18 +62,24 @@ def fetch_list(
 
 
 def fetch_batches(
-    relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
+    relay: ApiClient,
+    path: str,
+    query: Mapping[str, str | None],
+    limit: int | None,
+    streams: Streams,
+    keep: Callable[[Mapping[str, Any]], bool] | None = None,
 ) -> Iterator[list[dict[str, Any]]]:
     """Yield up to `limit` results in at most two batches, and show progress in between.
 
     The first results of a long search are a batch of their own, so that they can be printed while it continues.
+    `keep` applies a filter that the server does not have.
     """
     found: list[dict[str, Any]] = []
     yielded, status = 0, StatusLine(streams)
-    pages = relay.whole_pages(path, query, size=PAGE_SIZE if limit is None else limit + 1)
+    pages = relay.whole_pages(path, query, size=PAGE_SIZE if limit is None or keep else limit + 1)
     try:
         for number, page in enumerate(pages, 1):
-            found += page["data"]
+            found += filter(keep, page["data"]) if keep else page["data"]
             status.show("")
             if limit is not None and (len(found) > limit or (len(found) == limit and page.get("incomplete"))):
                 noun = "result" if limit == 1 else "results"
