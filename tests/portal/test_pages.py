@@ -412,3 +412,16 @@ async def test_failed_list_offers_a_resend_of_every_failure(harness, organizatio
     assert (await ada.open("POST", resend, mode="missing", since="")).status == 422
     assert (await ada.open("POST", resend, mode="failed", since="")).status == 303
     assert await harness.count("replays where mode = 'failed' and since = 'epoch'") == 1
+
+
+async def test_long_pickers_say_so(harness, organization):
+    ada = await customer(organization, "ada")
+    assert not (await ada.open("GET", f"{BASE}/deliveries")).values("data-cut-off")
+    await harness.sql(
+        "insert into event_types (tenant, type, description, archived)"
+        " select 'acct_org', 't' || n, '', false from generate_series(1, 1000) n"
+    )
+    organization.act_in("ada")
+    for number in range(100):
+        await harness.create(name=f"endpoint-{number}")
+    assert (await ada.open("GET", f"{BASE}/deliveries")).values("data-cut-off") == ["endpoints", "types"]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 from urllib.parse import parse_qs, parse_qsl, urlencode
 from uuid import UUID
@@ -120,6 +120,8 @@ class PageVisit:
     tenant_name: str
     selected_tenant: str | None
     """The id of the tenant that the URL names, if any. Links use the id, because a uid can be reassigned."""
+    picker_notes: dict[str, str] = field(default_factory=dict)
+    """A hint for each kind of picker that has too many choices to offer them all."""
 
     @property
     def is_operator(self) -> bool:
@@ -253,6 +255,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "version": deps.version,
         "rendered_at": deps.runtime.now().isoformat(),
         "notice": notice(request.query_params.get(NOTICE_PARAMETER)),
+        "picker_notes": {} if visit is None else visit.picker_notes,
         "once": new_token(deps),
         "csrf": "" if visit is None else visit.visitor.form_token(visit.caller.tenant),
         "may_change": visit is not None and visit.may_change,

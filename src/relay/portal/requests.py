@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from urllib.parse import parse_qsl, urlencode
 from uuid import UUID
 
@@ -48,6 +48,8 @@ class Visit:
     settings: PortalSettings
     client: Client
     form: Mapping[str, str]
+    picker_notes: dict[str, str] = field(default_factory=dict)
+    """A hint for each kind of picker that has too many choices to offer them all."""
 
     @property
     def base(self) -> str:
@@ -86,6 +88,7 @@ class Visit:
             seconds_left=(session.expires_at - self.client.deps.runtime.now()).total_seconds(),
             notice=wording.NOTICES.get(self.query("notice") or ""),
             errors=errors or {},
+            picker_notes=self.picker_notes,
             **view,
         )
 

@@ -14,6 +14,7 @@ from urllib.parse import urlencode
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
+from relay.console.catalog import current_types
 from relay.console.lists import form_errors
 from relay.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_title, endpoint_url
 from relay.console.pages.events.routes import receipt_url
@@ -33,8 +34,6 @@ from relay.services.endpoints.service import (
     resume_endpoint,
     rotate_secret,
 )
-from relay.services.event_types import list_event_types
-from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
@@ -44,7 +43,6 @@ from relay.ui.rendering import format_capped
 from relay.ui.snippets import endpoint_snippets, has_vendors_secret
 from relay.ui.wording import overlap_end
 from relay.web.auth.caller import require_scope
-from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 _NO_VENDOR_SIGNATURE = (
@@ -227,8 +225,8 @@ async def show_test(visit: PageVisit) -> Response:
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
-    types = (await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=None))).data
-    examples = [(each.type, each.type) for each in types if each.example is not None and not each.archived]
+    types = await current_types(visit)
+    examples = [(each.type, each.type) for each in types if each.example is not None]
     return _confirm(visit, endpoint, "test", confirmation, test_result=test_result, examples=examples)
 
 

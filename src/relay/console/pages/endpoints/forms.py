@@ -152,7 +152,9 @@ async def _form(
     seen: str = "",
 ) -> Response:
     transport, url = (endpoint.transport, endpoint.url) if endpoint else ("", "")
-    sources = {each.name: each for each in await all_sources(visit)}
+    sources = {
+        each.name: each for each in await all_sources(visit, fields["source"], endpoint.source if endpoint else None)
+    }
     source = sources.get(fields["source"])
     linked = {"event_types": visit.query("event_types") or "", "source": source.name if source else ""}
     destination = await destination_view(visit, NEW, transport, **linked)

@@ -28,6 +28,8 @@ async def current_event_types(visit: Visit) -> list[EventTypeShown]:
         types += listed.data
         if (cursor := listed.next_cursor) is None:
             break
+    else:
+        visit.picker_notes["types"] = f"Only the catalog's first {_MAX_OFFERED:,} types are listed."
     return [each for each in types if not each.archived]
 
 

@@ -131,7 +131,12 @@ async def _payload(visit: Visit, event: ReceiptShown) -> payloads.PayloadView | 
 
 
 async def _endpoints(visit: Visit) -> list[EndpointShown]:
-    return (await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))).data
+    listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
+    if listed.next_cursor:
+        visit.picker_notes["endpoints"] = (
+            f"Only the newest {_MAX_ENDPOINTS} endpoints are listed. For another, choose View all deliveries on its page."
+        )
+    return listed.data
 
 
 async def endpoint_urls(visit: Visit) -> dict[str, str]:
