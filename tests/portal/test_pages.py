@@ -406,12 +406,16 @@ async def test_manual_disabling_leads_to_the_replays_that_send_what_was_missed(h
 
 async def test_failed_list_offers_a_resend_of_every_failure(harness, organization):
     ada = await customer(organization, "ada")
-    page = await ada.open("GET", f"{BASE}/deliveries?status=failed")
-    (resend,) = (each for each in page.values("href") if "mode=failed" in each)
+    page = await ada.open("GET", f"{BASE}/deliveries?status=failed&type=invoice.*")
+    (resend,) = (each for each in page.values("href") if "mode=listed" in each)
     assert (await ada.open("GET", resend)).status == 200
     assert (await ada.open("POST", resend, mode="missing", since="")).status == 422
     assert (await ada.open("POST", resend, mode="failed", since="")).status == 303
     assert await harness.count("replays where mode = 'failed' and since = 'epoch'") == 1
+    assert "invoice.*" in (await ada.open("GET", resend)).values("value")
+    await ada.open("POST", resend, **dict(parse_qsl(resend.partition("?")[2])))
+    assert await harness.count("replays where as_listed and types = '{invoice.*}'") == 1
+    assert "data-resend" not in (await ada.open("GET", f"{BASE}/deliveries?status=failed&search=invoice")).markup
 
 
 async def test_long_pickers_say_so(harness, organization):

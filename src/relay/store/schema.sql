@@ -1051,6 +1051,7 @@ CREATE TABLE public.replays (
     failures integer DEFAULT 0 NOT NULL,
     last_error text,
     expired bigint DEFAULT 0 NOT NULL,
+    as_listed boolean DEFAULT false NOT NULL,
     CONSTRAINT replays_check CHECK (((status = 'running'::text) = (finished_at IS NULL))),
     CONSTRAINT replays_mode_check CHECK ((mode = ANY (ARRAY['missing'::text, 'failed'::text, 'all'::text]))),
     CONSTRAINT replays_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))

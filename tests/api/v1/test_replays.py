@@ -320,3 +320,8 @@ async def test_replay_of_failures_examines_no_delivered_event(harness, dry_run):
     await finish(harness)
     shown = (await harness.get(path)).json()
     assert (shown["status"], shown["examined"], shown["count"]) == ("done", 5, 5)
+
+
+async def test_as_listed_needs_the_failed_mode(harness):
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}/replays"
+    assert (await harness.send("POST", path, {"since": SINCE, "mode": "all", "as_listed": True})).status == 422

@@ -96,7 +96,11 @@ def test_a_set_is_resent_across_customers(organization, send):
     replays = organization.run_json("admin", "replays", "list", endpoint, "--customer", ada)
     assert [each["dry_run"] for each in replays] == [True]
     counted = organization.run("events", "resend", "--status", "failed", "--dry-run", "--text")
-    assert "--status unsuccessful" in only_line(counted.stderr)
+    assert "--status listed" in only_line(counted.stderr)
+    listed = organization.run_json(
+        "events", "resend", "--status", "listed", "--endpoint", endpoint, "--since", "1h", "--dry-run"
+    )
+    assert (listed["as_listed"], listed["count"]) == (True, 1)
     assert count("--status", "failed") == 2
 
 

@@ -6,6 +6,7 @@ from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.web.wording.stages import is_failed
 from tests.api.v1.test_diagnosis import Case
+from tests.api.v1.test_replays import replay
 from tests.console.pages.test_endpoint_forms import form_fields
 from tests.console.pages.test_events import labels, listed
 
@@ -16,12 +17,13 @@ STEPS = {
     "receive": lambda case: case.harness.attempt(DeliveryTransition.RECEIVE, OutcomeClass.SUCCESS),
     "ack": lambda case: case.harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS),
     "resend": Case.resend,
+    "discard": lambda case: case.call("POST", "/v1/dead-letters/discard", {"consumer": "ledger"}),
     "erase": Case.erase,
 }
 FAILED = ["fail", "fail claim", "die", "die resend"]
 
 
-@pytest.mark.parametrize("history", [*FAILED, "", "claim", "fail receive", "fail ack", "die erase"])
+@pytest.mark.parametrize("history", [*FAILED, "", "claim", "fail receive", "fail ack", "die erase", "die discard"])
 async def test_every_list_agrees(harness, browser, history):
     case = Case(harness.relay)
     receipt = (await case.start(ack="explicit"))["receipt_id"]
@@ -42,6 +44,15 @@ async def test_every_list_agrees(harness, browser, history):
     page = await browser.get(f"/console/receipts/{receipt}")
     assert ("Failed, will retry" in page.markup) == label.startswith("Failed, will retry")
 
+    await case.edit(event_types=["other.*"], filter={"data": {"other": True}})
+    assert await replay(harness.relay, case.endpoint, "failed") == 0
+    assert await replay(harness.relay, case.endpoint, "failed", as_listed=True, types=["other.*"]) == 0
+    assert await replay(harness.relay, case.endpoint, "failed", as_listed=True, dry_run=True) == len(expected)
+    is_being_sent = history.endswith("claim")
+    assert await replay(harness.relay, case.endpoint, "failed", as_listed=True) == (
+        0 if is_being_sent else len(expected)
+    )
+
 
 async def test_failed_tab_reaches_behind_a_backlog_and_offers_a_resend(harness, browser):
     case = Case(harness.relay)
@@ -51,6 +62,6 @@ async def test_failed_tab_reaches_behind_a_backlog_and_offers_a_resend(harness, 
         await harness.relay.post_batch(100)
     page = await browser.get(f"/console/endpoints/{case.endpoint['id']}?status=failed")
     assert listed(page) == [failed["receipt_id"]]
-    (resend,) = (each for each in page.values("href") if "mode=failed" in each)
+    (resend,) = (each for each in page.values("href") if "mode=listed" in each)
     assert (await browser.post(resend.partition("?")[0], form_fields(await browser.get(resend)))).status == 303
-    assert await harness.relay.count("replays where mode = 'failed' and since = 'epoch'") == 1
+    assert await harness.relay.count("replays where as_listed and since = 'epoch'") == 1

@@ -207,7 +207,7 @@ async def test_redrive_is_previewed_then_applied(harness: ConsoleHarness, browse
     done = await browser.post(f"{path(accepted)}/redrive", {"consumer": "ledger", "once": "a"})
     assert (done.status, done.location) == (303, f"{path(accepted)}?said=redriven")
     waiting = await browser.get(path(accepted))
-    assert (waiting.states[0], waiting.values("data-cause")) == ("wait", [])
+    assert (waiting.states[0], waiting.values("data-cause")) == ("warn", [])
     await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     page = await browser.get(path(accepted))
     assert outcome(page) == "delivered_after_redrive"

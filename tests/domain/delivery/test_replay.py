@@ -21,6 +21,7 @@ def test_types():
     types = ["invoice.paid", "refund.made", "relay.test"]
 
     assert [SPEC.includes(each) for each in types] == [True, True, False]
+    assert replace(SPEC, as_listed=True).includes("relay.test")
     assert [replace(SPEC, types=("invoice.*", "relay.*")).includes(each) for each in types] == [True, False, False]
 
 

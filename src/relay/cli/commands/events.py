@@ -40,6 +40,7 @@ _COLUMNS: Columns = {
 }
 
 _REPLAYS = {
+    "listed": ("failed", "the events that are listed as failed"),
     "unsuccessful": ("failed", "the events whose delivery failed"),
     "missing": ("missing", "the events that were never queued"),
     "all": ("all", "all events, even delivered ones"),
@@ -48,7 +49,11 @@ _REPLAYS = {
 
 _RETRIES_LEFT = (
     "This covers only dead letters. Deliveries shown as 'Failed, will retry' are left to their next retry. "
-    "To resend those too, use --status unsuccessful with --endpoint and --since."
+    "To resend those too, use --status listed with --endpoint and --since."
+)
+_NOT_AS_LISTED = (
+    "This includes discarded dead letters, and skips events outside the endpoint's current event types and filter. "
+    "To resend the events that are listed as failed, use --status listed."
 )
 
 _FIELDS = {"since": "--since", "until": "--until", "types": "--type", "type": "--type", "consumer": "--endpoint"}
@@ -265,9 +270,12 @@ def resend(
     Without ID, --status chooses the set. 'failed' is the dead letters, and the period is when they failed. It includes
     an organization's customers, unless --customer names one. --endpoint always selects a single endpoint.
 
-    The other sets need --endpoint and --since, and the period is when the events arrived. 'unsuccessful' is the dead
-    letters and the deliveries that wait for a retry. 'missing' is the events that were never queued for the endpoint.
-    'all' is both, and the delivered events too. The server resends them even if you interrupt this command.
+    The other sets need --endpoint and --since, and the period is when the events arrived. The server resends them
+    even if you interrupt this command. 'listed' is the events that `relay events list --status failed` shows.
+
+    Three sets skip events outside the endpoint's current event types and filter. 'unsuccessful' is the dead letters,
+    even discarded ones, and the deliveries that wait for a retry. 'missing' is the events that were never queued for
+    the endpoint. 'all' is both, and the delivered events too.
 
     On a terminal, asks for confirmation before resending a set.
     """
@@ -297,6 +305,10 @@ def resend(
         include_customers(relay)
         body = {name: chosen[name] for name in ("since", "until", "types", "dry_run") if name in chosen}
         endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
+        if status == "listed":
+            body["as_listed"] = True
+        elif status == "unsuccessful" and not streams.json:
+            streams.note(_NOT_AS_LISTED)
         types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
         period = f"from {given['since']} to {given['until'] or 'now'}"
         question = f"Send {endpoint['name']} in {endpoint['tenant']} {events},{types} {period}?"

@@ -51,10 +51,12 @@ class ReplaySpec:
     until: datetime
     types: tuple[str, ...] | None = None
     dry_run: bool = False
+    as_listed: bool = False
+    """Resend the deliveries that are listed as failed, whatever the endpoint now subscribes to."""
 
     def includes(self, event_type: str) -> bool:
         # A test event was meant for one endpoint only.
-        if event_type == TEST_EVENT_TYPE:
+        if event_type == TEST_EVENT_TYPE and not self.as_listed:
             return False
         return self.types is None or not set(self.types).isdisjoint(matching_patterns(event_type))
 

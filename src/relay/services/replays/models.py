@@ -14,9 +14,19 @@ from relay.services.request_model import RequestModel
 from relay.services.response_model import ResponseModel
 from relay.web import timestamps
 
+LISTED = "listed"
+"""The name that forms give to the mode `failed` with `as_listed`."""
+
+
+def mode_fields(choice: str) -> dict[str, object]:
+    """Return the fields of `ReplayNew` for a form's choice of events. Failed events need no start time."""
+    if choice in (LISTED, ReplayMode.FAILED):
+        return {"mode": ReplayMode.FAILED, "as_listed": choice == LISTED, "since": ids.EPOCH.isoformat()}
+    return {"mode": choice}
+
 
 class ReplayNew(RequestModel):
-    """The events to resend. Only events that match the endpoint's current event types and filter are sent."""
+    """The events to resend. They must match the endpoint's current event types and filter, unless `as_listed`."""
 
     model_config = request_config({"since": "2026-11-23T00:00:00Z", "mode": "missing"}, nullable=("until", "types"))
 
@@ -30,6 +40,14 @@ class ReplayNew(RequestModel):
         )
     )
     dry_run: bool = Field(False, strict=True, description="Count the events without sending them.")
+    as_listed: bool = Field(
+        False,
+        strict=True,
+        description=(
+            "With the mode `failed`, resend the deliveries that `status=failed` lists. This omits discarded dead "
+            "letters, and ignores the endpoint's current event types and filter."
+        ),
+    )
 
 
 class ReplayShown(ResponseModel):
@@ -43,6 +61,7 @@ class ReplayShown(ResponseModel):
     until: Timestamp
     types: list[str] | None = Field(examples=[["invoice.*"]])
     dry_run: bool
+    as_listed: bool = False
     count: int = Field(description="The number of deliveries queued so far. A dry run only counts them.")
     expired: int = Field(description="Events that were not sent because their payloads had expired or were erased.")
     examined: int = Field(description="The number of the tenant's events examined so far.")
@@ -65,6 +84,7 @@ class ReplayShown(ResponseModel):
             until=timestamps.write(spec.until),
             types=None if spec.types is None else list(spec.types),
             dry_run=spec.dry_run,
+            as_listed=spec.as_listed,
             count=replay.count,
             expired=replay.expired,
             examined=replay.examined,

@@ -7,7 +7,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.portal import PortalQuota
-from relay.domain.delivery.replay import Replay, ReplaySpec
+from relay.domain.delivery.replay import Replay, ReplayMode, ReplaySpec
 from relay.services.context import Context, command, query
 from relay.services.endpoints.service import load_endpoint
 from relay.services.fields import PageQuery
@@ -23,11 +23,13 @@ from relay.web.problems import ErrorCode, reject
 async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> ReplayShown:
     if new.until is not None and new.until <= new.since:
         raise invalid_field("until", "Must be later than `since`.")
+    if new.as_listed and new.mode is not ReplayMode.FAILED:
+        raise invalid_field("as_listed", "Use it only with the mode `failed`.")
     await ctx.use_portal_quota(PortalQuota.REPLAYS)
     types = None if new.types is None else tuple(new.types)
     now = ctx.deps.runtime.now()
     since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
-    spec = ReplaySpec(new.mode, since, until, types, new.dry_run)
+    spec = ReplaySpec(new.mode, since, until, types, new.dry_run, new.as_listed)
     try:
         replay = await ctx.deps.replays.create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
     except TooManyJobs:

@@ -56,6 +56,7 @@ class ReplayStore:
                 since=spec.since,
                 until=spec.until,
                 dry_run=spec.dry_run,
+                as_listed=spec.as_listed,
                 from_id=ids.first_at(spec.since),
                 before_id=ids.first_at(spec.until),
             )
@@ -93,6 +94,6 @@ class ReplayStore:
 
 def read_replay(row: asyncpg.Record) -> Replay:
     types = None if row["types"] is None else tuple(row["types"])
-    spec = ReplaySpec(ReplayMode(row["mode"]), row["since"], row["until"], types, row["dry_run"])
+    spec = ReplaySpec(ReplayMode(row["mode"]), row["since"], row["until"], types, row["dry_run"], row["as_listed"])
     values = {**row, "spec": spec, "status": ReplayStatus(row["status"])}
     return Replay(**{each.name: values[each.name] for each in fields(Replay)})

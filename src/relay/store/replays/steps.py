@@ -118,9 +118,13 @@ class ReplaySteps(JobSteps):
     ) -> tuple[int, int, int]:
         """Send a page's events, or the first if payloads are large. Return the numbers examined, sent and expired."""
         sender = EventSender(connection, rule, self._entropy, dry_run=replay.spec.dry_run)
-        wanted, examined = await sender.match(page, replay.spec.includes)
-        wanted += [receipt for receipt, kind in page[:examined] if replay.spec.recovers_test(kind)]
-        histories = await sender.lock(wanted)
-        selected = [row for row in histories if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
+        if replay.spec.as_listed:
+            wanted, examined = [receipt for receipt, kind in page if kind and replay.spec.includes(kind)], len(page)
+            selected = [row for row in await sender.lock(wanted) if row["is_listed_as_failed"]]
+        else:
+            wanted, examined = await sender.match(page, replay.spec.includes)
+            wanted += [receipt for receipt, kind in page[:examined] if replay.spec.recovers_test(kind)]
+            histories = await sender.lock(wanted)
+            selected = [row for row in histories if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
         redriven, created, expired = await sender.queue(selected)
         return examined, redriven + created, expired

@@ -15,7 +15,7 @@ from relay.domain.auth.credentials import Scope
 from relay.services.endpoints.service import get_endpoint
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_body
-from relay.services.replays.models import ReplayNew
+from relay.services.replays.models import LISTED, ReplayNew, mode_fields
 from relay.services.replays.service import cancel_replay, create_replay, get_replay, list_replays
 from relay.store.jobs.history import KEPT
 from relay.web.problems import ProblemError
@@ -23,7 +23,12 @@ from relay.web.problems import ProblemError
 PATH = "/console/replays"
 
 _FIELDS = ("since", "until", "types", "mode")
-_MODES = {"missing": "Events never sent to it", "failed": "Failed events", "all": "All events, even if delivered"}
+_MODES = {
+    "missing": "Events never sent to it",
+    LISTED: "Failed events",
+    "failed": "Failed and discarded events",
+    "all": "All events, even if delivered",
+}
 
 
 async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -47,10 +52,9 @@ async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 async def start(visit: PageVisit) -> Response:
     form = visit.form
     body = {
-        **({"since": ids.EPOCH.isoformat()} if form.text("mode") == "failed" else {}),
+        **mode_fields(form.text("mode")),
         **{name: to_rfc3339(text) for name, text in form.filled("since", "until").items()},
         "types": form.text("types").replace(",", " ").split() or None,
-        "mode": form.text("mode"),
         "dry_run": form.has("dry_run"),
     }
     try:

@@ -134,7 +134,7 @@ async def _endpoints(visit: Visit) -> list[EndpointShown]:
     listed = await list_endpoints(visit.client, parse_filter(EndpointListQuery, {"limit": _MAX_ENDPOINTS}))
     if listed.next_cursor:
         visit.picker_notes["endpoints"] = (
-            f"Only the newest {_MAX_ENDPOINTS} endpoints are listed. For another, choose View all deliveries on its page."
+            f"Only the newest {_MAX_ENDPOINTS} endpoints are listed. For another, view the deliveries from its page."
         )
     return listed.data
 

@@ -14,26 +14,29 @@ from relay.portal.requests import Visit, page
 from relay.portal.wording import form_errors
 from relay.services.endpoints.service import get_endpoint
 from relay.services.parsing import parse_body
-from relay.services.replays.models import ReplayNew
+from relay.services.replays.models import LISTED, ReplayNew, mode_fields
 from relay.services.replays.service import cancel_replay, create_replay, get_replay
 from relay.web.problems import ProblemError
 
 _DEFAULT_PERIOD = timedelta(days=7)
+_FAILURES = (LISTED, ReplayMode.FAILED)
 
 
 async def show_form(visit: Visit, errors: Mapping[str, str] | None = None) -> Response:
     since = (visit.client.deps.runtime.now() - _DEFAULT_PERIOD).isoformat(timespec="minutes")
-    since = visit.query("since") or (
-        "" if visit.query("mode") == ReplayMode.FAILED else since.replace("+00:00", ":00Z")
-    )
-    values = {"mode": visit.query("mode"), "since": since, "until": visit.query("until") or "", **visit.form}
+    since = visit.query("since") or ("" if visit.query("mode") in _FAILURES else since.replace("+00:00", ":00Z"))
+    values = {name: visit.query(name) or "" for name in ("mode", "until", "types")} | {"since": since, **visit.form}
     return visit.render("replays/form.html", errors, endpoint=await current_endpoint(visit), values=values)
 
 
 async def start(visit: Visit) -> Response:
-    mode = ReplayMode.FAILED if visit.form.get("mode") == ReplayMode.FAILED else ReplayMode.MISSING
-    since = visit.form.get("since") or (ids.EPOCH.isoformat() if mode is ReplayMode.FAILED else "")
-    body = {"mode": mode, "since": since, "until": visit.form.get("until") or None}
+    choice = visit.form.get("mode", "")
+    body = {
+        "since": "",
+        **mode_fields(choice if choice in _FAILURES else ReplayMode.MISSING),
+        **{name: visit.form[name] for name in ("since", "until") if visit.form.get(name)},
+        "types": visit.form.get("types", "").split() or None,
+    }
     try:
         replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), parse_body(ReplayNew, body))
     except ProblemError as rejection:
