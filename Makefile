@@ -136,7 +136,7 @@ SLOW_RUN = $(PYTEST) -m slow $(SLOW_PATHS_$(PART)) $(addprefix --ignore=,$(OTHER
 SLOW_RUN_postgres15 = RELAY_TEST_POSTGRES=15 $(PYTEST) tests/store
 
 # Every part installs all the common tools, so that a new or moved test is not skipped for lack of one.
-SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver)
+SLOW_TOOLS_deployment := $(addprefix .tools/,buildah helm kube-apiserver postgresql)
 SLOW_TOOLS_destinations := $(addprefix .tools/,elasticmq kafka minio rabbitmq vendors)
 SLOW_TOOLS_system := .tools/vendors .tools/handlers
 .PHONY: test-slow
