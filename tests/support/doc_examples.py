@@ -7,6 +7,7 @@ testing.
 
 from __future__ import annotations
 
+import hmac
 import os
 import re
 import subprocess
@@ -295,6 +296,16 @@ class ExampleResources:
     def create_transformation(self) -> None:
         script = {"code": "function handler(webhook) { return webhook; }"}
         self._call("PATCH", f"/endpoints/{self._environment.ids['ep']}", {"transformation": script})
+
+    def create_captured_request(self) -> None:
+        signature = hmac.new(b"secret", b"{}", "sha256").hexdigest()
+        files = {
+            "format.json": '{"hmac": {"header": "X-Signature"}}',
+            "request.http": f"X-Signature: {signature}\\n\\n{{}}",
+            "secret.txt": "secret",
+        }
+        for name, text in files.items():
+            self._environment.run(f"printf '{text}' > {name}", "the setup")
 
     def create_ingest_url(self) -> None:
         url = self._call("POST", "/sources", {"name": "forms", "provider": "token"})["ingest_url"]
