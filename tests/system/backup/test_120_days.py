@@ -163,7 +163,8 @@ async def test_120_days_and_a_lost_volume(container, receiver):
     data, wal, backup_bytes = zip(*use.values(), strict=True)
     for sizes in (data, backup_bytes):
         assert sizes[119] - sizes[100] <= (sizes[20] - sizes[1]) / 4, sizes
-    assert max(wal[100:]) <= 2 * max(wal[:40]), wal
+    # WAL peaks while retention catches up, and grows by whole segments.
+    assert max(wal[100:]) <= 1.25 * max(wal[:80]), wal
     doctor = json.loads(relay.run("doctor").stdout)["checks"]
     assert {each["level"] for each in doctor if each["check"] in ("backups", "retention", "dispatcher")} == {"ok"}
     recent = "select array_agg(id order by id) from receipts where type = 'order' and closed_at > $1"
