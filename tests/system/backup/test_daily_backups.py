@@ -107,6 +107,13 @@ async def test_two_processes_write_one_backup_and_delete_only_the_oldest(schedul
     assert set(files(directory)) == {*week[1:], new, *others}
 
 
+async def test_an_old_backup_that_is_copied_back_stays_until_the_next_backup(schedule, directory, week):
+    await schedule.check(datetime.now(UTC))
+    week[0].write_text("backup")
+    await schedule.check(datetime.now(UTC))
+    assert week[0] in files(directory)
+
+
 async def test_restored_installation_leaves_the_original_backups(schedule, pool, directory, week):
     await record_restore(pool, None)
     assert (await BackupStore(pool).status()).directory is None

@@ -104,8 +104,8 @@ class Schedule:
         if backups.is_due(newest, now):
             await self._write(installation, backups.next_file(series, newest, now), prefix)
             newest = await self._record_newest(store, series)
-        for each in backups.expired_files(self._list(series)):
-            (self.directory / each.name).unlink(missing_ok=True)
+            for each in backups.expired_files(self._list(series)):
+                (self.directory / each.name).unlink(missing_ok=True)
         return newest
 
     async def _record_newest(self, store: BackupStore, series: str) -> BackupFile | None:
