@@ -7,7 +7,7 @@ import pytest
 from relay.store.db.database import Database
 from relay.store.db.errors import NotMigrated
 from relay.store.db.migrate import check_migrated, migrate, migrations
-from relay.store.db.migrate.access import describe_web_access, revoke_web_access
+from relay.store.db.migrate.access import closing_new_objects, describe_web_access, revoke_web_access
 from tests.support.postgres import throwaway_server
 
 CATALOG = "select oid from pg_class union all select oid from pg_proc order by 1"
@@ -16,7 +16,10 @@ create role anon; create role visitor; create role authenticator noinherit in ro
 alter default privileges for role relay grant all on tables to public, anon, visitor, runtime;
 alter default privileges for role relay grant all on sequences to public, anon, visitor, runtime;
 alter default privileges for role relay grant all on functions to anon, visitor;
-set role relay; create table orders (id int); create function total() returns int return 1"""
+set role relay; create table orders (id int); create function total() returns int return 1;
+create table journal_defaults (); create table journal_20240101_import ();
+create function tags_of(uuid) returns int return 1"""
+APPLICATION = {"orders", "total", "journal_defaults", "journal_20240101_import", "tags_of"}
 ACCESS = """
 select relname, has_table_privilege(%(role)s, oid, 'select, insert') from pg_class
 where relnamespace = 'public'::regnamespace and relkind in ('r', 'p', 'v', 'S')
@@ -63,6 +66,12 @@ async def test_own_schema_and_overloads_work_but_a_later_conflict_is_named(empty
         with pytest.raises(NotMigrated, match="search_blocks"):
             await migrate(database)
         await connection.execute("alter table relay.search_blocks set schema public")
+        await connection.execute("""
+            drop function relay.tags_of; delete from relay.schema_functions where name = 'tags_of';
+            create function relay.tags_of(p_forwarded jsonb) returns text[] return array['mine']""")
+        with pytest.raises(NotMigrated, match="tags_of"):
+            await migrate(database)
+        await connection.execute("alter function relay.tags_of set schema public")
         await migrate(database)
         await check_migrated(database)
         assert await connection.fetchval("select replaced_append_events() + relay.is_customer(0, 0)") == 3
@@ -82,7 +91,7 @@ async def test_web_roles_lose_access_and_other_roles_keep_it(server):
     def assert_closed():
         for role in ("public", "anon", "visitor"):
             usable = {name for name, is_allowed in admin.execute(ACCESS, {"role": role}) if is_allowed}
-            assert usable == {"orders", "total", "passes_upgrade_fence"}
+            assert usable == {*APPLICATION, "passes_upgrade_fence"}
         assert [name for name, is_allowed in admin.execute(ACCESS, {"role": "runtime"}) if not is_allowed] == []
 
     database, logged = await Database.connect(server.dsn, name="relay-tests", size=1), []
@@ -96,9 +105,14 @@ async def test_web_roles_lose_access_and_other_roles_keep_it(server):
 
             admin.execute("grant select (payload) on journal to visitor; grant all on function is_customer to public")
             await migrate(database)
+            admin.execute("grant all on all functions in schema public to anon")
             assert "visitor" in await describe_web_access(database)
             await revoke_web_access(database)
             assert await describe_web_access(database) is None
+            assert_closed()
+
+            async with database.transaction() as restoring, closing_new_objects(restoring, with_others=True):
+                await restoring.execute("create function send() returns int security definer return 1")
             assert_closed()
     finally:
         await database.close()

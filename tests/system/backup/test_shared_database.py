@@ -114,6 +114,7 @@ async def test_nothing_in_a_released_backup_is_skipped(file):
 
 async def test_another_servers_backup_restores_beside_an_application(installation, target, database_server, tmp_path):
     await execute(installation.dsn, ";".join(outbox.SCHEMA))
+    await execute(installation.dsn, "create view recent as table journal; create materialized view old as table recent")
     await execute(database_server.dsn(urlsplit(installation.dsn).path[1:]), ANOTHER_SERVER)
     run(installation, "backup", tmp_path / "dump")
     await execute(target.dsn, "create table schema_migrations (version text); create schema relay")

@@ -112,7 +112,7 @@ async def _restoring(database: Database) -> AsyncIterator[Connection]:
         async with database.transaction() as connection:
             await on(connection).execute("prepare_bulk_session")
             await connection.execute("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
-            async with closing_new_objects(connection, ("relay_outbox", "relay_inbox")):
+            async with closing_new_objects(connection, with_others=True):
                 yield connection
 
 

@@ -14,25 +14,26 @@ from functools import cache
 
 from relay.store.db.database import Connection, Database
 from relay.store.db.migrate.functions import function_sources
-from relay.store.db.migrate.names import is_relay_object
+from relay.store.db.migrate.names import foreign_overloads, is_relay_object
 
 _PUBLIC = 0
 
 _PUBLIC_FUNCTION = "passes_upgrade_fence"
 """The planner calls this function for every role that reads a table."""
 
-# A partition or a column's sequence goes by the name of its table.
+# A partition or a column's sequence goes by the name of its table. The last column says whether a grant on the object
+# alone can give access to data.
 _OBJECTS = """
-select c.oid, case t.relkind when 'v' then 'view' when 'S' then 'sequence' else 'table' end, t.relname
+select c.oid, case t.relkind when 'v' then 'view' when 'S' then 'sequence' else 'table' end, t.relname, true
 from pg_class c
 join pg_class t on t.oid = coalesce(
     (select d.refobjid from pg_depend d
      where c.relkind = 'S' and d.classid = c.tableoid and d.objid = c.oid and d.refobjsubid > 0),
     pg_partition_root(c.oid)::oid, c.oid)
 where c.relnamespace = (select oid from pg_namespace where nspname = current_schema())
-  and c.relkind in ('r', 'p', 'v', 'S')
+  and c.relkind in ('r', 'p', 'v', 'm', 'S')
 union all
-select oid, 'function', proname from pg_proc
+select oid, 'function', proname, prosecdef from pg_proc
 where pronamespace = (select oid from pg_namespace where nspname = current_schema()) and prokind = 'f'"""
 
 _GRANTEES = """
@@ -61,21 +62,24 @@ where exists (select from pg_class c
 
 
 @asynccontextmanager
-async def closing_new_objects(connection: Connection, other_tables: tuple[str, ...] = ()) -> AsyncIterator[None]:
-    """Close the objects of Relay, and the other tables, that the block creates. Use it inside a transaction."""
+async def closing_new_objects(connection: Connection, *, with_others: bool = False) -> AsyncIterator[None]:
+    """Close the objects of Relay that the block creates. Use it inside a transaction.
+
+    `with_others` adds the block's other tables, views and `security definer` functions.
+    """
     if not await _web_roles(connection) and not await connection.fetchval("select count(*) from pg_default_acl"):
         yield
         return
-    before = await _objects(connection, other_tables)
+    before = await _objects(connection, with_others=with_others)
     yield
-    if created := await _objects(connection, other_tables) - before:
+    if created := await _objects(connection, with_others=with_others) - before:
         await _close(connection, created)
 
 
 async def revoke_web_access(database: Database) -> None:
     """Close all of Relay's existing objects that the role owns."""
     async with database.transaction() as connection:
-        await _close(connection, await _objects(connection))
+        await _close(connection, await _objects(connection) - await foreign_overloads(connection))
 
 
 async def describe_web_access(database: Database) -> str | None:
@@ -107,9 +111,9 @@ async def _close(connection: Connection, objects: set[int]) -> None:
         await connection.execute(f"grant execute on function {functions} to {callers}")
 
 
-async def _objects(connection: Connection, other_tables: tuple[str, ...] = ()) -> set[int]:
+async def _objects(connection: Connection, *, with_others: bool = False) -> set[int]:
     rows = await connection.fetch(_OBJECTS)
-    return {oid for oid, kind, name in rows if is_relay_object(kind, name) or name in other_tables}
+    return {oid for oid, kind, name, has_data in rows if is_relay_object(kind, name) or (with_others and has_data)}
 
 
 async def _web_roles(connection: Connection) -> dict[int, str]:

@@ -6,12 +6,13 @@ Relay therefore installs itself only in a schema where all of those names are fr
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from functools import cache
 from importlib.resources import files
 
 from relay.store.db.database import Connection
 from relay.store.db.errors import NotMigrated
-from relay.store.db.migrate.files import read_sql_files
+from relay.store.db.migrate.files import Migration, read_sql_files
 from relay.store.db.migrate.functions import PLACEHOLDERS, function_sources
 
 OWN_SCHEMA_ADVICE = "run `CREATE SCHEMA relay` as Relay's role and add `?search_path=relay` to DATABASE_URL"
@@ -21,7 +22,8 @@ _CREATED = re.compile(
     r"(?:concurrently |if not exists |public\.)*(\w+)"
 )
 _RENAMED = re.compile(r"\balter (\w+) \S+ rename to (\w+)")
-_DAILY = re.compile(r"(journal|delivery_attempts)_(\d{8}|default)\w*")
+_DAILY_TABLE = r"(journal|delivery_attempts)_(\d{8}|default)(_again|_compacted)*"
+_DAILY = {"table": re.compile(_DAILY_TABLE), "index": re.compile(rf"{_DAILY_TABLE}_\w+")}
 """The names of partitions, of the copies that pruning makes, and of their indexes."""
 
 _INPUT_TYPE = re.compile(r"(?:^|,)\s*+(?!out )(?:inout |variadic )?\w+\s+(double precision[][]*|[]\w[]+)")
@@ -40,13 +42,13 @@ where o.relname = any ($1::name[]) and o.relnamespace = to_regnamespace(quote_id
 order by o.oid limit 1"""
 
 _FUNCTIONS = """
-select proname, oid::regprocedure::text, array(select unnest(proargtypes)) from pg_proc
+select oid, proname, oid::regprocedure::text, array(select unnest(proargtypes)) from pg_proc
 where proname = any ($1::name[]) and pronamespace = to_regnamespace(quote_ident(current_schema())) order by 2"""
 
 
 def is_relay_object(kind: str, name: str) -> bool:
     """Return whether this or an earlier version creates the object. `kind` is a lowercase keyword such as `table`."""
-    return (kind, name) in _created() or (kind in ("table", "index") and _DAILY.fullmatch(name) is not None)
+    return (kind, name) in _created() or (kind in _DAILY and _DAILY[kind].fullmatch(name) is not None)
 
 
 async def _has_migration_table(connection: Connection) -> bool:
@@ -68,25 +70,51 @@ async def require_free_names(connection: Connection) -> None:
     names = {name for kind, name in _created() if kind not in ("function", "trigger")}
     if await _has_migration_table(connection):
         names.remove("schema_migrations")
-    taken = await connection.fetchval(_TAKEN_NAME, names) or await _find_taken_function(connection)
+    taken = await connection.fetchval(_TAKEN_NAME, names) or await _find_taken_function(connection, _function_names())
     # Another process may have begun to migrate since the caller's check.
     if taken and not await is_installed(connection):
         raise NotMigrated(f"the {taken} belongs to another program, so Relay needs its own schema: {OWN_SCHEMA_ADVICE}")
 
 
-async def _find_taken_function(connection: Connection) -> str | None:
+async def require_free_function_names(connection: Connection, applied: Iterable[Migration]) -> None:
+    """Raise `NotMigrated` if an upgrade would replace a function that Relay did not install."""
+    names = function_sources().keys() - {word for each in applied for word in re.findall(r"\w+", each.sql)}
+    if await connection.fetchval("select to_regclass('schema_functions') is not null"):
+        names -= {name for (name,) in await connection.fetch("select name from schema_functions")}
+    if taken := await _find_taken_function(connection, names):
+        raise NotMigrated(
+            f"Relay needs the name of another program's {taken}: rename it or move it to another schema, then run "
+            "`relay migrate` again"
+        )
+
+
+async def foreign_overloads(connection: Connection) -> set[int]:
+    """Return the OIDs of the functions that have one of Relay's names, but other argument types."""
+    rows = await connection.fetch(_FUNCTIONS, list(function_sources()))
+    return {oid for oid, name, _, types in rows if not await _has_own_types(connection, name, types)}
+
+
+async def _find_taken_function(connection: Connection, names: set[str]) -> str | None:
     """Describe a function that Relay would replace. One with other argument types can stay beside Relay's."""
-    names = [name for kind, name in _created() if kind == "function"]
-    for name, signature, types in await connection.fetch(_FUNCTIONS, names):
-        for arguments in re.findall(rf"\bcreate (?:or replace )?function {name}\(([^)]*)", _all_sql()):
-            own_types = _INPUT_TYPE.findall(arguments)
-            if types == await connection.fetchval(
-                "select array(select to_regtype(unnest($1::text[]))::oid)", own_types
-            ):
-                return f"function {signature}"
+    for _, name, signature, types in await connection.fetch(_FUNCTIONS, names):
+        if await _has_own_types(connection, name, types):
+            return f"function {signature}"
     return None
 
 
+async def _has_own_types(connection: Connection, name: str, types: list[int]) -> bool:
+    for arguments in set(re.findall(rf"create (?:or replace )?function {name}\(([^)]*)", _all_sql())):
+        own_types = _INPUT_TYPE.findall(arguments)
+        if types == await connection.fetchval("select array(select to_regtype(unnest($1::text[]))::oid)", own_types):
+            return True
+    return False
+
+
+def _function_names() -> set[str]:
+    return {name for kind, name in _created() if kind == "function"}
+
+
+@cache
 def _all_sql() -> str:
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
     functions = PLACEHOLDERS | function_sources()

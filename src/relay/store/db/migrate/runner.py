@@ -21,7 +21,7 @@ from relay.store.db.migrate.files import Migration, MigrationKind, migrations, p
 from relay.store.db.migrate.functions import declared_functions, function_sources, install_functions, outdated_functions
 from relay.store.db.migrate.indexes import run_index_migration
 from relay.store.db.migrate.later import admit_later_schema
-from relay.store.db.migrate.names import is_installed, require_free_names
+from relay.store.db.migrate.names import is_installed, require_free_function_names, require_free_names
 from relay.store.db.migrate.session import MigrationSession, Pacing
 from relay.store.db.migrate.steps import Step, plan_steps
 
@@ -155,6 +155,8 @@ async def _apply_pending(
     if is_new:
         report(f"creating tables ({len(pending)} migrations)")
         await _change(session, partial(connection.execute, _TABLE))
+    elif pending:
+        await require_free_function_names(connection, bundled[: -len(pending)])
     steps = plan_steps(pending)
     for step in steps:
         if not is_new:
