@@ -109,6 +109,16 @@ def test_another_programs_table_is_named_and_left_alone(db, dsn, table, text):
 
 
 @pytest.mark.parametrize(
+    ("column", "is_foreign"),
+    [("not null", True), ("null", False), ("not null default 1", False), ("generated always as identity", False)],
+)
+def test_an_inbox_with_another_column_is_adopted_only_if_claims_work(db, dsn, column, is_foreign):
+    db.execute(f"create table relay_inbox (id text primary key, created_at timestamptz, sender int {column})")
+    with pytest.raises(SystemExit, match="search_path") if is_foreign else nullcontext():
+        command(dsn, "create-tables")
+
+
+@pytest.mark.parametrize(
     "policies",
     [
         [],

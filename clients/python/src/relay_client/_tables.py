@@ -13,6 +13,12 @@ _COLUMNS = {
     "relay_inbox": "id created_at",
 }
 
+# A numeric column cannot hold a delivery's ID. Another required column needs a default or a trigger to fill it.
+_REJECTS_CLAIMS = """exists (select from pg_attribute where attrelid = cast('relay_inbox' as regclass) and case
+            when attname in ('id', 'created_at') then format_type(atttypid, null) in ('integer', 'bigint')
+            else attnum > 0 and attnotnull and not atthasdef and attidentity not in ('a', 'd')
+                and not exists (select from pg_trigger where tgrelid = attrelid and not tgisinternal) end)"""
+
 # The server's `web_roles` function has the same rule.
 _WEB_ROLES = """select oid from pg_roles where rolname <> current_user and not rolsuper
             and (rolname in ('anon', 'anonymous', 'authenticated', 'web_anon') or not rolbypassrls
@@ -54,11 +60,11 @@ def close_statement(table: str) -> str:
 
 
 def is_foreign(table: str) -> str:
-    """Return a query for whether the table lacks Relay's columns. A numeric column cannot hold a delivery's ID."""
+    """Return a query for whether the table lacks Relay's columns, or is an inbox that cannot store a claim."""
     names = _COLUMNS[table].split()
-    is_usable = " and format_type(atttypid, null) not in ('integer', 'bigint')" if table == "relay_inbox" else ""
-    return f"""select count(*) < {len(names)} from pg_attribute where attrelid = cast('{table}' as regclass)
-        and attname = any ('{{{",".join(names)}}}'){is_usable}"""
+    or_unusable = f" or {_REJECTS_CLAIMS}" if table == "relay_inbox" else ""
+    return f"""select count(*) < {len(names)}{or_unusable} from pg_attribute
+        where attrelid = cast('{table}' as regclass) and attname = any ('{{{",".join(names)}}}')"""
 
 
 def describe_foreign(table: str) -> str:
