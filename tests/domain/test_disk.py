@@ -54,3 +54,9 @@ def test_wal_follows_the_size_and_the_free_space(space, wal, limit):
 )
 def test_days_left_allow_for_retention(free, daily, remaining, days):
     assert DiskSpace(600 * MIB, free * MIB).days_left(daily * MIB, remaining * MIB) == days
+
+
+@pytest.mark.parametrize("total", [100 * MIB, 2 * GIB, 200 * GIB])
+def test_volume_that_grows_by_its_shortfall_accepts_events(total):
+    added = DiskSpace(total, 0).shortfall
+    assert DiskSpace(total + added, added).admits(MIB)

@@ -38,5 +38,12 @@ async def test_concurrent_large_writes_leave_half_of_the_reserve(tmp_path):
     assert (sum(isinstance(each, DiskFull) for each in results), disk.free) == (2, 50 * MIB)
 
 
-def test_file_system_without_a_size_is_never_full(tmp_path):
-    assert Volume(tmp_path, lambda _: (0, 0, 0)).measure().admits(25 * MIB)
+@pytest.mark.parametrize("usage", [(0, 0, 0), (4096, 4096, 0)])
+def test_file_system_without_a_real_size_is_never_full(tmp_path, usage):
+    assert Volume(tmp_path, lambda _: usage).measure().admits(25 * MIB)
+
+
+def test_data_directory_on_another_disk_is_measured_there(tmp_path):
+    (tmp_path / "r1").mkdir()
+    disks = {tmp_path: (500 * MIB, 0, 0), tmp_path / "r1": (5000 * MIB, 0, 4000 * MIB)}
+    assert Volume(tmp_path, disks.get).measure().admits(25 * MIB)

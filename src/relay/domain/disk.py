@@ -51,6 +51,11 @@ class DiskSpace:
         """The space that is left for new events."""
         return max(self.free - self.reserve, 0)
 
+    @property
+    def shortfall(self) -> int:
+        """The space to add so that a full volume accepts events again. A larger volume has a larger reserve."""
+        return (max(self.reserve - self.free, 0) + MIN_WAL * self.servers) * 6 // 5
+
     def admits(self, size: int) -> bool:
         """Return whether new data fits, in its table and in the WAL. The last write may take half of the reserve."""
         return self.available > 0 and self.free - 2 * size * self.servers >= self.reserve // 2

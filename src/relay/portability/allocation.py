@@ -18,5 +18,6 @@ def allocate_file(path: Path, size: int) -> None:
                 if error.errno not in (errno.EOPNOTSUPP, errno.EINVAL):
                     raise
             else:
-                return
+                if os.fstat(file.fileno()).st_blocks * 512 >= size:  # ZFS reports success and reserves nothing.
+                    return
         file.write(os.urandom(size))  # A file system may compress zeros.

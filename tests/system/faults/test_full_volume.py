@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -124,24 +125,39 @@ def test_volume_that_events_fill_delivers_them_all_and_accepts_after_retention(i
     assert "No space left" not in (volume.outside / "pg/r1.log").read_text()
 
 
-@pytest.mark.parametrize("has_reserve", [True, False])
-def test_volume_that_another_program_fills_starts_delivers_and_resumes(installation, volume, receiver, has_reserve):
+def test_volume_that_another_program_fills_starts_delivers_and_resumes(installation, volume, receiver):
     relay = up(installation, volume)
     endpoint = add_endpoint(relay, receiver.url())
     change(relay, endpoint, "pause")
     assert {post(relay, 1000) for _ in range(20)} == {202}
-    crash(relay, volume)
-    if not has_reserve:
-        # An earlier release kept no reserve, and its failed recovery has already deleted the caches.
-        for path in (volume.outside / "pg/reserve", *volume.outside.rglob("pg_internal.init")):
-            path.unlink()
-    volume.fill()
-
-    relay = up(installation, volume)
+    for _ in range(2):
+        crash(relay, volume)
+        volume.fill()
+        relay = up(installation, volume)
     assert post(relay) == 503
     change(relay, endpoint, "resume")
     receiver.wait_for(20, DEADLINE)
 
     volume.empty()
     until(lambda: post(relay) == 202, "events are accepted again")
-    until((volume.outside / "pg/reserve").exists, "the reserve is held again")
+
+
+def test_full_volume_without_a_reserve_starts_with_the_space_that_its_error_names(installation, volume):
+    relay = up(installation, volume)
+    assert post(relay) == 202
+    crash(relay, volume)
+    # An earlier release kept no reserve, and its failed recovery has already deleted the caches.
+    for path in (volume.outside / "pg/reserve", *volume.outside.rglob("pg_internal.init")):
+        path.unlink()
+    volume.fill()
+
+    command = [*volume.enter, sys.executable, "-m", "relay", "up", "--single-process"]
+    environment = installation.environment | dict.fromkeys(("RELAY_BIND", "RELAY_METRICS_BIND"), f"{LOOPBACK}:0")
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False, timeout=DEADLINE)
+    missing = re.search(r"(\d+) MiB", done.stderr)
+    assert (done.returncode, bool(missing)) == (1, True), done.stderr
+
+    other = volume.outside / "other"
+    os.truncate(other, other.stat().st_size - (int(missing[1]) << 20))
+    assert post(up(installation, volume)) == 202
+    assert query(volume, "select count(*) from journal") == "2"

@@ -21,23 +21,24 @@ def test_reserve_file_shrinks_on_a_full_volume_and_goes_for_a_start(tmp_path):
     assert not (tmp_path / "reserve").exists()
 
 
-@pytest.mark.slow
-def test_space_that_a_start_borrowed_is_given_back(data, make_server):
-    layout, server = ServerPaths(data), make_server(data)
-    server.start()
-    server.stop()
+def test_space_for_the_next_start_is_held_again_and_kept(tmp_path):
+    disk = SimulatedVolume(tmp_path)
+    for free in (30, 0):
+        disk.leave(free)
+        SpaceKeeper(disk.volume).step({}, pytest.fail)
+        assert (tmp_path / "reserve").stat().st_size == 6 * MIB
 
-    def template():
-        return {path.name: path.read_bytes() for path in layout.cluster.glob("base/4/[0-9]*") if "fsm" not in path.name}
 
-    disk, before = SimulatedVolume(layout.home), template()
+def test_start_on_a_full_volume_deletes_only_caches_and_logs(tmp_path):
+    layout = ServerPaths(tmp_path)
+    kept = {layout.cluster / name for name in ("base/4/1255", "base/4/1255_fsm", "pg_wal/000000010000000000000009")}
+    for path in (*kept, layout.log, layout.cluster / "global/pg_internal.init"):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("data")
+    disk = SimulatedVolume(layout.home)
     disk.leave(0)
     make_space_to_start(layout, disk.volume, lambda _: None)
-    assert sum(map(len, before.values())) - sum(map(len, template().values())) > 5 * MIB
-    server.start()
-    disk.leave(400)
-    SpaceKeeper(disk.volume).step({layout.cluster: server.client()}, pytest.fail)
-    assert template() == before
+    assert {path: path.read_text() for path in tmp_path.rglob("*") if path.is_file()} == dict.fromkeys(kept, "data")
 
 
 @pytest.mark.slow

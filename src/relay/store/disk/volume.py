@@ -12,9 +12,11 @@ from relay.portability.allocation import allocate_file
 
 RESERVE_FILE = "reserve"
 WORKING_BYTES = 6 * MIB
+"""Enough for a server's lock files, its settings and two new WAL segments."""
 
+_MIN_TOTAL = 16 * MIB
 _UNLIMITED = 1 << 50
-"""The assumed size of a file system that reports none, as some FUSE mounts do."""
+"""The assumed size of a file system that reports less than any database takes, as some FUSE mounts do."""
 
 
 class Volume:
@@ -27,14 +29,17 @@ class Volume:
         self.directory = directory
         self._usage = usage or shutil.disk_usage
         self._reserve_file = directory / RESERVE_FILE
-        self._servers = max(len(self.clusters()), 1)
+        clusters = self.clusters()
+        self._servers = max(len(clusters), 1)
+        # An operator may have moved the only data directory to a larger disk, with a symlink or a mount.
+        self._measured = clusters[0] if len(clusters) == 1 else directory
 
     def clusters(self) -> list[Path]:
         return sorted(self.directory.glob("r[1-9]"))
 
     def measure(self) -> DiskSpace:
-        total, _, free = self._usage(self.directory)
-        if not total:
+        total, _, free = self._usage(self._measured)
+        if total < _MIN_TOTAL:
             return DiskSpace(_UNLIMITED, _UNLIMITED, self._servers)
         return DiskSpace(total, free + file_size(self._reserve_file), self._servers)
 
@@ -45,16 +50,20 @@ class Volume:
             self._reserve_file.unlink(missing_ok=True)
 
     def shrink_reserve_if_needed(self) -> None:
-        """Release just enough to keep `WORKING_BYTES` free, because a program that fills the disk would take it all."""
-        size = max(self.measure().free - WORKING_BYTES, 0)
+        """Release just enough to keep `WORKING_BYTES` free, because a program that fills the disk would take it all.
+
+        Keep as much again in the file for the next start.
+        """
+        size = max(self.measure().free - WORKING_BYTES, WORKING_BYTES)
         if size < file_size(self._reserve_file):
             with os.fdopen(os.open(self._reserve_file, os.O_WRONLY | os.O_NOFOLLOW), "wb") as file:
                 file.truncate(size)
 
     def hold_reserve_if_possible(self) -> None:
         space = self.measure()
-        if space.free >= 3 * space.reserve_file and file_size(self._reserve_file) < space.reserve_file:
-            allocate_file(self._reserve_file, space.reserve_file)
+        for size in (space.reserve_file, WORKING_BYTES):
+            if space.free >= 3 * size and file_size(self._reserve_file) < size:
+                allocate_file(self._reserve_file, size)
 
 
 def file_size(path: Path) -> int:

@@ -10,6 +10,7 @@ from pathlib import Path
 from relay.tools.embedded.errors import EmbeddedError
 from relay.tools.embedded.layout import ServerPaths, translate_os_errors
 from relay.tools.embedded.postgres.configuration import DEFAULT_MAX_CONNECTIONS
+from relay.tools.embedded.postgres.full_disk import explain_full_disk
 from relay.tools.embedded.postgres.launch import StartupProgress, abort_server, stop_server
 from relay.tools.embedded.postgres.startup import CopySource, RunningServer, ServerSpec, ServerStartup
 from relay.tools.embedded.query import PsqlClient
@@ -85,7 +86,7 @@ class EmbeddedServer:
         """
         if self._running is None:
             copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
-            with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
+            with explain_full_disk(self._layout), translate_os_errors(self._layout), contextlib.ExitStack() as undo:
                 self._running = ServerStartup(self._spec, progress, undo).run(copy_source, rebuild=rebuild)
                 undo.pop_all()
 

@@ -9,7 +9,6 @@ from pathlib import Path
 from relay.store.disk.volume import Volume
 from relay.tools.embedded.account import account_for
 from relay.tools.embedded.errors import EmbeddedError
-from relay.tools.embedded.postgres.full_disk import START_BYTES, restore_template
 from relay.tools.embedded.postgres.wal import shrink_wal, wal_bytes, wal_limit, write_wal_settings
 from relay.tools.embedded.query import PsqlClient
 from relay.tools.embedded.replication.configuration import is_standby
@@ -26,7 +25,6 @@ class SpaceKeeper:
         self._volume = volume
         self._limit = 0
         self._due_at = 0.0
-        self._may_have_been_full = True
 
     def step(self, servers: Mapping[Path, PsqlClient], report: Callable[[str], None]) -> None:
         """Do the work that is due. `servers` has a client for the data directory of each running server."""
@@ -36,7 +34,7 @@ class SpaceKeeper:
                 self._due_at = time.monotonic() + INTERVAL_SECONDS
                 self._limit_wal(servers)
                 self._shrink_wal(servers)
-                self._restore(servers)
+                self._volume.hold_reserve_if_possible()
         except (OSError, EmbeddedError) as error:
             self._due_at = time.monotonic() + RETRY_SECONDS
             report(f"Cannot manage the space in {self._volume.directory}: {' '.join(str(error).split())}")
@@ -62,11 +60,3 @@ class SpaceKeeper:
             shrink_wal(servers[cluster], is_standby=is_standby(cluster))
         if wal_bytes(self._volume) >= before:
             self._due_at = time.monotonic() + RETRY_SECONDS
-
-    def _restore(self, servers: Mapping[Path, PsqlClient]) -> None:
-        space = self._volume.measure()
-        if self._may_have_been_full and space.free > space.reserve_file + 3 * START_BYTES * space.servers:
-            for cluster in servers:
-                restore_template(cluster)
-            self._may_have_been_full = False
-        self._volume.hold_reserve_if_possible()
