@@ -36,6 +36,21 @@ def test_refusal_names_every_file_to_move(tmp_path, blocking, others):
     check_not_external(tmp_path, None)
 
 
+def test_deleted_embedded_database_starts_over_unless_an_external_one_followed(tmp_path):
+    create(tmp_path, ["api-key", "secret-keys"])
+    check_not_external(tmp_path, None)
+    create(tmp_path, ["external-database"])
+    with pytest.raises(CannotRun):
+        check_not_external(tmp_path, None)
+
+
+def test_mounted_directory_with_the_name_of_a_secret_keeps_its_mode(tmp_path):
+    (tmp_path / "secret-keys").mkdir()
+    (tmp_path / "secret-keys").chmod(0o755)
+    protect_secrets(tmp_path, pytest.fail)
+    assert stat.S_IMODE((tmp_path / "secret-keys").stat().st_mode) == 0o755
+
+
 def test_key_file_may_hold_the_initial_key(tmp_path):
     create(tmp_path, ["api-key"])
     check_not_external(tmp_path, Secret("text"))
@@ -45,7 +60,7 @@ def test_key_file_may_hold_the_initial_key(tmp_path):
 
 @pytest.mark.parametrize(("before", "after"), [(0o660, 0o600), (0o644, 0o600), (0o640, 0o640), (0o400, 0o400)])
 def test_only_own_secrets_are_made_private(tmp_path, before, after):
-    expected = {"api-key": after, "api-key.2": after, "secret-keys": after, "notes": before}
+    expected = {"api-key": after, "api-key.2": after, "secret-keys": after, "notes": before, "api-key.sh": before}
     create(tmp_path, expected)
     (tmp_path / "receiver-secrets").symlink_to("notes")
     for name in expected:

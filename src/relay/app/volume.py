@@ -10,7 +10,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from relay.app.container import API_KEY_FILE
+from relay.app.container import API_KEY_FILE, LATER_KEY_FILE, PENDING_FILES
 from relay.app.installation import KEY_FILE
 from relay.app.receiver_secrets import SECRETS_FILE
 from relay.domain.auth.secret import Secret
@@ -26,7 +26,8 @@ _EXTERNAL_TEXT = "Relay used this directory with DATABASE_URL. Delete this file 
 def protect_secrets(directory: Path, warn: Callable[[str], None]) -> None:
     if os.access(directory, os.R_OK | os.X_OK):
         named = [directory / name for name in (KEY_FILE, SECRETS_FILE, API_KEY_FILE)]
-        make_private([*named, *directory.glob(f"{API_KEY_FILE}.*")], warn)
+        later = [path for path in directory.glob(f"{API_KEY_FILE}.*") if LATER_KEY_FILE.fullmatch(path.name)]
+        make_private([*named, *later, *directory.glob(PENDING_FILES)], warn)
 
 
 def record_external_database(directory: Path, warn: Callable[[str], None]) -> None:
@@ -59,7 +60,8 @@ def check_not_external(directory: Path, initial_key: Secret | None) -> None:
         has_database = bool(existing_replicas(directory))
         evidence = [directory / EXTERNAL_FILE] if (directory / EXTERNAL_FILE).exists() else []
         # Version 0.4.0 left only the key that it generated.
-        key = None if has_database else read_or_none(directory / API_KEY_FILE)
+        # An encryption key beside it shows that the database was embedded, and that someone has deleted it.
+        key = None if has_database or (directory / KEY_FILE).exists() else read_or_none(directory / API_KEY_FILE)
     except OSError as error:
         raise CannotRun(
             f"Cannot read {error.filename}: {error.strerror}. Run Relay as its owner, or first run "

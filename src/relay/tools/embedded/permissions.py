@@ -23,7 +23,8 @@ _TOO_OPEN = stat.S_IWGRP | stat.S_IRWXO
 def make_private(files: Iterable[Path], report: Callable[[str], None]) -> None:
     """Set each file that is too open to mode 0600. Skip missing files, and report those that cannot be changed."""
     for path in files:
-        _restrict(path, _TOO_OPEN, 0o600, report)
+        if os.access(path, os.F_OK) and path.is_file():
+            _restrict(path, _TOO_OPEN, 0o600, report)
 
 
 def repair_permissions(layout: ServerPaths, account: Account, report: Callable[[str], None]) -> None:
