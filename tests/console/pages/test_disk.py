@@ -7,7 +7,9 @@ import pytest
 
 from relay.store.jobs.steps import StepFailed
 from relay.store.replays.steps import ReplaySteps
+from tests.api.v1.test_recoveries import finish, start
 from tests.support.credentials import bearer
+from tests.support.failing import exhaust
 from tests.support.volumes import simulated_volume
 
 EVENT = {"type": "invoice.paid", "payload": 1}
@@ -48,6 +50,36 @@ async def test_warning_comes_first_and_deliveries_continue(harness, browser, vol
 
     volume.leave(101)
     await relay.post_event()
+
+
+async def test_only_a_duplicate_gets_its_usual_response(harness, volume):
+    relay = harness.relay
+    old, new, expired = (EVENT | {"event_id": name} for name in ("old", "new", "expired"))
+    first = await relay.post_event(idempotency_key="once")
+    await relay.send("POST", "/v1/events/batch", [old, expired])
+    await relay.sql("update idempotency_keys set expires_at = now() where key = 'expired'")
+    volume.leave(99)
+
+    assert await relay.post_event(idempotency_key="once") == first
+    reply = await relay.send("POST", "/v1/events/batch", [new, old, EVENT, old, expired])
+    assert [not entry.get("error") for entry in reply.json()["data"]] == [False, True, False, True, False]
+    assert (await relay.send("POST", "/v1/events/batch?atomic=true", [old, new])).status == 503
+    assert await relay.count("journal") == 3
+
+
+async def test_recovery_may_use_half_of_the_reserve(harness, volume):
+    relay = harness.relay
+    await relay.create()
+    await relay.post_event()
+    await exhaust(relay)
+    recovery = await start(relay)
+    volume.leave(49)
+    with pytest.raises(StepFailed):
+        await finish(relay, recovery)
+    volume.leave(51)
+    await relay.sql("update recovery_tasks set next_step_at = now()")
+    await finish(relay, recovery)
+    assert await relay.claim()
 
 
 async def test_replay_waits_for_space(harness, volume):

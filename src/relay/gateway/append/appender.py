@@ -52,7 +52,7 @@ from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
 from relay.portability.resources import buffer_limit, is_memory_scarce
-from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
+from relay.store.db.errors import CannotWrite, DataRejected, DiskFull, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal import payload_memory
 from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
@@ -369,7 +369,10 @@ class Appender:
                 # An event for a missing endpoint is not appended, so the append would not check its tenant's rules.
                 rules_mark=None if group.missing_endpoint else routes.mark,
                 offer=offer,
+                are_repeats=all(member.submission.is_repeat for member in group.members),
             )
+        except DiskFull as error:
+            await self._retry_repeats(writer, group, error)
         except StoreBusy:
             if not (contended := await self._journal.contended_tenants(events)):
                 raise
@@ -418,6 +421,21 @@ class Appender:
         accepted_after = self._runtime.monotonic() - self._retry_window_seconds
         writer.queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
         resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
+
+    async def _retry_repeats(self, writer: Writer, group: AppendGroup, error: DiskFull) -> None:
+        """Reject the new events of an append that does not fit, and retry those that are already stored."""
+        members = group.members
+        if all(member.submission.is_repeat for member in members):
+            raise error
+        found = [members[index] for index in await self._journal.find_repeats([each.event for each in members])]
+        for member in found:
+            for submission in (member.submission, *member.followers):
+                submission.is_repeat, submission.max_group_size = True, len(found)
+        problem = outage_problem(error, _SEND_AGAIN)
+        if new := [each for each in group.submissions if not each.is_repeat]:
+            self._log_failure(error)
+            resolve_all(new, problem)
+        self._retry_or_fail(writer, [each for each in group.submissions if each.is_repeat], problem)
 
     def _let_others_pass(self, writer: Writer, group: AppendGroup, contended: set[str]) -> None:
         """Move the contended tenants' requests to the back of the queue, and retry the others on their own."""

@@ -76,6 +76,8 @@ class Submission(Struct, eq=False):
     requested_schema: SchemaName | None = None
     # The version of the schema catalog that validated the payload, if any.
     catalog_version: int | None = None
+    # Whether the idempotency key was found in use. It is checked only when the disk is full.
+    is_repeat: bool = False
 
     @property
     def scoped_key(self) -> tuple[str, str, str] | None:

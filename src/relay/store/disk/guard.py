@@ -55,6 +55,12 @@ class DiskGuard:
         if not self._space.admits(size):
             raise DiskFull(AT_RESERVE)
 
+    def check_reserve(self, share: float) -> None:
+        """Raise `DiskFull` unless this share of the reserve is free."""
+        space = self.measure()
+        if space.free < share * space.reserve:
+            raise DiskFull(AT_RESERVE)
+
     def writing(self, size: int) -> AbstractAsyncContextManager[None]:
         """Return the context in which to write `size` bytes of new data. Raise `DiskFull` if they do not fit."""
         self.check(size)

@@ -71,8 +71,8 @@ class JobSteps(ABC):
 
     kind: ClassVar[JobKind]
     idle_ratio: ClassVar[float] = 1.0
-    needs_space: ClassVar[bool] = False
-    """Whether the job waits while the disk is full."""
+    required_reserve: ClassVar[float] = 0.0
+    """The job waits while less than this share of the disk's reserve is free."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
@@ -97,8 +97,8 @@ class JobSteps(ABC):
                 job = await self._lock_next(connection)
                 if job is None:
                     return None
-                if self.needs_space and self._database.disk is not None:
-                    self._database.disk.check()
+                if self.required_reserve and self._database.disk is not None:
+                    self._database.disk.check_reserve(self.required_reserve)
                 if job["failures"]:
                     await on(connection).execute(self.kind.statement("set_failures"), job[self.kind.key], 0, None, 0.0)
                 return await self.step(connection, job)

@@ -159,6 +159,7 @@ class Journal:
         lock_timeout: str | None = None,
         rules_mark: UUID | None = None,
         offer: LeaseOffer | None = None,
+        are_repeats: bool = False,
     ) -> list[Appended]:
         """Append a batch of events and return one result per event, in order.
 
@@ -166,7 +167,8 @@ class Journal:
         position and timeline that a quorum confirmation needs. `customers` are the events' cached customers, which
         the append checks. `lock_timeout` limits each wait for a token bucket or an idempotency key. With
         the snapshot's `rules_mark`, changes to other tenants' endpoints do not make `versions` outdated.
-        With an `offer`, a single event's deliveries may be stored with a lease.
+        With an `offer`, a single event's deliveries may be stored with a lease. Set `are_repeats` for events from
+        `find_repeats`, which need no disk space.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
         `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
@@ -178,7 +180,7 @@ class Journal:
         needed = max((len(event.envelope.payload) for event in group), default=0) / MIN_BYTES_PER_SECOND
         timeout = needed if needed > self._database.timeout else None
         disk = self._database.disk
-        space = UNGUARDED if disk is None else disk.writing(_stored_bytes(group))
+        space = UNGUARDED if disk is None or are_repeats else disk.writing(_stored_bytes(group))
         borrowed = self._database.long_transaction(timeout) if timeout else self._database.connection()
         async with space, _release_if_unknown(offer, group), borrowed as connection:
             if len(group) == 1 and len(customers) <= 1 and _is_ordinary(group[0]):
@@ -222,13 +224,16 @@ class Journal:
     async def contended_tenants(self, group: Sequence[NewEvent]) -> set[str]:
         """Return the tenants whose events would now wait for a token bucket or an idempotency key."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(
-                statements.text("contended_tenants"),
-                [event.envelope.tenant for event in group],
-                [event.envelope.source for event in group],
-                [event.key and event.key.key for event in group],
-            )
+            rows = await connection.fetch(statements.text("contended_tenants"), *_key_columns(group))
         return {row[0] for row in rows}
+
+    async def find_repeats(self, group: Sequence[NewEvent]) -> list[int]:
+        """Return the indexes of the events whose idempotency keys are in use."""
+        if not any(event.key for event in group):
+            return []
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("find_repeated_keys"), *_key_columns(group))
+        return [row["ordinal"] - 1 for row in rows]
 
     def _lifetime(self, key: IdempotencyKey) -> float:
         if key.is_from_vendor:
@@ -280,6 +285,14 @@ class Journal:
 
 _RESULTS = {result.value: result for result in AppendResult}
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
+
+
+def _key_columns(group: Sequence[NewEvent]) -> tuple[list[str], list[str], list[str | None]]:
+    return (
+        [event.envelope.tenant for event in group],
+        [event.envelope.source for event in group],
+        [event.key.key if event.key else None for event in group],
+    )
 
 
 def _stored_bytes(group: Sequence[NewEvent]) -> int:

@@ -97,6 +97,14 @@ from stored j left join (picked p join delivery d on d.endpoint_id = p.endpoint_
 -- index:
 select * from contended_tenants($1, $2, $3);
 
+-- name: find_repeated_keys
+-- parameters: tenants text[], sources text[], keys text[]
+-- index: idempotency_keys_pkey
+select w.ordinal from unnest($1::text[], $2::text[], $3::text[]) with ordinality as w (tenant, source, key, ordinal)
+where (select i.expires_at from idempotency_keys i
+       where i.tenant = w.tenant and i.source = w.source and i.key = w.key) > now()
+order by w.ordinal;
+
 -- name: read_payload_starts
 -- parameters: tenant text, receipts uuid[], journal_days date[], bytes integer
 -- index: journal_pkey, receipts_pkey, tenants_pkey

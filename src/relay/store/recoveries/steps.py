@@ -59,7 +59,7 @@ class RecoveryTaskSteps(JobSteps):
     """Advances the recovery of one endpoint."""
 
     kind = RECOVERY_TASKS
-    needs_space = True
+    required_reserve = 0.5  # The dead letters to recover may be what fills the disk.
 
     def __init__(self, database: Database, *, entropy: Entropy, limits: RecoveryLimits | None = None) -> None:
         super().__init__(database)

@@ -59,7 +59,7 @@ class ReplaySteps(JobSteps):
     """Advances replays."""
 
     kind = REPLAYS
-    needs_space = True
+    required_reserve = 1.0
 
     def __init__(self, database: Database, *, entropy: Entropy, page_size: int = PAGE_SIZE) -> None:
         super().__init__(database)
