@@ -17,6 +17,9 @@ MAX_RESERVE_FILE = 32 * MIB
 MIN_WAL, MAX_WAL = 32 * MIB, 3072 * MIB
 """PostgreSQL needs two WAL segments, which have 16 MiB each in the oldest data directories."""
 
+DELIVERY_BYTES = 600
+"""The space that a pending delivery still needs, for the records of its wait and its attempt."""
+
 LOW_BYTES, LOW_DAYS = 5120 * MIB, 7
 """The alert RelayDiskLow has the same thresholds."""
 
@@ -36,6 +39,12 @@ class DiskSpace:
     total: int
     free: int
     servers: int = 1
+    pending_deliveries: int = 0
+
+    @property
+    def backlog(self) -> int:
+        """The space that the pending deliveries still need."""
+        return self.pending_deliveries * DELIVERY_BYTES * self.servers
 
     @property
     def reserve(self) -> int:
@@ -49,7 +58,7 @@ class DiskSpace:
     @property
     def available(self) -> int:
         """The space that is left for new events."""
-        return max(self.free - self.reserve, 0)
+        return max(self.free - self.reserve - self.backlog, 0)
 
     @property
     def shortfall(self) -> int:

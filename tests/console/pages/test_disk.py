@@ -1,15 +1,20 @@
 """A filling volume is announced to the operator, rejects only new data, and needs no restart afterward."""
 
 import os
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 import pytest
 
+from relay.app.wiring.runtime import system_runtime
+from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.jobs.steps import StepFailed
+from relay.store.maintenance.retention import DEFAULT_RETENTION
 from relay.store.replays.steps import ReplaySteps
 from tests.api.v1.test_recoveries import finish, start
+from tests.api.v1.test_replays import pending
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust
+from tests.support.failing import exhaust, succeed
 from tests.support.volumes import simulated_volume
 
 EVENT = {"type": "invoice.paid", "payload": 1}
@@ -69,7 +74,7 @@ async def test_only_a_duplicate_gets_its_usual_response(harness, volume):
 
 async def test_recovery_may_use_half_of_the_reserve(harness, volume):
     relay = harness.relay
-    await relay.create()
+    endpoint = await relay.create()
     await relay.post_event()
     await exhaust(relay)
     recovery = await start(relay)
@@ -79,7 +84,22 @@ async def test_recovery_may_use_half_of_the_reserve(harness, volume):
     volume.leave(51)
     await relay.sql("update recovery_tasks set next_step_at = now()")
     await finish(relay, recovery)
-    assert await relay.claim()
+    assert len(await pending(relay, endpoint)) == 1
+
+
+async def test_backlog_keeps_the_space_for_its_attempts(harness, volume):
+    relay, now = harness.relay, 0.0
+    forecast = DiskForecast(relay.database, DEFAULT_RETENTION, replace(system_runtime(), monotonic=lambda: now))
+    await relay.create()
+    await relay.post_event()
+    volume.leave(100.0001)
+    await forecast.status()
+    assert (await relay.send("POST", "/v1/events", EVENT)).status == 503
+
+    await succeed(relay)
+    now += BACKLOG_SECONDS
+    await forecast.status()
+    await relay.post_event()
 
 
 async def test_replay_waits_for_space(harness, volume):

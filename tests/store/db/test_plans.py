@@ -79,7 +79,7 @@ WHOLE_TABLES = {
 }
 
 # These read all unfinished deliveries or unrouted events by scanning the smallest index.
-COUNTS = {"count_backlog", "measure_queue", "busy_customers"}
+COUNTS = {"count_backlog", "measure_queue", "busy_customers", "count_pending_for_disk"}
 
 # These values make partition pruning keep one day. With null, it would keep none.
 SAMPLES = {

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from relay.domain.disk import MIB, DiskSpace, DiskStatus
+from relay.domain.disk import DELIVERY_BYTES, MIB, DiskSpace, DiskStatus
 from relay.domain.runtime import Runtime
 from relay.store.db.database import Database
 from relay.store.maintenance.growth import measure_growth
@@ -12,6 +12,9 @@ from relay.store.maintenance.retention import RetentionPeriods
 
 GROWTH_SECONDS = 600.0
 """How long a measurement of the growth is used, unless the available space changes by a tenth."""
+
+BACKLOG_SECONDS = 5.0
+"""How long a count of the backlog is used while it claims most of the remaining space."""
 
 
 class DiskForecast:
@@ -25,9 +28,12 @@ class DiskForecast:
         self._remaining_growth = 0
         self._available_then = 0
         self._expires_at = -math.inf
+        self._counted_at = -math.inf
+        self._free_at_count = 0
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
+        await self._count_backlog()
         status = self.cached_status()
         if status is None or not status.space.available or not self._is_outdated(status.space):
             return status
@@ -43,6 +49,17 @@ class DiskForecast:
             return None
         space = self._database.disk.measure()
         return DiskStatus(space, space.days_left(self._daily_growth, self._remaining_growth))
+
+    async def _count_backlog(self) -> None:
+        """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""
+        disk, now = self._database.disk, self._runtime.monotonic()
+        if disk is None or (space := disk.measure()).free <= space.reserve:
+            return
+        seconds = BACKLOG_SECONDS if space.backlog > space.available else GROWTH_SECONDS
+        if now >= self._counted_at + seconds or abs(space.free - self._free_at_count) > space.free // 50:
+            limit = space.free // DELIVERY_BYTES
+            disk.set_pending_deliveries(await self._database.fetch_value("count_pending_for_disk", limit))
+            self._counted_at, self._free_at_count = now, space.free
 
     def _is_outdated(self, space: DiskSpace) -> bool:
         change = abs(space.available - self._available_then)

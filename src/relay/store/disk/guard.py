@@ -47,6 +47,10 @@ class DiskGuard:
         self._expires_at, self._admitted = self._runtime.monotonic() + SAMPLE_SECONDS, 0
         return self._space
 
+    def set_pending_deliveries(self, count: int) -> None:
+        """Keep space for this many deliveries, in all of this process's pools."""
+        self._volume.pending_deliveries = count
+
     def check(self, size: int = 0) -> None:
         """Raise `DiskFull` unless `size` bytes of new data fit."""
         self._admitted += size

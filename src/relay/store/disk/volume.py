@@ -27,6 +27,8 @@ class Volume:
 
     def __init__(self, directory: Path, usage: Callable[[Path], tuple[int, int, int]] | None = None) -> None:
         self.directory = directory
+        self.pending_deliveries = 0
+        """The last count of this process's `DiskForecast`, if it has one."""
         self._usage = usage or shutil.disk_usage
         self._reserve_file = directory / RESERVE_FILE
         clusters = self.clusters()
@@ -41,7 +43,7 @@ class Volume:
         total, _, free = self._usage(self._measured)
         if total < _MIN_TOTAL:
             return DiskSpace(_UNLIMITED, _UNLIMITED, self._servers)
-        return DiskSpace(total, free + file_size(self._reserve_file), self._servers)
+        return DiskSpace(total, free + file_size(self._reserve_file), self._servers, self.pending_deliveries)
 
     def release_reserve_if_needed(self) -> None:
         """Delete the reserve file if the rest of the volume is nearly used up."""
