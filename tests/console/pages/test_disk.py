@@ -10,6 +10,8 @@ from relay.app.wiring.runtime import system_runtime
 from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.jobs.steps import StepFailed
 from relay.store.maintenance.retention import DEFAULT_RETENTION
+from relay.store.recoveries.steps import RecoveryTaskSteps
+from relay.store.recoveries.task import RecoveryLimits
 from relay.store.replays.steps import ReplaySteps
 from tests.api.v1.test_recoveries import finish, start
 from tests.api.v1.test_replays import pending
@@ -72,17 +74,19 @@ async def test_only_a_duplicate_gets_its_usual_response(harness, volume):
     assert await relay.count("journal") == 3
 
 
-async def test_recovery_may_use_half_of_the_reserve(harness, volume):
+async def test_recovery_waits_for_half_of_the_reserve_without_giving_up(harness, volume):
     relay = harness.relay
     endpoint = await relay.create()
     await relay.post_event()
     await exhaust(relay)
     recovery = await start(relay)
     volume.leave(49)
-    with pytest.raises(StepFailed):
-        await finish(relay, recovery)
+    for _ in range(RecoveryLimits().max_failures):
+        with pytest.raises(StepFailed):
+            await finish(relay, recovery)
+        await relay.sql("update recovery_tasks set next_step_at = now()")
     volume.leave(51)
-    await relay.sql("update recovery_tasks set next_step_at = now()")
+    await RecoveryTaskSteps(relay.database, entropy=os.urandom, limits=RecoveryLimits(settle_seconds=0)).take_step()
     await finish(relay, recovery)
     assert len(await pending(relay, endpoint)) == 1
 

@@ -16,9 +16,10 @@ import asyncpg
 from relay.domain.telemetry.events import Loop, TelemetryEvent
 from relay.store.db.calls import on
 from relay.store.db.database import Connection, Database, set_lock_timeout
-from relay.store.db.errors import StoreBusy, StoreUnavailable
+from relay.store.db.errors import DiskFull, StoreBusy, StoreUnavailable
 from relay.store.jobs.kinds import JobKind
 
+DISK_RETRY_SECONDS = 15.0
 RETRY_SECONDS = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 60.0)
 """The waits after consecutive failed steps. The last one repeats."""
 
@@ -117,6 +118,8 @@ class JobSteps(ABC):
     async def _back_off(self, job: asyncpg.Record, error: Exception) -> StepFailed:
         key, failures = job[self.kind.key], job["failures"]
         delay = RETRY_SECONDS[min(failures, len(RETRY_SECONDS) - 1)]
+        if isinstance(error, DiskFull):  # Waits for space do not add up, or a recovery would give up.
+            failures, delay = 0, DISK_RETRY_SECONDS
         await self._database.execute(self.kind.statement("set_failures"), key, failures + 1, _describe(error), delay)
         return StepFailed(f"job {key} in {self.kind.table}, of tenant {job['tenant']}: {error}", delay)
 
