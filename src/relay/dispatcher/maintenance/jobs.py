@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from relay.dispatcher.maintenance.runner import Round
+from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopHeldUp
 from relay.store.db.database import Database
@@ -72,5 +73,5 @@ class JobRunner:
             self.emit(event)
         if result.has_new_deliveries:
             self.on_queued()
-        await self.runtime.sleep(kind.idle_ratio * (self.runtime.monotonic() - started))
+        await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, kind.idle_ratio))
         return result.handled

@@ -13,6 +13,7 @@ from datetime import date
 
 from relay.dispatcher.maintenance.runner import Round
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned
@@ -122,7 +123,7 @@ class Pruner:
             if pruned.result is not PruneResult.UNFINISHED:
                 return pruned
             self._report_progress(0)
-            await self.runtime.sleep(IDLE_TO_WORK_RATIO * (self.runtime.monotonic() - started))
+            await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
 
     async def _expire_successes(self) -> None:
         """Clear expired attempts from the deliveries that outlive them."""
@@ -132,7 +133,7 @@ class Pruner:
             if not examined:
                 return
             self._report_progress(examined)
-            await self.runtime.sleep(IDLE_TO_WORK_RATIO * (self.runtime.monotonic() - started))
+            await self.runtime.sleep(rest_after(self.runtime.monotonic() - started, IDLE_TO_WORK_RATIO))
 
     async def _delete_secrets(self) -> None:
         while True:

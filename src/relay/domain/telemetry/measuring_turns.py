@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Collection
 
+from relay.domain.pacing import rest_after
+
 REST_RATIO = 2.0
 """A tenant rests this many times as long as its measurement took, so it uses at most a third of the loop's time."""
 
@@ -24,4 +26,4 @@ class MeasuringTurns:
         return sorted((tenant for tenant, at in self._due_at.items() if at <= now), key=self._due_at.__getitem__)
 
     def record(self, tenant: str, started: float, now: float, *, failed: bool = False) -> None:
-        self._due_at[tenant] = now + max(REST_RATIO * (now - started), RETRY_SECONDS if failed else 0.0)
+        self._due_at[tenant] = now + max(rest_after(now - started, REST_RATIO), RETRY_SECONDS if failed else 0.0)
