@@ -303,7 +303,7 @@ def resend(
         if not (consumer and given["since"]):
             raise click.UsageError(f"--status {status} needs --endpoint and --since.")
         include_customers(relay)
-        body = {name: chosen[name] for name in ("since", "until", "types", "dry_run") if name in chosen}
+        body: dict[str, Any] = {name: chosen[name] for name in ("since", "until", "types", "dry_run") if name in chosen}
         endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
         if status == "listed":
             body["as_listed"] = True
