@@ -4,10 +4,14 @@ import pytest
 
 from benchmarks.seed import history
 from relay.admin.backup.programs import format_size
+from relay.admin.doctor import machine
+from relay.admin.doctor.findings import Level
 from relay.admin.doctor.size import diagnose_size
+from relay.settings import read
 from relay.store.maintenance.growth import measure_growth
 from relay.store.maintenance.retention import RetentionPeriods
 from tests.store import bulk
+from tests.support.volumes import SimulatedVolume, simulated_volume
 
 pytestmark = pytest.mark.own_database
 
@@ -43,3 +47,23 @@ async def test_event_kept_in_a_pruned_day_does_not_lower_the_rate(database):
         await connection.execute("select pg_stat_force_next_flush()")
     growth = await measure_growth(database, RetentionPeriods(delivered_days=1))
     assert growth.events / growth.days > 140
+
+
+async def test_volume_that_fills_within_a_week_is_a_warning(database, tmp_path):
+    async with database.connection() as connection:
+        await bulk.add_endpoints(connection, 1)
+        await history.events(connection, history.days_ago(1), 2000)
+        await connection.execute("select pg_stat_force_next_flush()")
+    with simulated_volume(database, tmp_path) as volume:
+        for free_mib, level in ((500, Level.OK), (101, Level.WARNING)):
+            volume.leave(free_mib)
+            (finding,) = await diagnose_size(database, RetentionPeriods(delivered_days=3650))
+            assert finding.level is level
+
+
+def test_disk_check_excludes_the_reserve_as_the_console_does(tmp_path, monkeypatch):
+    disk = SimulatedVolume(tmp_path)
+    disk.leave(130)
+    monkeypatch.setattr(machine, "Volume", lambda _: disk.volume)
+    (finding,) = machine.diagnose_disk(read({"RELAY_DATA_DIR": str(tmp_path)}))
+    assert finding.text.startswith("30 MiB")

@@ -23,7 +23,7 @@ from relay.settings import BindAddress, Settings, SettingsError, security_warnin
 from relay.settings.loader import unknown_variable_warnings
 from relay.store.disk.volume import Volume
 from relay.web.server.tls import tls_from_settings
-from relay.web.wording.disk import REMEDY, TITLES
+from relay.web.wording.disk import REMEDY, TITLES, format_space
 
 PORT_TIMEOUT_SECONDS = 2.0
 
@@ -104,18 +104,21 @@ def diagnose_disk(settings: Settings) -> Findings:
     directory = settings.data_dir.expanduser().absolute()
     try:
         existing = next(each for each in (directory / "pg", directory, *directory.parents) if each.exists())
-        state = DiskStatus(Volume(existing).measure(), None).state
+        space = Volume(existing).measure()
         usage = shutil.disk_usage(existing)
     except OSError as error:
         return (failure("disk", f"Cannot access {directory}: {error.strerror}."),)
     free_fraction = usage.free / usage.total if usage.total else 0.0
-    text = f"{usage.free / GIB:.1f} GiB free for {directory}, {free_fraction:.0%} of the disk"
+    state = DiskStatus(space, None).state
+    text = f"{format_space(space.available)} of {format_space(space.total)} available for new events in {directory}"
+    if not usage.total:
+        text = f"The file system of {directory} does not report its size"
     if state is DiskState.FULL:
         return (failure("disk", f"{text}. {TITLES[state]}. {REMEDY}"),)
     if free_fraction < FULL and usage.free < ENOUGH_FREE_BYTES:
         return (failure("disk", f"{text}. Free up space now, or Relay will reject events."),)
     if state is DiskState.LOW or (free_fraction < NEARLY_FULL and usage.free < ENOUGH_FREE_BYTES):
-        return (warning("disk", f"{text}. Free up space soon."),)
+        return (warning("disk", f"{text}. {TITLES[DiskState.LOW]}. {REMEDY}"),)
     return (ok("disk", text),)
 
 
