@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from relay.admin.backup.archive import Archive
+from relay.admin.backup.dump import Dump
 from relay.admin.backup.schedule import Schedule
 from relay.app.installation import find_installation
 from relay.domain.backups import next_file
@@ -112,6 +113,14 @@ async def test_an_old_backup_that_is_copied_back_stays_until_the_next_backup(sch
     week[0].write_text("backup")
     await schedule.check(datetime.now(UTC))
     assert week[0] in files(directory)
+
+
+async def test_backup_gives_up_on_a_locked_table(schedule, pool, tmp_path):
+    (file := tmp_path / "dump").touch()
+    async with pool.dedicated_connection() as connection, connection.transaction():
+        await connection.execute("set local idle_in_transaction_session_timeout = 0; lock table heartbeats")
+        with pytest.raises(CannotRun, match="timeout"):
+            await Dump(find_installation(schedule.settings), print, lock_seconds=1).to_file(file, None)
 
 
 async def test_restored_installation_leaves_the_original_backups(schedule, pool, directory, week):

@@ -40,6 +40,11 @@ from relay.store.db.migrate import find_later_schema
 HEADROOM_BYTES = 32 * 1024 * 1024
 """The space that a manual backup leaves on the embedded database's volume, which is two WAL segments."""
 
+LOCK_SECONDS = 20
+"""How long `pg_dump` waits for a table. It may be queued behind a statement that waits for the backup's other session,
+which is a deadlock that PostgreSQL cannot detect.
+"""
+
 WATCH_SECONDS = 0.05
 STALL_SECONDS = 600.0
 """How long the destination may block. A backup that waited forever would keep its locks, and so stop retention."""
@@ -107,6 +112,8 @@ def file_errors(destination: Path | str) -> Iterator[None]:
         advice = (
             " Name a newer program with `relay admin backup --pg-dump`." if "version mismatch" in str(error) else ""
         )
+        if "LOCK TABLE" in str(error) and "timeout" in str(error):
+            advice = " Another session keeps a table locked. Back up again after it ends."
         raise CannotRun(f"The backup to {destination} failed: {error}{advice}") from error
 
 
@@ -124,9 +131,10 @@ class Dump:
     installation: Installation
     warn: LogMessage
     pg_dump: Path | None = None
+    lock_seconds: int = LOCK_SECONDS
     size: int = 0
 
-    async def to_file(self, file: Path, headroom: Headroom | None, *options: str) -> list[str]:
+    async def to_file(self, file: Path, headroom: Headroom | None) -> list[str]:
         """Write the dump, and return the dependencies that would prevent its restore."""
 
         def measure() -> None:
@@ -136,7 +144,7 @@ class Dump:
 
         await _access_destination(measure)
         async with self._open() as (database, scope):
-            async with self._run(database, scope, f"--file={file}", *options) as process:
+            async with self._run(database, scope, f"--file={file}") as process:
                 while process.returncode is None:
                     await asyncio.sleep(WATCH_SECONDS)
                     await _access_destination(measure)
@@ -170,6 +178,7 @@ class Dump:
         self, database: Database, scope: DumpScope, *extra: str
     ) -> AsyncIterator[asyncio.subprocess.Process]:
         options = ["--format=custom", "--compress=1", "--encoding=UTF8", f"--schema={scope.schema}", *extra]
+        options.append(f"--lock-wait-timeout={self.lock_seconds}s")
         options += [f"--exclude-table={name}" for name in scope.unreadable]
         async with (
             dump_session(database) as session,

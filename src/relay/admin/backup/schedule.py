@@ -35,11 +35,6 @@ from relay.store.disk.volume import Volume
 START_SECONDS = 3.0
 """The delay of the first check. It lets the dispatcher create partitions before a backup locks their tables."""
 
-LOCK_SECONDS = 20
-"""How long `pg_dump` waits for a table. It may be queued behind a statement that waits for the backup's other session,
-which is a deadlock that PostgreSQL cannot detect.
-"""
-
 CHECK_SECONDS = 60.0
 MAX_RETRY_SECONDS = 3600.0
 STATEMENT_SECONDS = 10.0
@@ -125,7 +120,7 @@ class Schedule:
         dump = Dump(installation, self.warn, configured_program(self.settings, "pg_dump"))
         path = self.directory / backup.name
         with new_file(path, prefix=prefix) as file:
-            if obstacles := await dump.to_file(file, self._headroom(), f"--lock-wait-timeout={LOCK_SECONDS}s"):
+            if obstacles := await dump.to_file(file, self._headroom()):
                 raise CannotRun(f"A new backup {describe_obstacles(obstacles)}")
             with suppress(OSError):  # Some network file systems allow only their own clock.
                 os.utime(file, (backup.at.timestamp(), backup.at.timestamp()))
