@@ -90,7 +90,8 @@ async def describe_web_access(database: Database) -> str | None:
         return None
     return (
         f"Relay's tables, which hold payloads, are open to {roles}. Run `relay migrate --revoke-web-access` as their "
-        "owner. If the access comes from membership in another role, revoke that membership."
+        "owner. If the access comes from membership in another role, revoke that membership. An upgrade closes "
+        "its new tables, so if Relay's own role relies on this access, make it a member of the owner."
     )
 
 
