@@ -144,16 +144,16 @@ def test_the_forwarder_stops_if_it_cannot_record_a_result(db, dsn, other):
 
 
 @pytest.mark.parametrize(
-    ("condition", "is_partial", "can_be_empty"),
+    ("condition", "is_partial"),
     [
-        ("true", False, True),
-        ("current_user like 'forw%'", False, True),
-        ("id > 0", True, True),
-        ("tenant = 'ada'", True, False),
-        ("auth.allowed()", True, False),
+        ("true", False),
+        ("current_user like 'forw%'", False),
+        ("id > 0", True),
+        ("tenant = 'ada'", True),
+        ("auth.allowed()", True),
     ],
 )
-def test_allowed_rows_are_processed(db, dsn, caplog, condition, is_partial, can_be_empty):
+def test_allowed_rows_are_processed(db, dsn, caplog, condition, is_partial):
     url = secure(db, dsn, [f"to forwarder using ({condition})", "using (false)"])
     forward(url)
     status = json.loads(command(url, "status --json"))
@@ -164,5 +164,4 @@ def test_allowed_rows_are_processed(db, dsn, caplog, condition, is_partial, can_
     )
     command(url, "discard --all")
     assert count_rows(db) == 0
-    with nullcontext() if can_be_empty else pytest.raises(SystemExit, match="CREATE POLICY"):
-        command(url, "status")
+    assert ("incomplete" in json.loads(command(url, "status --json"))) == is_partial

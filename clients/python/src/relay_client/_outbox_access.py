@@ -1,7 +1,7 @@
 """Check that the outbox is Relay's table, and that row-level security does not hide its rows.
 
-PostgreSQL filters rows silently, so this module evaluates the role's policies on a sample row. The result is certain
-only for a policy that reads no column.
+PostgreSQL filters rows silently, so this module evaluates the role's policies. One that reads a column may hide
+some rows.
 """
 
 from __future__ import annotations
@@ -26,17 +26,14 @@ _POLICIES = """
 select polcmd::text, polpermissive, pg_get_expr(polqual, polrelid), strpos(polqual::text, '{VAR ') > 0
 from pg_policy where polrelid = 'relay_outbox'::regclass and polqual is not null
     and exists (select from unnest(polroles) as role where role = 0 or pg_has_role(role, 'usage'))"""
-_SAMPLE = """json_populate_record(null::relay_outbox,
-    '{"id": 1, "type": "a", "payload": "{}", "idempotency_key": "a", "created_at": "now"}') as relay_outbox"""
 
 
 class Reach(IntEnum):
-    """The rows that policies allow. `SPECIAL` and `ORDINARY` depend on the row, and only the latter has the sample."""
+    """The rows that policies allow."""
 
     NONE = 0
-    SPECIAL = 1
-    ORDINARY = 2
-    ALL = 3
+    SOME = 1
+    ALL = 2
 
 
 def check_access(query: RunQuery, *required: str) -> dict[str, Reach]:
@@ -69,14 +66,15 @@ def denied(command: str) -> psycopg.Error:
 def _evaluate(query: RunQuery, condition: str, *, reads_columns: bool) -> Reach:
     if condition == "true":
         return Reach.ALL
+    if reads_columns:
+        return Reach.SOME
     query("savepoint policy")
     try:
-        [(is_allowed,)] = query(f"select ({condition}) from {_SAMPLE}")  # noqa: S608 - PostgreSQL printed the condition
+        [(is_allowed,)] = query(f"select ({condition})")
+        reach = Reach.ALL if is_allowed else Reach.NONE
     except (psycopg.ProgrammingError, psycopg.DataError, psycopg.IntegrityError):
-        # The condition rejects the sample, or names a schema that only the policy itself may use.
+        # The condition may name a schema that only the policy itself can use.
         query("rollback to policy")
-        is_allowed, reads_columns = False, True
+        reach = Reach.SOME
     query("release policy")
-    if reads_columns:
-        return Reach.ORDINARY if is_allowed else Reach.SPECIAL
-    return Reach.ALL if is_allowed else Reach.NONE
+    return reach

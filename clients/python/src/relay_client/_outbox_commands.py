@@ -15,7 +15,7 @@ from relay_client import _outbox_sql as sql
 from relay_client import inbox, outbox
 from relay_client._database_url import connect
 from relay_client._operations import counted
-from relay_client._outbox_access import MAY_HIDE_ROWS, Reach, check_access, denied
+from relay_client._outbox_access import MAY_HIDE_ROWS, Reach, check_access
 
 
 @contextmanager
@@ -57,8 +57,6 @@ def status(url: str, limit: int, *, as_json: bool) -> str:
         reach = _reach(cursor.connection, "select")
         [counts] = cursor.execute(sql.COUNT)
         rows = cursor.execute(sql.LIST_REJECTED, {"rows": limit}).fetchall()
-    if reach is Reach.SPECIAL and not counts["total"]:
-        raise denied("select")
     if reach is not Reach.ALL:
         _warn(MAY_HIDE_ROWS)
         counts["incomplete"] = True
