@@ -74,7 +74,7 @@ FIELDS: dict[str, str] = {
     "abandoned": "The amount of work that was unfinished at shutdown.",
     "size_bytes": "The size of the embedded database's volume.",
     "available_bytes": "The space for new events on that volume.",
-    "days_left": "The number of days until that volume is full.",
+    "seconds_left": "The time until that volume is full.",
     "address": "The listening address.",
     "path": "A file path.",
     "endpoint_id": "The endpoint's ID.",

@@ -47,7 +47,7 @@ groups:
         expr: >-
           min by (installation) (
             relay_disk_available_bytes < clamp_max(relay_disk_size_bytes / 5, 5 * 1024 ^ 3)
-            or (relay_disk_available_bytes and relay_disk_days_left < 7 and relay_disk_size_bytes > 0)
+            or (relay_disk_available_bytes and relay_disk_time_left_seconds < 7 * 86400 and relay_disk_size_bytes > 0)
           )
         for: 1m
         labels:

@@ -460,8 +460,8 @@ tests:
         values: '0x4 2147483648x14'
       - series: 'relay_disk_available_bytes{job="relay-gateway", instance="g:8080", installation="compose"}'
         values: '0x4 1073741824x9 1048576x4'
-      - series: 'relay_disk_days_left{job="relay-gateway", instance="g:8080", installation="compose"}'
-        values: '0x4 30x4 6x4 30x4'
+      - series: 'relay_disk_time_left_seconds{job="relay-gateway", instance="g:8080", installation="compose"}'
+        values: '0x4 2592000x4 518400x4 2592000x4'
     alert_rule_test:
       - alertname: RelayDiskLow
         eval_time: 4m

@@ -16,7 +16,7 @@ GATEWAY = {
     "journal_cannot_write_total",
     "relay_disk_size_bytes",
     "relay_disk_available_bytes",
-    "relay_disk_days_left",
+    "relay_disk_time_left_seconds",
     "journal_batch_size",
     "journal_durability{what}",
     "idempotent_replays_total",

@@ -39,7 +39,7 @@ async def _monitor(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> 
             if status is None:
                 return
             space, days = status.space, status.days_left
-            emit(DiskMeasured(space.total, space.available, math.inf if days is None else days))
+            emit(DiskMeasured(space.total, space.available, math.inf if days is None else days * 86_400))
             recent.append(status.state)
             if (worst := max(recent, key=list(DiskState).index)) is not state:
                 state = worst

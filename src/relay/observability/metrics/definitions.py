@@ -283,12 +283,12 @@ DISK_AVAILABLE_BYTES = _gauge(
     "Space for new events on the embedded database's volume, without the reserve",
     trigger=Trigger(t.DiskMeasured, "available_bytes"),
 )
-DISK_DAYS_LEFT = _gauge(
-    "relay_disk_days_left",
+DISK_TIME_LEFT = _gauge(
+    "relay_disk_time_left_seconds",
     _GATEWAY,
     Merge.LATEST,
-    "Days until the embedded database rejects events at the last week's traffic; +Inf if retention prevents that",
-    trigger=Trigger(t.DiskMeasured, "days_left"),
+    "Time until the embedded database rejects events at the last week's traffic; +Inf if retention prevents that",
+    trigger=Trigger(t.DiskMeasured, "seconds_left"),
 )
 GLOBAL_WAIT = _histogram(
     "relay_global_wait_seconds",

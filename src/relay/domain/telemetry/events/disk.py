@@ -11,7 +11,7 @@ class DiskMeasured(TelemetryEvent):
 
     size_bytes: int
     available_bytes: int
-    days_left: float
+    seconds_left: float
 
 
 @telemetry_event(WARNING)
