@@ -220,3 +220,12 @@ async def test_full_directory_keeps_its_backups(schedule, pool, directory, week)
             await Schedule(schedule.settings, full, print, print).check(datetime.now(UTC))
         assert [each.name for each in files(full)] == [each.name for each in week]
     assert (await BackupStore(pool).status()).state == "failing"
+
+
+async def test_unwritable_directory_is_reported_before_a_backup_is_due(schedule, pool, directory, week, monkeypatch):
+    before_due = datetime.now(UTC) - timedelta(hours=12)
+    await schedule.check(before_due)
+    monkeypatch.setattr(os, "access", lambda path, _: path != directory)  # No mode stops root.
+    with pytest.raises(CannotRun):
+        await schedule.check(before_due)
+    assert ((await BackupStore(pool).status()).state, files(directory)) == ("failing", week)

@@ -59,8 +59,9 @@ class Schedule:
                 delay, retry = await self.check(runtime.now()), CHECK_SECONDS
             except CannotRun as error:
                 self.warn(f"The daily backup failed and will be retried. {error}")
-                # Retention waits for a backup's locks, so it gets at least as much time as the attempt took.
-                delay, retry = max(retry, runtime.monotonic() - started), min(2 * retry, MAX_RETRY_SECONDS)
+                # Retention waits for a backup's locks, so a long attempt gets a long pause.
+                delay = min(max(retry, runtime.monotonic() - started), MAX_RETRY_SECONDS)
+                retry = min(2 * retry, MAX_RETRY_SECONDS)
             except Exception:
                 logging.getLogger("relay").exception("notice", extra={"fields": {"detail": "The backup crashed."}})
                 delay = MAX_RETRY_SECONDS
@@ -96,6 +97,8 @@ class Schedule:
         for leftover in self.directory.glob(f"{prefix}*{PARTIAL_SUFFIX}"):
             leftover.unlink(missing_ok=True)
         newest = await self._record_newest(store, series)
+        if not os.access(self.directory, os.W_OK):  # Report this now, not when the next backup is due.
+            raise CannotRun(f"Cannot write to {self.directory}. Check its owner, its mode and how it is mounted.")
         if backups.is_due(newest, now):
             await self._write(installation, backups.next_file(series, newest, now), prefix)
             newest = await self._record_newest(store, series)
