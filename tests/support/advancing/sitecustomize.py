@@ -31,8 +31,7 @@ def _monotonic():
 
 
 async def _sleep(seconds):
-    # Some loops pause in proportion to their last step. A step during which the clock jumped did not take days.
-    deadline = _monotonic() + (seconds if seconds < 86_400 else 0)
+    deadline = _monotonic() + seconds
     while True:
         await asyncio.sleep(min(deadline - _monotonic(), 0.1))
         if _monotonic() >= deadline:

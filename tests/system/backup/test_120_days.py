@@ -17,6 +17,7 @@ from contextlib import closing
 import asyncpg
 import pytest
 
+from relay.store.db import statements
 from relay.tools.embedded import running_dsn
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import blocks
@@ -38,6 +39,8 @@ select exists (select from backup_status where scheduled_at > now() - interval '
    and not exists (select from receipts where type = 'order' and closed_at < now() - interval '33 days')
    and to_regclass('journal_' || to_char(now() + interval '12 days', 'YYYYMMDD')) is not null
 """
+OVERDUE = re.sub(r"\$\d", "30", statements.text("overdue_days")).rstrip(";\n")
+CAUGHT_UP = f"select attempts + events + unswept = 0 from ({OVERDUE}) overdue"
 
 
 class Container:
@@ -165,8 +168,11 @@ async def test_120_days_and_a_lost_volume(container, receiver):
         assert sizes[119] - sizes[100] <= (sizes[20] - sizes[1]) / 4, sizes
     # WAL peaks while retention catches up, and grows by whole segments.
     assert max(wal[100:]) <= 1.25 * max(wal[:80]), wal
+    # A day takes seconds here, so backups have held their locks for most of the time.
+    await container.wait_until(CAUGHT_UP)
     doctor = json.loads(relay.run("doctor").stdout)["checks"]
-    assert {each["level"] for each in doctor if each["check"] in ("backups", "retention", "dispatcher")} == {"ok"}
+    levels = {each["level"] for each in doctor if each["check"] in ("backups", "retention", "dispatcher")}
+    assert levels == {"ok"}, doctor
     recent = "select array_agg(id order by id) from receipts where type = 'order' and closed_at > $1"
     since = await relay.value("select now() - interval '28 days'")
     receipts = await relay.value(recent, since)
