@@ -72,7 +72,7 @@ class MessageIn(Body):
     ]
     event_id: Annotated[Identifier, not_an_id(ids.MESSAGE)] | None = None
     channels: Annotated[list[Channel], AfterValidator(_check_channels)] | None = None
-    tags: Annotated[tuple[str, ...], PlainValidator(lambda raw: read_tags(bytes(raw)), Any)] = ()
+    tags: Annotated[tuple[str, ...], PlainValidator(lambda raw: read_tags(msgspec.json.encode(raw)), Any)] = ()
     payload_retention_period: Annotated[int, Field(ge=5, le=90)] | None = None
     payload_retention_hours: Any = None
     transformations_params: _TransformationsParams | None = None
