@@ -2,6 +2,8 @@
 
 import pytest
 
+from relay.domain.delivery.attempt import OMITTED_SNIPPET, AttemptRecord, for_full_disk
+from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.disk import MIB, DiskSpace, DiskState, DiskStatus
 
 GIB = 1024 * MIB
@@ -60,3 +62,23 @@ def test_days_left_allow_for_retention(free, daily, remaining, days):
 def test_volume_that_grows_by_its_shortfall_accepts_events(total):
     added = DiskSpace(total, 0).shortfall
     assert DiskSpace(total + added, added).admits(MIB)
+
+
+@pytest.mark.parametrize(("free", "pending", "keeps"), [(76, 0, True), (74, 0, False), (120, 100_000, False)])
+def test_attempt_history_leaves_space_for_the_backlog(free, pending, keeps):
+    assert DiskSpace(600 * MIB, free * MIB, pending_deliveries=pending).keeps_attempt_history is keeps
+
+
+@pytest.mark.parametrize(
+    ("move", "body", "stored"), [("RETRY", "x", None), ("ACK", "x", OMITTED_SNIPPET), ("ACK", "", "")]
+)
+def test_full_disk_omits_responses(move, body, stored):
+    fields = {"move": DeliveryTransition[move], "snippet": body, "response_headers": "a: b"}
+    record = for_full_disk(AttemptRecord(**dict.fromkeys(AttemptRecord._fields) | fields))
+    assert (record.snippet, record.response_headers) == (stored, None)
+
+
+@pytest.mark.parametrize("servers", [1, 3])
+def test_copy_fits_once_its_space_is_added(servers):
+    added = DiskSpace(600 * MIB, 90 * MIB, servers).space_for_copy(150 * MIB)
+    assert DiskSpace(600 * MIB + added, 90 * MIB + added, servers).can_copy(150 * MIB)

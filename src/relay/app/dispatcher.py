@@ -20,6 +20,7 @@ from relay.app.connections import check_connections, dispatcher_connections
 from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.database_warnings import log_database_warnings
+from relay.app.wiring.disk import track_backlog
 from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.app.wiring.egress import egress_policy, platform_settings
 from relay.app.wiring.emails import email_loop
@@ -56,6 +57,7 @@ from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db import statements
 from relay.store.db.database import CommitMode, Database
+from relay.store.disk.forecast import DiskForecast
 from relay.store.endpoints.destinations import Destinations
 from relay.store.endpoints.handlers import HandlerStore
 from relay.store.history.signals import SignalStore
@@ -129,8 +131,9 @@ async def run_dispatcher(work: WorkerContext, on_created: Callable[[Dispatcher],
             if emails := email_loop(work.settings, pools.housekeeping, runtime, emit):
                 dispatcher.add_loop(Loop.NOTIFIER, emails)
             on_created(dispatcher)
+            disk = DiskForecast(pools.housekeeping, retention_windows(work.settings), runtime)
             try:
-                async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit):
+                async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit), track_backlog(disk, runtime):
                     broker_error = None if work.settings.broker_url is None else dispatcher.broker_error
                     http = dispatcher_http(metrics.exposition, work.stop.is_set, broker_error)
                     await _run(dispatcher, http, work)

@@ -67,3 +67,5 @@ def test_disk_check_excludes_the_reserve_as_the_console_does(tmp_path, monkeypat
     monkeypatch.setattr(machine, "Volume", lambda _: disk.volume)
     (finding,) = machine.diagnose_disk(read({"RELAY_DATA_DIR": str(tmp_path)}))
     assert finding.text.startswith("30 MiB")
+    (finding,) = machine.diagnose_disk(read({"RELAY_DATA_DIR": str(tmp_path)}), pending_deliveries=60_000)
+    assert finding.level is Level.FAULT

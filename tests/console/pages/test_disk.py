@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from relay.app.wiring.runtime import system_runtime
+from relay.domain.delivery.attempt import OMITTED_SNIPPET
 from relay.store.disk.forecast import BACKLOG_SECONDS, DiskForecast
 from relay.store.jobs.steps import StepFailed
 from relay.store.maintenance.retention import DEFAULT_RETENTION
@@ -16,7 +17,7 @@ from relay.store.replays.steps import ReplaySteps
 from tests.api.v1.test_recoveries import finish, start
 from tests.api.v1.test_replays import pending
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, succeed
+from tests.support.failing import exhaust, fail, succeed
 from tests.support.volumes import simulated_volume
 
 EVENT = {"type": "invoice.paid", "payload": 1}
@@ -127,3 +128,16 @@ async def test_only_the_operator_sees_the_disk(harness, browser, volume):
     page = await browser.get("/console/")
     assert (page.status, page.values("data-disk")) == (200, [])
     assert "disk-full" not in page.values("data-alert")
+
+
+async def test_retries_continue_without_using_up_the_reserve(harness, volume):
+    relay = harness.relay
+    await relay.create()
+    receipt = (await relay.post_event())["receipt_id"]
+    for free in (76, 74, 74):
+        volume.leave(free)
+        await fail(relay)
+    assert (await relay.get(f"/v1/receipts/{receipt}")).status == 200
+    await exhaust(relay)
+    stored = await relay.sql("select attempt, snippet from delivery_attempts order by attempt")
+    assert [tuple(row) for row in stored] == [(1, "thanks"), (4, OMITTED_SNIPPET)]

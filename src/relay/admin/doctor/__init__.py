@@ -115,7 +115,7 @@ async def _check_without_database(
     ]
     not_run = _DATABASE_CHECKS if endpoint is None else (*_DATABASE_CHECKS, "connection test")
     if is_local and not gateway.is_relay:  # A full disk or a port in use may be why the gateway is down.
-        local += _host_checks(settings)
+        local += [_diagnose_disk(settings), *_port_checks(settings)]
     else:
         binds = (settings.bind, settings.metrics_bind, settings.testkit_bind)
         not_run = (*not_run, "disk", *(f"port {each.port}" for each in binds))
@@ -144,6 +144,7 @@ async def _check_with_database(
     settings: Settings, gateway: Awaitable[GatewayDiagnosis], endpoint: str | None
 ) -> Findings:
     running = asyncio.create_task(read_running_settings(settings), name="running settings")
+    pending_deliveries = 0
 
     async def effective_settings() -> Settings:
         return (await running).settings
@@ -166,12 +167,15 @@ async def _check_with_database(
         return (await gateway).is_relay and not (await running).is_known
 
     async def diagnose_contents(database: Database) -> Findings:
+        nonlocal pending_deliveries
         vault = await asyncio.to_thread(_find_vault, settings)
         effective = await effective_settings()
         receivers = await diagnose_receivers(database, effective, endpoint, runs_with_unknown_settings, vault=vault)
         limits = await diagnose_limits(database, endpoint)
         if endpoint is not None:
             return (*receivers, *limits)
+        size = await diagnose_size(database, retention_windows(effective))
+        pending_deliveries = 0 if database.disk is None else database.disk.pending_deliveries
         foreign = await diagnose_shared_stream(effective, database)
         return (
             *foreign,
@@ -183,18 +187,25 @@ async def _check_with_database(
             *await diagnose_flows(database),
             *await diagnose_secret_copies(database, vault),
             *await diagnose_emails(database),
-            *await diagnose_size(database, retention_windows(effective)),
+            *size,
             *await diagnose_backups(database, is_embedded=settings.database_url is None),
             *await diagnose_backlog(database, retention_windows(effective)),
         )
 
+    contents = asyncio.create_task(diagnose_database(settings, effective_settings, diagnose_contents), name="database")
+
+    async def disk_findings() -> Findings:
+        await contents  # The size check counts the pending deliveries.
+        return await _diagnose_disk(settings, pending_deliveries)
+
     groups = await asyncio.gather(
         settings_findings(),
         tls_findings(),
-        *_host_checks(settings),
+        disk_findings(),
+        *_port_checks(settings),
         gateway_findings(),
         broker_findings(),
-        diagnose_database(settings, effective_settings, diagnose_contents),
+        contents,
     )
     return tuple(finding for findings in groups for finding in findings)
 
@@ -208,10 +219,13 @@ async def _diagnose_tls(settings: Settings) -> Findings:
     return tuple(finding for findings in groups for finding in findings)
 
 
-def _host_checks(settings: Settings) -> list[Awaitable[Findings]]:
+async def _diagnose_disk(settings: Settings, pending_deliveries: int = 0) -> Findings:
+    return await _in_thread("disk", lambda: machine.diagnose_disk(settings, pending_deliveries))
+
+
+def _port_checks(settings: Settings) -> list[Awaitable[Findings]]:
     scheme = "http" if settings.tls_cert is None else "https"
     return [
-        _in_thread("disk", lambda: machine.diagnose_disk(settings)),
         _in_thread("ports", lambda: machine.diagnose_port(settings.bind, "RELAY_BIND", scheme=scheme)),
         _in_thread("ports", lambda: machine.diagnose_port(settings.metrics_bind, "RELAY_METRICS_BIND")),
         _in_thread("ports", lambda: machine.diagnose_port(settings.testkit_bind, "RELAY_TESTKIT_BIND", required=False)),

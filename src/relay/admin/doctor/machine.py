@@ -7,6 +7,7 @@ import os
 import shutil
 import ssl
 import time
+from dataclasses import replace
 from pathlib import Path
 
 import httpx
@@ -97,14 +98,14 @@ def _client_ca_finding(context: ssl.SSLContext, path: Path) -> Finding:
     return ok("client authorities", f"{count} in {path}")
 
 
-def diagnose_disk(settings: Settings) -> Findings:
+def diagnose_disk(settings: Settings, pending_deliveries: int = 0) -> Findings:
     """Check the free disk space for the embedded database. The disk of an external database cannot be checked."""
     if settings.database_url is not None:
         return ()
     directory = settings.data_dir.expanduser().absolute()
     try:
         existing = next(each for each in (directory / "pg", directory, *directory.parents) if each.exists())
-        space = Volume(existing).measure()
+        space = replace(Volume(existing).measure(), pending_deliveries=pending_deliveries)
         usage = shutil.disk_usage(existing)
     except OSError as error:
         return (failure("disk", f"Cannot access {directory}: {error.strerror}."),)

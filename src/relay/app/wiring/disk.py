@@ -5,26 +5,48 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 
 from relay.app.wiring.runtime import background_task
-from relay.domain.disk import DiskState
+from relay.domain.disk import DiskState, DiskStatus
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DiskFilled, DiskMeasured, DiskRecovered, DiskSpaceLow, Listener
+from relay.domain.telemetry.events import (
+    DiskAcceptsEvents,
+    DiskFilled,
+    DiskMeasured,
+    DiskRecovered,
+    DiskSpaceLow,
+    Listener,
+)
 from relay.store.db.errors import StoreUnavailable
 from relay.store.disk.forecast import DiskForecast
+from relay.web.wording.disk import REMEDY
 
 INTERVAL_SECONDS = 1.0
 SETTLE_SAMPLES = 30
 """The log reports the worst of this many samples, so that space near a threshold does not flood it."""
-
-_CHANGES = {DiskState.OK: DiskRecovered, DiskState.LOW: DiskSpaceLow, DiskState.FULL: DiskFilled}
 
 
 @asynccontextmanager
 async def monitor_disk(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> AsyncIterator[None]:
     async with background_task(_monitor(forecast, runtime, emit), name="measuring the disk"):
         yield
+
+
+@asynccontextmanager
+async def track_backlog(forecast: DiskForecast, runtime: Runtime) -> AsyncIterator[None]:
+    """Keep the count of pending deliveries current in a process that does not monitor the disk."""
+    async with background_task(_track_backlog(forecast, runtime), name="counting the backlog"):
+        yield
+
+
+async def _track_backlog(forecast: DiskForecast, runtime: Runtime) -> None:
+    while True:
+        with suppress(StoreUnavailable):  # Claims report the outage. The last count is kept.
+            if forecast.cached_status() is None:
+                return
+            await forecast.count_backlog()
+        await runtime.sleep(INTERVAL_SECONDS)
 
 
 async def _monitor(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> None:
@@ -42,6 +64,18 @@ async def _monitor(forecast: DiskForecast, runtime: Runtime, emit: Listener) -> 
             emit(DiskMeasured(space.total, space.available, math.inf if days is None else days * 86_400))
             recent.append(status.state)
             if (worst := max(recent, key=list(DiskState).index)) is not state:
+                report_change(state, worst, status, emit)
                 state = worst
-                emit(_CHANGES[state](space.available))
         await runtime.sleep(INTERVAL_SECONDS)
+
+
+def report_change(before: DiskState, after: DiskState, status: DiskStatus, emit: Listener) -> None:
+    available, days = status.space.available, None if status.days_left is None else round(status.days_left, 1)
+    if before is DiskState.FULL:
+        emit(DiskAcceptsEvents(available))
+    if after is DiskState.FULL:
+        emit(DiskFilled(available, REMEDY))
+    elif after is DiskState.LOW:
+        emit(DiskSpaceLow(available, days, REMEDY))
+    else:
+        emit(DiskRecovered(available, days))

@@ -12,10 +12,11 @@ from dataclasses import dataclass, field
 from datetime import date
 
 from relay.dispatcher.maintenance.runner import Round
+from relay.domain.disk import COPY_REMEDY
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.pacing import rest_after
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
+from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, PruningNeedsSpace, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned
 from relay.domain.vendors.rejections import MAX_DAYS as MAX_REJECTION_DAYS
 from relay.store.db.errors import StoreBusy
@@ -115,6 +116,8 @@ class Pruner:
             await self._expire_successes()
         if busy:
             raise busy[0]
+        if blocked := await self.store.blocked_copy():
+            self.emit(PruningNeedsSpace(blocked.day.isoformat(), blocked.kept, blocked.needed_bytes, COPY_REMEDY))
 
     async def _prune_day(self, day: date) -> PrunedDay:
         while True:

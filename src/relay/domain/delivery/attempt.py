@@ -15,6 +15,7 @@ from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass, Verdic
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
 
 MAX_SUMMARY_LENGTH = 200
+OMITTED_SNIPPET = "(not stored: Relay's disk was full)"
 
 
 class AttemptRecord(NamedTuple):
@@ -36,8 +37,8 @@ class AttemptRecord(NamedTuple):
     reason: str | None
     status_code: int | None
     error_class: ErrorClass | None
-    # The start of the response body.
-    snippet: str
+    # The start of the response body. If None, the attempt changes its delivery but is left out of the history.
+    snippet: str | None
     phases: PhaseTimings
     display_url: str
     # None if the attempt revealed nothing about the endpoint's health.
@@ -98,6 +99,13 @@ class AckTelemetry(NamedTuple):
     tenant: str
     consumer: str
     seconds: float
+
+
+def for_full_disk(record: AttemptRecord) -> AttemptRecord:
+    """Omit the response's body and headers, and leave an attempt that will be retried out of the history."""
+    if record.move is DeliveryTransition.RETRY:
+        return record._replace(snippet=None, response_headers=None)
+    return record._replace(snippet=record.snippet and OMITTED_SNIPPET, response_headers=None)
 
 
 def snippet_text(body: bytes) -> str:

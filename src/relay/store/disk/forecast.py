@@ -33,7 +33,7 @@ class DiskForecast:
 
     async def status(self) -> DiskStatus | None:
         """Return None for an external database. A full volume needs no query, because its server may be down."""
-        await self._count_backlog()
+        await self.count_backlog()
         status = self.cached_status()
         if status is None or not status.space.available or not self._is_outdated(status.space):
             return status
@@ -50,7 +50,7 @@ class DiskForecast:
         space = self._database.disk.measure()
         return DiskStatus(space, space.days_left(self._daily_growth, self._remaining_growth))
 
-    async def _count_backlog(self) -> None:
+    async def count_backlog(self) -> None:
         """Count the pending deliveries if the last count is old, or if the free space has changed by 2%."""
         disk, now = self._database.disk, self._runtime.monotonic()
         if disk is None or (space := disk.measure()).free <= space.reserve:

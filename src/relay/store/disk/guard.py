@@ -47,6 +47,14 @@ class DiskGuard:
         self._expires_at, self._admitted = self._runtime.monotonic() + SAMPLE_SECONDS, 0
         return self._space
 
+    def sample(self) -> DiskSpace:
+        """Return a measurement that is at most `SAMPLE_SECONDS` old."""
+        return self.measure() if self._runtime.monotonic() >= self._expires_at else self._space
+
+    @property
+    def pending_deliveries(self) -> int:
+        return self._volume.pending_deliveries
+
     def set_pending_deliveries(self, count: int) -> None:
         """Keep space for this many deliveries, in all of this process's pools."""
         self._volume.pending_deliveries = count

@@ -13,4 +13,6 @@ begin
     end if;
     pass.phase := null;
     perform save_pruning(pass, 'copy');
+    -- Do not make a large day wait for hours after the operator has added space.
+    update old_days o set look_again_at = now() where o.day = p_day;
 end $$;

@@ -4,6 +4,7 @@
 -- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
 -- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
 -- `o_answered` is `p_responded` in next_breaker_state. The `o_move` of a retry that spends no budget is 'free_retry'.
+-- A retry with a null `o_snippet` is applied but not stored, so a repeated call reports its lease as lost.
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
@@ -145,15 +146,16 @@ begin
            o.send_ms, o.first_byte_ms, o.total_ms, o.display_url, h.id is null, o.headers
     from unnest(o_delivery, o_claimed_at, o_token, o_attempt, o_generation, o_class, o_reason, o_status_code,
                 o_error_class, o_snippet, o_wait_ms, o_connect_ms, o_send_ms, o_first_byte_ms, o_total_ms,
-                o_display_url, o_headers)
+                o_display_url, o_headers, o_move)
         as o (delivery, claimed_at, token, attempt, generation, class, reason, status_code, error_class, snippet,
-              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
+              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers, move)
     left join unnest(leased || preacked, lease_tokens || preacked_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
-    -- An earlier call of record_successes may have stored the attempt in its delivery.
-    where h.id is not null or not exists (
+    where (o.snippet is not null or o.move not in ('retry', 'free_retry'))
+      -- An earlier call of record_successes may have stored the attempt in its delivery.
+      and (h.id is not null or not exists (
         select from deliveries d
-        where d.id = o.delivery and d.success_at = o.claimed_at + o.wait_ms * interval '1 millisecond' offset 0)
+        where d.id = o.delivery and d.success_at = o.claimed_at + o.wait_ms * interval '1 millisecond' offset 0))
     order by o.delivery, o.token
     on conflict do nothing;
 

@@ -67,6 +67,15 @@ class PrunedDay:
 
 
 @dataclass(frozen=True, slots=True)
+class BlockedCopy:
+    """An expired day that keeps its disk space until `needed_bytes` are added, or its `kept` events expire."""
+
+    day: date
+    kept: int
+    needed_bytes: int
+
+
+@dataclass(frozen=True, slots=True)
 class ExpiredDeadLetters:
     """The number of dead letters that expired and of receipts that closed as a result."""
 
@@ -176,6 +185,16 @@ class Retention:
                     await on(connection).execute("abandon_day_copy", day)
                     result = PruneResult.THINNED if row["gone"] else PruneResult.KEPT
         return PrunedDay(day, result, row["gone"], row["kept"])
+
+    async def blocked_copy(self) -> BlockedCopy | None:
+        """Return the day that needs the least space, among those whose remaining events are too large to copy."""
+        if self._database.disk is None:
+            return None
+        space = self._database.disk.measure()
+        for day, kept, size in await self._database.fetch("abandoned_copies", timeout=self._step_seconds):
+            if not space.can_copy(size):
+                return BlockedCopy(day, kept, space.space_for_copy(size))
+        return None
 
     async def return_unused_space(self) -> str | None:
         """If the disk is full, rewrite one table that is nearly empty, and return its name."""

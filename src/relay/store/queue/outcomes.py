@@ -10,7 +10,7 @@ from uuid import UUID
 
 import asyncpg
 
-from relay.domain.delivery.attempt import AttemptRecord
+from relay.domain.delivery.attempt import AttemptRecord, for_full_disk
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
 from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import DeferralReason
@@ -62,6 +62,8 @@ async def record_outcomes(
 
     Each statement is its own transaction, because it takes its locks in the standard order from the start.
     """
+    if database.disk is not None and not database.disk.sample().keeps_attempt_history:
+        attempts = [for_full_disk(each) for each in attempts]
     plain = _plain_successes(attempts)
     closed: dict[UUID, ReceiptOutcome] = {}
     if plain and len(plain) >= min(len(attempts), MIN_SPLIT):

@@ -5,7 +5,10 @@ from __future__ import annotations
 from relay.domain.disk import MIB, DiskState
 
 TITLES = {DiskState.LOW: "Disk space is running low", DiskState.FULL: "The disk is full, so new events are rejected"}
-REMEDY = "Enlarge the volume, delete other files on it, or shorten retention."
+REMEDY = (
+    "Enlarge the volume or delete other files on it. If old events fill it, you can restart with a lower "
+    "RELAY_RETAIN_DELIVERED_DAYS or RELAY_RETAIN_DEAD_DAYS."
+)
 
 
 def format_space(size: int) -> str:

@@ -16,14 +16,24 @@ class DiskMeasured(TelemetryEvent):
 
 @telemetry_event(WARNING)
 class DiskSpaceLow(TelemetryEvent):
-    """The embedded database's volume is nearly full, or will be within a week. Enlarge it or shorten retention."""
+    """The embedded database's volume is nearly full, or will be within a week."""
 
     available_bytes: int
+    days_left: float | None
+    remedy: str
 
 
 @telemetry_event(ERROR)
 class DiskFilled(TelemetryEvent):
     """The embedded database's volume is down to its reserve. New events get 503, and deliveries continue."""
+
+    available_bytes: int
+    remedy: str
+
+
+@telemetry_event(INFO)
+class DiskAcceptsEvents(TelemetryEvent):
+    """The embedded database's volume is no longer full, so new events are accepted again."""
 
     available_bytes: int
 
@@ -33,3 +43,14 @@ class DiskRecovered(TelemetryEvent):
     """The embedded database's volume has enough space again."""
 
     available_bytes: int
+    days_left: float | None
+
+
+@telemetry_event(WARNING)
+class PruningNeedsSpace(TelemetryEvent):
+    """An expired day cannot return its disk space, because a copy of its remaining events does not fit."""
+
+    day: str
+    kept: int
+    needed_bytes: int
+    remedy: str
