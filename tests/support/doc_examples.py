@@ -35,6 +35,8 @@ FILES = {
     "bot-token.txt": TOKEN,
     "webhook-token.txt": WEBHOOK_TOKEN,
     "secret.txt": "whsec_example",
+    "format.json": '{"hmac": {"header": "X-Signature"}}',
+    "request.http": f"X-Signature: {hmac.digest(b'whsec_example', b'{}', 'sha256').hex()}\n\n{{}}",
     "token.txt": "Bearer any-token",
     "filter.json": '{"data": {"amount": {"$gte": 100}}}',
     "logo.png": "any image",
@@ -296,16 +298,6 @@ class ExampleResources:
     def create_transformation(self) -> None:
         script = {"code": "function handler(webhook) { return webhook; }"}
         self._call("PATCH", f"/endpoints/{self._environment.ids['ep']}", {"transformation": script})
-
-    def create_captured_request(self) -> None:
-        signature = hmac.new(b"secret", b"{}", "sha256").hexdigest()
-        files = {
-            "format.json": '{"hmac": {"header": "X-Signature"}}',
-            "request.http": f"X-Signature: {signature}\\n\\n{{}}",
-            "secret.txt": "secret",
-        }
-        for name, text in files.items():
-            self._environment.run(f"printf '{text}' > {name}", "the setup")
 
     def create_ingest_url(self) -> None:
         url = self._call("POST", "/sources", {"name": "forms", "provider": "token"})["ingest_url"]

@@ -127,7 +127,6 @@ def _set_up(resources: ExampleResources, example: str) -> None:
         "rcv_": resources.create_recovery,
         "era_": resources.create_erasure,
         "/in/": resources.create_ingest_url,
-        "test-format": resources.create_captured_request,
         "test-transformation": resources.create_transformation,
         "relay sources rejections": resources.create_vendor_source,
         **{f"relay event-types {verb}": resources.create_event_type for verb in ("show", "update", "delete")},
