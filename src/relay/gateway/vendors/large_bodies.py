@@ -1,7 +1,7 @@
 """Read large vendor requests at once, and then verify and store them in turns.
 
 A vendor may hang up after a few seconds and never retry, so an upload never waits. Its body goes to a temporary file.
-Only a complete request takes a turn, so a slow sender delays nobody. Small requests need neither a file nor a turn.
+Only a complete request takes a turn, so a slow sender holds none. Small requests need neither a file nor a turn.
 """
 
 from __future__ import annotations
