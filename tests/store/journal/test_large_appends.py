@@ -1,12 +1,14 @@
 """A large append writes its ordered deliveries before it locks the partition, and they keep the journal's order."""
 
 import asyncio
+import random
 from dataclasses import replace
 
 import pytest
 
 from relay.gateway.append.groups import MAX_BYTES, MAX_ROWS
 from relay.store.db import statements
+from relay.store.journal.append import LARGE_PAYLOAD_BYTES
 from tests.store.harness import TENANT, UNLIMITED, Harness, event, new_id, single_connection
 from tests.store.timeouts import DEADLINE
 from tests.support.installation import eventually
@@ -79,6 +81,29 @@ async def test_deliveries_are_written_before_the_partition_is_locked(harness, or
         await harness.until_blocked(appending)
         assert await harness.value(size) > 0  # The marks come last.
     await appending
+
+
+@pytest.mark.parametrize("neighbors", [0, 2])
+async def test_large_payload_is_stored_before_the_partition_is_locked(harness, ordered, neighbors):
+    payload = random.Random(1).randbytes(LARGE_PAYLOAD_BYTES + 1)
+    events = [event(to=[ordered]) for _ in range(neighbors)]
+    events.insert(neighbors // 2, event(to=[ordered], payload=payload))
+    size = "select sum(pg_table_size(relid)) from pg_partition_tree('journal')"
+    async with harness.database.transaction() as holder:
+        await holder.execute("select from journal_heads for update")
+        appending = asyncio.create_task(harness.append(*events))
+        await harness.until_blocked(appending)
+        assert await harness.value(size) > len(payload)
+        await Harness.for_database(single_connection(holder)).append(overtaking := event(to=[ordered]))
+    numbers = [each.position.number for each in await appending]
+
+    assert numbers == list(range(2, neighbors + 3))
+    stored = await harness.sql("select number, receipt_id, payload from journal order by number")
+    assert [tuple(row) for row in stored] == [
+        (number, each.envelope.receipt_id, each.envelope.payload)
+        for number, each in enumerate([overtaking, *events], 1)
+    ]
+    assert await released(harness, ordered) == await journal_order(harness)
 
 
 async def test_provisional_and_real_numbers_are_released_in_journal_order(harness, ordered):

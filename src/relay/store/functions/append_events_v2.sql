@@ -26,12 +26,15 @@ create or replace function append_events_v2(
 language plpgsql as $$
 #variable_conflict use_column
 declare
+    large_payload constant integer := 4 * 1024 * 1024;  -- LARGE_PAYLOAD_BYTES in journal/append.py.
     has_limits boolean;
     ordered uuid[];
     skipped integer[];
     claimed uuid[];
     routed integer;
     closed uuid[];
+    inserted_early integer[];
+    event new_event;
     head record;
     counts integer[];  -- By partition.
     heads bigint[];  -- By partition.
@@ -135,6 +138,11 @@ begin
         from unnest(p_events) e where p_subjects[e.ordinal] is not null;
     end if;
 
+    -- Storing a large payload can take seconds, so no shared lock may be held yet. Its row gets its number below.
+    if pg_column_size(p_payloads) > large_payload then
+        inserted_early := insert_large_events(p_events, p_payloads, large_payload);
+    end if;
+
     -- Large appends take turns in each partition, so that a small one never queues behind several at the head. Their
     -- ordered deliveries are inserted first. A group of small requests has at most twice a gateway's MAX_ROWS and
     -- MAX_BYTES.
@@ -170,12 +178,16 @@ begin
         heads[p_events[n].partition] := number + 1;
     end loop;
 
-    insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
-                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us, channels)
-    select e.day, e.receipt, e.partition, numbers[e.ordinal], e.tenant, e.source,
-           event_id_of(e.receipt, e.event_id), e.type, e.schema, e.received_at, e.content_type, p_payloads[e.ordinal],
-           e.payload_sha256, e.forwarded, e.hops, e.checked_us, e.assigned_us, e.channels
-    from unnest(p_events) e;
+    if inserted_early is null then
+        perform insert_events(p_events, p_payloads, numbers);
+    else
+        perform insert_events(array(select e from unnest(p_events) e where e.ordinal <> all (inserted_early)),
+                              p_payloads, numbers);
+        for event in select * from unnest(p_events) e where e.ordinal = any (inserted_early) loop
+            update journal j set number = numbers[event.ordinal], committed_at = clock_timestamp()
+            where j.day = event.day and j.receipt_id = event.receipt;
+        end loop;
+    end if;
 
     if cardinality(ordered) > 0 then
         perform insert_ordered_deliveries(p_events, p_deliveries, numbers, ordered);

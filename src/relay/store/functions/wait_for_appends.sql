@@ -3,13 +3,13 @@
 -- No event is therefore stored for a customer after its deletion. One advisory lock serves all customers, because a row
 -- lock per customer would make every append write to `tenants`.
 --
--- A waiting lock request blocks every later append. The first waits are therefore short, in case a large append holds
--- the lock.
+-- A waiting lock request blocks every later append. The waits are therefore short for the first minute, which outlasts
+-- any large append.
 create or replace function wait_for_appends() returns trigger language plpgsql as $$
 declare
     usual_timeout text := current_setting('lock_timeout');
 begin
-    for try in 1 .. 40 loop
+    for try in 1 .. 600 loop
         begin
             set local lock_timeout = '50ms';
             perform pg_advisory_xact_lock(hashtext('customer_appends'));

@@ -31,6 +31,9 @@ from relay.store.queue.claims import LeaseOffer
 ROW_BYTES = 500
 """The approximate size of an envelope, a receipt or a delivery, with its index entries."""
 
+LARGE_PAYLOAD_BYTES = 4 * 1024 * 1024
+"""A larger payload is stored before its partition is locked, because that can take seconds."""
+
 MIN_BYTES_PER_SECOND = 1024 * 1024
 """An append has time to store its largest payload at this rate, even beyond the pool's time limit."""
 
@@ -334,7 +337,9 @@ async def _release_if_unknown(offer: LeaseOffer | None, group: Sequence[NewEvent
 
 def _is_ordinary(event: NewEvent) -> bool:
     """Return whether `append_one_event` can store the event."""
-    return bool(event.fan_out) and event.envelope.subject_digest is None and not event.envelope.has_unique_id
+    envelope = event.envelope
+    is_small = len(envelope.payload) <= LARGE_PAYLOAD_BYTES
+    return bool(event.fan_out) and is_small and envelope.subject_digest is None and not envelope.has_unique_id
 
 
 def _event_fields(event: NewEvent, day: date) -> dict[str, object]:
