@@ -1,10 +1,19 @@
-"""The rule by which tenants share a bounded buffer.
+"""The rules by which tenants share a bounded buffer.
 
 One tenant may fill a buffer up to its limit. A reserve beyond the limit stays open to tenants that hold little of the
 buffer, so that one tenant's flood does not get the others rejected.
+
+Anyone can send unverified requests to any number of sources, so no reserve is large enough for those. When their buffer
+is full, the heaviest user loses a request instead.
 """
 
 from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+
+Owner = tuple[str, ...]
+"""A user of a buffer, after the groups that it belongs to. An example is an organization, its customer and a source."""
 
 RESERVE = 1 / 2
 """The size of the reserve, as a fraction of the limit."""
@@ -16,3 +25,18 @@ SMALL_SHARE = 1 / 8
 def fits(size: int, *, held: int, total: int, limit: int) -> bool:
     """Return whether a tenant that holds `held` of the `total` in a buffer may add `size`."""
     return total + size <= limit or (held + size <= limit * SMALL_SHARE and total + size <= limit * (1 + RESERVE))
+
+
+def heaviest(held: Mapping[Owner, int]) -> Owner:
+    """Return the owner that holds the most within the group that holds the most, at each level.
+
+    A group therefore gains nothing by having many members. `held` must not be empty.
+    """
+    chosen: Owner = ()
+    while chosen not in held:
+        totals: Counter[Owner] = Counter()
+        for owner, size in held.items():
+            if owner[: len(chosen)] == chosen:
+                totals[owner[: len(chosen) + 1]] += size
+        chosen = max(totals, key=totals.__getitem__)
+    return chosen

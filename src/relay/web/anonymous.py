@@ -3,7 +3,7 @@
 Refusing new connections at a limit would let stalled ones lock real senders out. Instead, connections are grouped, and
 the group that holds the most loses its oldest connection. A flood therefore displaces only its own kind. The groups:
 
-- the requests to one vendor source;
+- the requests to one organization's vendor sources, divided in the same way by tenant and then by source;
 - connections that authenticated an earlier request, such as a proxy's;
 - other connections that hold little memory, as every new one does;
 - the rest.
@@ -17,12 +17,11 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import OrderedDict, deque
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from operator import attrgetter
 from typing import TYPE_CHECKING
-from uuid import UUID
 
+from relay.domain.fair_share import Owner, heaviest
 from relay.portability.resources import return_free_memory
 
 if TYPE_CHECKING:
@@ -71,11 +70,11 @@ class AnonymousConnections:
         self.has_valid_key = limits.has_valid_key
         self._limits = limits
         self._memory = self._unreported = self._shed_memory = 0
-        self._groups: dict[Hashable, _Group] = {}
-        self._group_names: dict[ConnectionAccount, Hashable] = {}
+        self._groups: dict[Owner, _Group] = {}
+        self._group_names: dict[ConnectionAccount, Owner] = {}
         self._turns: deque[Callable[[], None]] = deque()
 
-    def update(self, account: ConnectionAccount, name: Hashable, size: int) -> None:
+    def update(self, account: ConnectionAccount, name: Owner, size: int) -> None:
         """Record a connection's group and memory, and shed connections until the rest are within the limits."""
         if self._group_names.get(account, name) != name:
             self.remove(account)
@@ -86,7 +85,7 @@ class AnonymousConnections:
         group.memory += growth
         self._memory += growth
         while self._memory > self._limits.memory:
-            self._shed_oldest(max(self._groups.values(), key=attrgetter("memory")))
+            self._shed_oldest(heaviest({name: group.memory for name, group in self._groups.items()}))
         self._keep(self._limits.connections)
 
     def remove(self, account: ConnectionAccount) -> None:
@@ -117,9 +116,10 @@ class AnonymousConnections:
 
     def _keep(self, count: int) -> None:
         while len(self._group_names) > count:
-            self._shed_oldest(max(self._groups.values(), key=lambda group: len(group.sizes)))
+            self._shed_oldest(heaviest({name: len(group.sizes) for name, group in self._groups.items()}))
 
-    def _shed_oldest(self, group: _Group) -> None:
+    def _shed_oldest(self, name: Owner) -> None:
+        group = self._groups[name]
         account = next(iter(group.sizes))
         on_shed = account.on_shed
         self._shed_memory += group.sizes[account]
@@ -156,7 +156,7 @@ class ConnectionAccount:
         self._connections = connections
         self._is_tls = is_tls
         self._is_known = self._is_counted = False
-        self._source: UUID | None = None
+        self._source: Owner | None = None
         self._size = self._peak = 0
         self._update()
 
@@ -178,7 +178,7 @@ class ConnectionAccount:
         self._size = max(self._size - size, min(self._size, _TLS_BUFFER_BYTES))
         self.add(0)
 
-    def assign(self, source: UUID) -> None:
+    def assign(self, source: Owner) -> None:
         """Count the current request as one to a vendor source."""
         self._source = source
         self.add(0)
@@ -230,7 +230,7 @@ class ConnectionAccount:
         if self._is_tls:
             size += 2 * min(size, _TLS_BUFFER_BYTES)
         self._is_counted = True
-        self._connections.update(self, self._source or kind, size)
+        self._connections.update(self, self._source or (f"{kind} connections",), size)
 
 
 def mark_authenticated(scope: Scope) -> None:

@@ -2,8 +2,7 @@
 
 import asyncio
 import gzip
-from contextlib import closing
-from uuid import uuid4
+from contextlib import closing, suppress
 
 import pytest
 
@@ -83,21 +82,70 @@ async def test_a_body_without_space_is_rejected_counted_and_logged(harness, capl
     assert caplog.messages.count("vendor_request_dropped") == 1
 
 
-async def test_a_source_cannot_take_all_the_space():
-    uploads, flooded = Uploads(real_runtime(), UploadLimits(spool_bytes=80)), uuid4()
-    uploads.reserve(flooded, 80)
-    uploads.reserve(uuid4(), 10)
+VICTIM = ("org", "customer", "github")
+FLOODS = {
+    "other sources": [("org", "customer", f"source{each}") for each in range(2)],
+    "another tenant's sources": [("org", "other", f"source{each}") for each in range(20)],
+    "another organization's customers": [("other", f"customer{each}", "github") for each in range(20)],
+}
+floods = pytest.mark.parametrize("flooded", FLOODS.values(), ids=FLOODS)
+
+
+def spooled(uploads, owner, body):
+    upload = Upload(uploads, owner)
+    upload.write(body)
+    return upload
+
+
+@floods
+def test_a_flood_loses_its_newest_uploads_to_another_source(flooded):
+    uploads = Uploads(real_runtime(), UploadLimits(directory=None, spool_bytes=80))
+    flood = [spooled(uploads, flooded[each % len(flooded)], b"x") for each in range(80)]
+
+    victim = spooled(uploads, VICTIM, b"v" * 25)
+    for owner in flooded * 5:
+        with suppress(ProblemError):
+            flood.append(spooled(uploads, owner, b"x"))
+
+    assert victim.read() == b"v" * 25
+    kept = []
+    for upload in flood:
+        with suppress(ProblemError):
+            kept.append(upload.read())
+    assert kept == [b"x"] * 55
+
+
+def test_a_dropped_upload_stays_rejected_after_space_is_free():
+    uploads = Uploads(real_runtime(), UploadLimits(directory=None, spool_bytes=80))
+    dropped = spooled(uploads, ("other", "other", "github"), b"x" * 80)
+    spooled(uploads, VICTIM, b"v").close()
     with pytest.raises(ProblemError):
-        uploads.reserve(flooded, 1)
+        dropped.write(b"x")
+    dropped.close()
+    assert spooled(uploads, VICTIM, b"v" * 80).read() == b"v" * 80
+
+
+@floods
+async def test_a_source_waits_for_few_turns_of_a_flood(flooded):
+    uploads, served = Uploads(real_runtime(), UploadLimits(turn_bytes=SIZE)), []
+
+    async def store(owner):
+        with closing(Upload(uploads, owner)) as upload:
+            await upload.take_turn(SIZE, expands=False)
+            served.append(owner)
+            await asyncio.sleep(0)
+
+    await asyncio.gather(*map(store, [*flooded * 5, VICTIM]))
+    assert served.index(VICTIM) <= 4
 
 
 @pytest.mark.parametrize("expands", [False, True])
 async def test_the_wait_for_a_turn_is_bounded(expands):
     uploads = Uploads(real_runtime(), UploadLimits(turn_bytes=SIZE, wait_seconds=0.01))
-    with closing(Upload(uploads, uuid4())) as first:
+    with closing(Upload(uploads, VICTIM)) as first:
         await first.take_turn(SIZE, expands=False)
         with pytest.raises(ProblemError):
-            await uploads.take_turn(uuid4(), SIZE, expands=expands)
+            await uploads.take_turn(VICTIM, SIZE, expands=expands)
 
 
 @with_limits(UploadLimits(rest_seconds=3_600))

@@ -25,6 +25,7 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.vendor_sources import VendorRevision, VendorSource
 from relay.domain.events.type_from import TypeFrom
+from relay.domain.fair_share import Owner
 from relay.domain.shared_map import SharedMap
 
 if TYPE_CHECKING:
@@ -352,6 +353,10 @@ class CredentialSet:
         """Return the source of a current or previous ingest URL, and the URL's expiry on the monotonic clock."""
         vendor, until = self._by_url.get(hash_secret(token)) or (None, 0.0)
         return vendor and self._with_restriction(vendor), until
+
+    def owner_of(self, vendor: VendorSource) -> Owner:
+        """Return the organization, tenant and source whose shares of a gateway the source's requests use."""
+        return self.parents.get(vendor.tenant) or vendor.tenant, vendor.tenant, vendor.name
 
     def _with_restriction(self, vendor: VendorSource) -> VendorSource:
         """Apply the organization's setting, which can change without the source."""

@@ -10,27 +10,27 @@ import asyncio
 import io
 import tempfile
 from collections import Counter
-from contextlib import suppress
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 from typing import IO
-from uuid import UUID
 from weakref import WeakValueDictionary
 
-from relay.domain import fair_share
+from relay.domain.fair_share import Owner, heaviest
 from relay.domain.runtime import Runtime
 from relay.domain.vendors.compression import ExpandsTooFar
 from relay.domain.vendors.request import VendorRequest
 from relay.portability.resources import buffer_limit, usable_memory
 from relay.portability.temporary_files import disk_directory
 from relay.store.db.errors import PayloadMemoryFull
+from relay.store.db.fair_lock import FairLock
 from relay.store.journal.payload_memory import PayloadMemory
 from relay.web.bodies import MAX_BUFFERED_BYTES
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 LARGE_BYTES = 1024 * 1024
 
-SPOOL_BYTES = 512 * 1024 * 1024
-"""The total size of one process's temporary files, before the reserve of `fair_share`."""
+SPOOL_BYTES = 768 * 1024 * 1024
+"""The total size of one process's temporary files."""
 
 WAIT_SECONDS = 120.0
 """How long a complete request waits for its turn."""
@@ -57,59 +57,76 @@ class Uploads:
         self._runtime = runtime
         self._limits = limits
         in_memory = min(limits.spool_bytes, buffer_limit(usable_memory() // 8))
-        self._capacity = limits.spool_bytes if limits.directory else in_memory
-        self._held: Counter[UUID] = Counter()
+        self._free = limits.spool_bytes if limits.directory else in_memory
+        self._spooled: dict[Upload, int] = {}  # The oldest is first.
         self._turns = PayloadMemory(limits.turn_bytes, limits.wait_seconds)
-        self._expanding: WeakValueDictionary[UUID, asyncio.Lock] = WeakValueDictionary()
-        self._rests_until: dict[UUID, float] = {}
+        self._queues: WeakValueDictionary[Owner, FairLock] = WeakValueDictionary()
+        self._expanding: WeakValueDictionary[Owner, asyncio.Lock] = WeakValueDictionary()
+        self._rests_until: dict[Owner, float] = {}
 
     def open_file(self) -> IO[bytes]:
         directory = self._limits.directory
         return tempfile.TemporaryFile(dir=directory) if directory else io.BytesIO()
 
-    def reserve(self, source_id: UUID, size: int) -> None:
-        held, total = self._held[source_id], self._held.total()
-        if not fair_share.fits(size, held=held, total=total, limit=self._capacity):
-            raise ProblemError(_BUSY)
-        self._held[source_id] += size
+    def reserve(self, upload: Upload, size: int) -> None:
+        """Take space for more of an upload. If there is none, drop the heaviest source's newest uploads."""
+        self._spooled[upload] = self._spooled.get(upload, 0) + size
+        self._free -= size
+        while self._free < 0:
+            held: Counter[Owner] = Counter()
+            for each, spooled in self._spooled.items():
+                held[each.owner] += spooled
+            owner = heaviest(held)
+            next(each for each in reversed(self._spooled) if each.owner == owner).drop()
 
-    async def take_turn(self, source_id: UUID, size: int, *, expands: bool) -> None:
+    def release_space(self, upload: Upload) -> None:
+        self._free += self._spooled.pop(upload, 0)
+
+    async def take_turn(self, owner: Owner, size: int, *, expands: bool) -> None:
+        """Wait for memory. Organizations take turns, as do the tenants of each and the sources of each tenant."""
         try:
-            if not expands:
-                await self._turns.acquire(str(source_id), size, is_read=False)
-                return
-            queue = self._expanding.setdefault(source_id, asyncio.Lock())
-            async with asyncio.timeout(self._limits.wait_seconds), queue:
-                now = self._runtime.monotonic()
-                await self._runtime.sleep(max(0.0, self._rests_until.get(source_id, now) - now))
-                await self._turns.acquire(str(source_id), size, is_read=False)
+            async with asyncio.timeout(self._limits.wait_seconds), AsyncExitStack() as stack:
+                if expands:
+                    await stack.enter_async_context(self._expanding.setdefault(owner, asyncio.Lock()))
+                    now = self._runtime.monotonic()
+                    await self._runtime.sleep(max(0.0, self._rests_until.get(owner, now) - now))
+                for level in reversed(range(1, len(owner))):
+                    queue = self._queues.setdefault(owner[:level], FairLock())
+                    await stack.enter_async_context(queue.hold(owner[level]))
+                await self._turns.acquire(owner[0], size, is_read=False)
         except (TimeoutError, PayloadMemoryFull):
             raise ProblemError(_BUSY) from None
 
-    def rest(self, source_id: UUID) -> None:
-        """Delay this source's next expansion. Rests follow one another, so forging at many sources costs no more."""
+    def release_turn(self, size: int) -> None:
+        self._turns.release(size)
+
+    def rest(self, owner: Owner) -> None:
+        """Delay this source's next expansion.
+
+        One organization's rests follow one another, so forging at many of its sources costs no more.
+        """
         now = self._runtime.monotonic()
         self._rests_until = {each: until for each, until in self._rests_until.items() if until > now}
-        self._rests_until[source_id] = max(self._rests_until.values(), default=now) + self._limits.rest_seconds
-
-    def release(self, source_id: UUID, *, spooled: int, turn: int) -> None:
-        self._held -= Counter({source_id: spooled})
-        self._turns.release(turn)
+        latest = max((until for each, until in self._rests_until.items() if each[0] == owner[0]), default=now)
+        self._rests_until[owner] = latest + self._limits.rest_seconds
 
 
 class Upload:
-    """One request's temporary file and turn. `size` is 0 unless the body is in the file."""
+    """One request's temporary file and turn. `size` is 0 unless the body went to the file."""
 
     threshold = LARGE_BYTES
 
-    def __init__(self, uploads: Uploads, source_id: UUID) -> None:
+    def __init__(self, uploads: Uploads, owner: Owner) -> None:
+        self.owner = owner
         self.size = self._turn = 0
         self._uploads = uploads
-        self._source_id = source_id
         self._file: IO[bytes] | None = None
+        self._is_dropped = False
 
     def write(self, data: bytes) -> None:
-        self._uploads.reserve(self._source_id, len(data))
+        if not self._is_dropped:
+            self._uploads.reserve(self, len(data))
+        self._raise_if_dropped()
         self.size += len(data)
         try:
             self._file = self._file or self._uploads.open_file()
@@ -121,18 +138,34 @@ class Upload:
 
     async def take_turn(self, size: int, *, expands: bool) -> None:
         """Wait until `size` bytes fit in memory. If the body expands in vain, call `rest` before the next `await`."""
-        await self._uploads.take_turn(self._source_id, size, expands=expands)
+        await self._uploads.take_turn(self.owner, size, expands=expands)
         self._turn = size
 
     def read(self) -> bytes:
+        """Return the body, and free its file."""
+        self._raise_if_dropped()
         assert self._file is not None, "only a spooled body is read back"
-        with self._file as file:
-            file.seek(0)
-            return file.read()
+        self._file.seek(0)
+        body = self._file.read()
+        self._delete_file()
+        return body
+
+    def drop(self) -> None:
+        """Give the space to another upload. The next `write` or `read` raises `ProblemError`."""
+        self._is_dropped = True
+        self._delete_file()
 
     def close(self) -> None:
-        if self.size or self._turn:
-            self._uploads.release(self._source_id, spooled=self.size, turn=self._turn)
+        self._delete_file()
+        if self._turn:
+            self._uploads.release_turn(self._turn)
+
+    def _raise_if_dropped(self) -> None:
+        if self._is_dropped:
+            raise ProblemError(_BUSY)
+
+    def _delete_file(self) -> None:
+        self._uploads.release_space(self)
         if self._file is not None:
             with suppress(OSError):  # Closing repeats a failed write, which `write` has reported.
                 self._file.close()

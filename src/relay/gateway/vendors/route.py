@@ -21,6 +21,7 @@ from starlette.types import Scope
 from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
 from relay.domain.auth.vendor_sources import INGEST_PATH, VendorSource
+from relay.domain.fair_share import Owner
 from relay.domain.telemetry.events import VendorRequestRejected
 from relay.domain.vendors.outcomes import Outcome, Rejection, Reply, VendorEvent
 from relay.domain.vendors.providers import PROVIDERS
@@ -60,6 +61,7 @@ class _Request(Arrival):
 
     token: str = ""
     source: VendorSource | None = None
+    owner: Owner = ()
     # Whether a rejection becomes the source's `last_rejection`, and whether it is also kept and counted.
     is_shown: bool = True
     is_counted: bool = True
@@ -105,9 +107,10 @@ class VendorHandler(IngestHandler):
             request = _Request(headers, arrived, trace, await self._cache.cached(), token=token)
             request.source = request.credentials.vendor_source(token, arrived)
             source = request.source or self._find_source(request, await self._cache.latest_paced())
+            request.owner = request.credentials.owner_of(source)
             if request_body.account is not None:
-                request_body.account.assign(source.id)
-            with closing(Upload(self._uploads, source.id)) as upload:
+                request_body.account.assign(request.owner)
+            with closing(Upload(self._uploads, request.owner)) as upload:
                 sent = await self._read(scope, request, source, request_body, upload)
                 return await self._respond(scope, request, source, sent)
         except StoreUnavailable as error:
@@ -205,7 +208,7 @@ class VendorHandler(IngestHandler):
         source, outcome = cached, self._receive(request, cached, sent)
         if not isinstance(outcome, VendorEvent):
             if request.may_expand_to_large:
-                self._uploads.rest(cached.id)
+                self._uploads.rest(request.owner)
             source = self._find_source(request, await self._cache.latest_paced())
             if source is not cached:
                 outcome = self._receive(request, source, sent)
