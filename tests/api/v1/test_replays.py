@@ -10,7 +10,7 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.jobs.history import MAX_RUNNING
 from relay.store.journal.matching import MAX_BYTES
 from relay.store.replays.steps import ReplaySteps
-from tests.api.harness import ENDPOINTS, new_id
+from tests.api.harness import ENDPOINTS, attempt_record, new_id
 from tests.support.claiming import claim_due
 from tests.support.consistency import assert_consistent
 from tests.support.failing import age_deliveries, sweep
@@ -325,3 +325,34 @@ async def test_replay_of_failures_examines_no_delivered_event(harness, dry_run):
 async def test_as_listed_needs_the_failed_mode(harness):
     path = f"{ENDPOINTS}/{(await harness.create())['id']}/replays"
     assert (await harness.send("POST", path, {"since": SINCE, "mode": "all", "as_listed": True})).status == 422
+
+
+@pytest.mark.parametrize("is_delivered", [False, True])
+async def test_as_listed_waits_for_a_retry_in_progress_and_resends_it_if_it_fails(harness, is_delivered):
+    endpoint, failure = await harness.create(), {"status_code": 503, "reason": "HTTP 503"}
+    die = {"dead_reason": DeadReason.EXHAUSTED, **failure}
+    await harness.post_event()
+    await harness.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=0.0, **failure)
+    retry = await harness.claim()
+    await harness.post_event()
+    await harness.attempt(DeliveryTransition.DEAD_LETTER, OutcomeClass.RETRYABLE, **die)
+
+    path = await start(harness, endpoint, "failed", as_listed=True)
+    for _ in range(3):
+        await harness.sql("update replays set next_step_at = now()")
+        await steps(harness).take_step()
+    shown = (await harness.get(path)).json()
+    assert (shown["status"], shown["count"], shown["examined"]) == ("running", 1, 1)
+
+    if is_delivered:
+        await harness.queue.record([attempt_record(retry, DeliveryTransition.ACK, OutcomeClass.SUCCESS)])
+    else:
+        await harness.queue.record(
+            [attempt_record(retry, DeliveryTransition.DEAD_LETTER, OutcomeClass.RETRYABLE, **die)]
+        )
+    await harness.sql("update replays set next_step_at = now()")
+    await finish(harness)
+    shown, resent = (await harness.get(path)).json(), 1 if is_delivered else 2
+    assert (shown["status"], shown["count"], shown["examined"]) == ("done", resent, 2)
+    assert len(await pending(harness, endpoint)) == await harness.count("past_generations") == resent
+    assert await harness.count("replay_events") == 0

@@ -48,10 +48,8 @@ async def test_every_list_agrees(harness, browser, history):
     assert await replay(harness.relay, case.endpoint, "failed") == 0
     assert await replay(harness.relay, case.endpoint, "failed", as_listed=True, types=["other.*"]) == 0
     assert await replay(harness.relay, case.endpoint, "failed", as_listed=True, dry_run=True) == len(expected)
-    is_being_sent = history.endswith("claim")
-    assert await replay(harness.relay, case.endpoint, "failed", as_listed=True) == (
-        0 if is_being_sent else len(expected)
-    )
+    if not history.endswith("fail claim"):  # That resend waits for the attempt: see test_replays.py.
+        assert await replay(harness.relay, case.endpoint, "failed", as_listed=True) == len(expected)
 
 
 async def test_failed_tab_reaches_behind_a_backlog_and_offers_a_resend(harness, browser):

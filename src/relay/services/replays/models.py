@@ -45,7 +45,8 @@ class ReplayNew(RequestModel):
         strict=True,
         description=(
             "With the mode `failed`, resend the deliveries that `status=failed` lists. This omits discarded dead "
-            "letters, and ignores the endpoint's current event types and filter."
+            "letters, and ignores the endpoint's current event types and filter. If a delivery is being retried, "
+            "the job waits for that attempt, and resends the delivery if it fails."
         ),
     )
 

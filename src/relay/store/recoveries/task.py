@@ -187,7 +187,7 @@ class TaskStep:
             await self._continue(Phase.CLEAN_UP)
 
     async def _drop_listed(self, count: int) -> bool:
-        return bool(await on(self._connection).fetch_value("drop_replay_events", *self._list_key, count))
+        return bool(await on(self._connection).fetch_value("drop_replay_events", *self._list_key, count, []))
 
     async def _continue(self, phase: Phase, wait_seconds: float = 0.0) -> None:
         await on(self._connection).execute("advance_recovery_task", self._task["id"], phase, wait_seconds)

@@ -4,7 +4,8 @@ A replay first lists the events of its period, which an index can find only by r
 A replay of failures reads only the events that its endpoint has not acknowledged.
 
 A step examines a page of receipts and queues their deliveries in the same transaction as the replay's progress, so a
-crash neither skips nor repeats an event.
+crash neither skips nor repeats an event. With `as_listed`, a failed delivery that is being retried stays on the list
+until that attempt ends.
 """
 
 from __future__ import annotations
@@ -47,6 +48,16 @@ class _Progress:
     counted: int = 0
     expired: int = 0
     wait_seconds: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class _Examined:
+    """The result of a page. `count` omits the `postponed` receipts, which a later step examines again."""
+
+    count: int
+    sent: int
+    expired: int
+    postponed: Sequence[UUID]
 
 
 def _candidates(replay: Replay, after: UUID) -> dict[str, Any]:
@@ -97,34 +108,38 @@ class ReplaySteps(JobSteps):
         ):
             return _Progress(ReplayStatus.RUNNING, replay.reached)
         page = await on(connection).fetch("next_replay_events", *key, size, replay.reached)
-        examined, counted, expired = await self._examine(connection, replay, rule, page)
-        is_done = await self._drop_listed(connection, replay, examined)
-        return _Progress(
-            ReplayStatus.DONE if is_done else ReplayStatus.RUNNING, replay.reached, examined, counted, expired
-        )
+        examined = await self._examine(connection, replay, rule, page)
+        is_done = await self._drop_listed(connection, replay, examined.count, keep=examined.postponed)
+        status = ReplayStatus.DONE if is_done else ReplayStatus.RUNNING
+        wait = BACKLOG_WAIT_SECONDS if examined.postponed and not examined.count else 0.0
+        return _Progress(status, replay.reached, examined.count, examined.sent, examined.expired, wait)
 
     async def _count_page(self, connection: Connection, replay: Replay, rule: Rule, after: UUID) -> _Progress:
         page = await on(connection).fetch("receipts_to_replay", limit=self._page_size, **_candidates(replay, after))
-        examined, counted, expired = await self._examine(connection, replay, rule, page)
-        reached = page[examined - 1]["id"] if examined else replay.last_receipt
+        examined = await self._examine(connection, replay, rule, page)
+        reached = page[examined.count - 1]["id"] if examined.count else replay.last_receipt
         status = ReplayStatus.DONE if reached == replay.last_receipt else ReplayStatus.RUNNING
-        return _Progress(status, reached, examined, counted, expired)
+        return _Progress(status, reached, examined.count, examined.sent, examined.expired)
 
-    async def _drop_listed(self, connection: Connection, replay: Replay, count: int) -> bool:
-        return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count))
+    async def _drop_listed(self, connection: Connection, replay: Replay, count: int, keep: Sequence[UUID] = ()) -> bool:
+        return bool(await on(connection).fetch_value("drop_replay_events", replay.tenant, replay.id, count, keep))
 
     async def _examine(
         self, connection: Connection, replay: Replay, rule: Rule, page: Sequence[asyncpg.Record]
-    ) -> tuple[int, int, int]:
-        """Send a page's events, or the first if payloads are large. Return the numbers examined, sent and expired."""
+    ) -> _Examined:
+        """Send a page's events, or the first if payloads are large."""
         sender = EventSender(connection, rule, self._entropy, dry_run=replay.spec.dry_run)
+        postponed: list[UUID] = []
         if replay.spec.as_listed:
             wanted, examined = [receipt for receipt, kind in page if kind and replay.spec.includes(kind)], len(page)
             selected = [row for row in await sender.lock(wanted) if row["is_listed_as_failed"]]
+            if not replay.spec.dry_run:
+                postponed = [row["receipt_id"] for row in selected if row["is_leased"]]
+                selected = [row for row in selected if not row["is_leased"]]
         else:
             wanted, examined = await sender.match(page, replay.spec.includes)
             wanted += [receipt for receipt, kind in page[:examined] if replay.spec.recovers_test(kind)]
             histories = await sender.lock(wanted)
             selected = [row for row in histories if replay.spec.mode.sends(DeliveryHistory(row["history"]))]
         redriven, created, expired = await sender.queue(selected)
-        return examined, redriven + created, expired
+        return _Examined(examined - len(postponed), redriven + created, expired, postponed)

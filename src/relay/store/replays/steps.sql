@@ -57,18 +57,19 @@ from replay_events l where l.tenant = $1 and l.replay_id = $2
 order by l.number, l.receipt_id limit $3;
 
 -- name: drop_replay_events
--- parameters: tenant, replay, count
+-- parameters: tenant, replay, count, receipts to keep uuid[]
 -- index: replay_events_pkey, replays_pkey
 -- Delete the first events of a replay's or a recovery task's list, and return whether it is now empty.
 with first as materialized (
-    select l.ctid as address from replay_events l where l.tenant = $1 and l.replay_id = $2
+    select l.ctid as address from replay_events l
+    where l.tenant = $1 and l.replay_id = $2 and l.receipt_id <> all ($4::uuid[])
     order by l.number, l.receipt_id limit $3::integer + 1
 ), dropped as (
     delete from replay_events l where l.ctid = any (array(select f.address from first f limit $3))
 ), emptied as (
-    update replays p set listed = null where p.id = $2 and (select count(*) from first) <= $3
+    update replays p set listed = null where p.id = $2 and (select count(*) from first) <= $3 and cardinality($4) = 0
 )
-select count(*) <= $3 from first;
+select count(*) <= $3 and cardinality($4) = 0 from first;
 
 -- name: lock_replayed_deliveries
 -- parameters: tenant, endpoint, receipts uuid[]
@@ -84,7 +85,7 @@ order by d.id for no key update;
 -- index: receipts_pkey, journal_pkey, deliveries_pkey
 -- Return the state of each event's delivery to the endpoint. Void and pruned events are omitted, and so are
 -- tests that were not sent to this endpoint, and events from outside the endpoint's source.
-select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased,
+select w.receipt as receipt_id, d.id, j.erased_at is not null as is_erased, d.lease_token is not null as is_leased,
        case when d.id is null then 'missing'
             when d.status = 'delivered' then 'delivered'
             when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
@@ -99,7 +100,7 @@ cross join lateral (
     select j.source, j.forwarded, j.erased_at from journal j where j.day = w.day and j.receipt_id = w.receipt offset 0
 ) j
 left join lateral (
-    select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at
+    select d0.id, d0.status, d0.generation_attempts, d0.discarded_at, d0.last_error, d0.received_at, d0.lease_token
     from deliveries d0
     where d0.id between overlay(w.receipt::text placing '00000000' from 29)::uuid
                     and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid
