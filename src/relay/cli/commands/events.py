@@ -271,7 +271,8 @@ def resend(
     an organization's customers, unless --customer names one. --endpoint always selects a single endpoint.
 
     The other sets need --endpoint and --since, and the period is when the events arrived. The server resends them
-    even if you interrupt this command. 'listed' is the events that `relay events list --status failed` shows.
+    even if you interrupt this command. 'listed' is the events that `relay events list --status failed` shows. It waits
+    for retries in progress, and resends those that fail.
 
     Three sets skip events outside the endpoint's current event types and filter. 'unsuccessful' is the dead letters,
     even discarded ones, and the deliveries that wait for a retry. 'missing' is the events that were never queued for
@@ -289,32 +290,45 @@ def resend(
         _resend_one(relay, streams, reference, consumer)
     elif status == "failed":
         _reject(chosen, ("no_wait",), "--status failed")
-        if len(given["types"]) > 1:
-            raise click.UsageError("--status failed takes one --type. Use a pattern such as 'invoice.*'.")
-        include_customers(relay)
-        filters = {name: given[name] for name in ("since", "until", "reason")}
-        filters["type"] = next(iter(given["types"]), None)
-        filters["consumer"] = None if consumer is None else only_endpoint(relay, consumer)["name"]
-        dlq.change(relay, streams, "resend", filters, given["limit"], dry_run=given["dry_run"], yes=yes)
-        if not (given["reason"] or streams.json):
-            streams.note(_RETRIES_LEFT)
+        _resend_dead_letters(relay, streams, consumer, given, yes=yes)
     else:
         _reject(chosen, ("reason", "limit"), f"--status {status}")
-        if not (consumer and given["since"]):
-            raise click.UsageError(f"--status {status} needs --endpoint and --since.")
-        include_customers(relay)
-        body: dict[str, Any] = {name: chosen[name] for name in ("since", "until", "types", "dry_run") if name in chosen}
-        endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
-        if status == "listed":
-            body["as_listed"] = True
-        elif status == "unsuccessful" and not streams.json:
-            streams.note(_NOT_AS_LISTED)
-        types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
-        period = f"from {given['since']} to {given['until'] or 'now'}"
-        question = f"Send {endpoint['name']} in {endpoint['tenant']} {events},{types} {period}?"
-        confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
-        path = f"{ENDPOINTS}/{endpoint['id']}"
-        replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
+        _resend_period(relay, streams, consumer, given, yes=yes)
+
+
+def _resend_dead_letters(
+    relay: ApiClient, streams: Streams, consumer: str | None, given: Mapping[str, Any], *, yes: bool
+) -> None:
+    if len(given["types"]) > 1:
+        raise click.UsageError("--status failed takes one --type. Use a pattern such as 'invoice.*'.")
+    include_customers(relay)
+    filters = {name: given[name] for name in ("since", "until", "reason")}
+    filters["type"] = next(iter(given["types"]), None)
+    filters["consumer"] = None if consumer is None else only_endpoint(relay, consumer)["name"]
+    dlq.change(relay, streams, "resend", filters, given["limit"], dry_run=given["dry_run"], yes=yes)
+    if not (given["reason"] or streams.json):
+        streams.note(_RETRIES_LEFT)
+
+
+def _resend_period(
+    relay: ApiClient, streams: Streams, consumer: str | None, given: Mapping[str, Any], *, yes: bool
+) -> None:
+    status = given["status"]
+    if not (consumer and given["since"]):
+        raise click.UsageError(f"--status {status} needs --endpoint and --since.")
+    include_customers(relay)
+    body = {name: given[name] for name in ("since", "until", "types", "dry_run") if given[name]}
+    endpoint, (mode, events) = only_endpoint(relay, consumer), _REPLAYS[status]
+    if status == "listed":
+        body["as_listed"] = True
+    elif status == "unsuccessful" and not streams.json:
+        streams.note(_NOT_AS_LISTED)
+    types = f" of the types {', '.join(given['types'])}" if given["types"] else ""
+    period = f"from {given['since']} to {given['until'] or 'now'}"
+    question = f"Send {endpoint['name']} in {endpoint['tenant']} {events},{types} {period}?"
+    confirm_unless(yes or given["dry_run"], printable(question), "Canceled. Nothing was resent.")
+    path = f"{ENDPOINTS}/{endpoint['id']}"
+    replays.run_replay(relay, streams, path, body | {"mode": mode}, no_wait=given["no_wait"])
 
 
 def _reject(chosen: Mapping[str, object], names: tuple[str, ...], context: str) -> None:
