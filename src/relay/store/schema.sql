@@ -1574,6 +1574,12 @@ CREATE INDEX dead_letter_minutes_minute ON public.dead_letter_minutes USING btre
 
 CREATE INDEX dead_letters_noted_tenant ON public.dead_letters_noted USING btree (tenant, at);
 
+CREATE INDEX deliveries_acked_unsent ON public.deliveries USING btree (endpoint_id, claimed_at) WHERE 
+CASE
+    WHEN ((status = 'delivered'::public.delivery_status) AND (attempts = 1) AND (success_at IS NULL) AND (acked_token IS NULL)) THEN public.may_have_failed(last_error, acked_token, dead_at, due_at, claimed_at)
+    ELSE NULL::boolean
+END;
+
 CREATE INDEX deliveries_blocking ON public.deliveries USING btree (endpoint_id, id) WHERE ((order_key IS NOT NULL) AND (status = 'dead'::public.delivery_status));
 
 CREATE INDEX deliveries_dead ON public.deliveries USING btree (tenant, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));

@@ -113,3 +113,27 @@ async def test_failure_is_listed_and_counted_after_an_explicit_ack_and_an_erasur
     assert len((await AttemptStore(harness.database).list(TENANT, Selection(5), failed)).items) == 1
     counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID)
     assert (counts["success"], counts["fail"]) == (0, 1)
+
+
+@pytest.mark.parametrize("is_erased", [False, True])
+async def test_failure_stays_in_its_period_after_a_released_claim_and_an_explicit_ack(harness, is_erased):
+    endpoint = await harness.add_endpoint()
+    receipt = new_id(unix_ms=ids.unix_ms(new_id()) - 3_600_000)
+    new = event(to=[endpoint], receipt=receipt)
+    await harness.append(new)
+    at, claimed = new.envelope.received_at + timedelta(seconds=1), await harness.claim_one()
+    await harness.record(attempt(claimed, RETRY, reason="503", delay=0)._replace(claimed_at=at))
+    reclaimed = await harness.claim_one()
+    assert await harness.queue.release([(reclaimed.id, reclaimed.lease_token)]) == 1
+    await harness.sql("select ack_deliveries($1, $2, $3, $4)", [TENANT], [receipt], [claimed.id], [None])
+    if is_erased:
+        await harness.sql("select erase_events($1)", [receipt])
+
+    since, until = at - timedelta(minutes=1), at + timedelta(minutes=1)
+    period = Selection(5, low=ids.first_at(since), high=ids.first_at(until))
+    for selection in (period, Selection(5)):
+        failed = AttemptFilter(endpoint=endpoint, is_success=False)
+        listed = await AttemptStore(harness.database).list(TENANT, selection, failed)
+        assert [each.delivery_id for each in listed.items] == [claimed.id]
+    counts = await EndpointHealthReader(harness.database).count_attempts(TENANT, endpoint, FIRST_ID, LAST_ID)
+    assert (counts["success"], counts["fail"]) == (0, 1)

@@ -57,7 +57,9 @@ begin
     ), moved as (
         update deliveries d
         set status = 'delivered', acked_at = now(), acked_token = d.lease_token, lease_token = null,
-            lease_until = null, dead_reason = null, discarded_at = null
+            lease_until = null, dead_reason = null, discarded_at = null,
+            -- may_have_failed needs a due time after the last claim, which may have been released.
+            due_at = case when d.status = 'pending' then greatest(d.due_at, clock_timestamp()) else d.due_at end
         from unacked h where d.id = h.id
         returning d.id, d.receipt_id, h.discarded
     )

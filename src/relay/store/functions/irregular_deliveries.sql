@@ -16,6 +16,13 @@ returns table (id uuid) language sql stable as $$
                      or is_claimed_late(d.id, coalesce(d.success_at, d.claimed_at)) end
      order by coalesce(d.success_at, d.claimed_at) offset 0)
     union all
+    -- A claim that was released does not count as an attempt, so it can follow the only one.
+    (select d.id from deliveries d
+     where d.endpoint_id = p_endpoint and d.claimed_at > p_until
+       and case when d.status = 'delivered' and d.attempts = 1 and d.success_at is null and d.acked_token is null
+                then may_have_failed(d.last_error, d.acked_token, d.dead_at, d.due_at, d.claimed_at) end
+     order by d.claimed_at offset 0)
+    union all
     (select d.id from deliveries_to(p_endpoint, 'in_flight') d where d.attempts = 1 order by d.endpoint_id, d.id offset 0)
     union all
     -- An attempt can follow its claim by as much as the longest lease.

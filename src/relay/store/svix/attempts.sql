@@ -34,7 +34,7 @@ select array((select * from troubled where $is_ascending::boolean order by 1 off
 -- name: list_attempts
 -- parameters: tenant, low_id, high_id, since, until, is_ascending, limit, types, channel, tag, receipts, endpoint,
 --             is_success, status_class, claimed_since, first_delivery, last_delivery, with_regular
--- index: deliveries_pkey, deliveries_leased, deliveries_to_delivered, deliveries_troubled, deliveries_late, journal_pkey
+-- index: deliveries_pkey, deliveries_leased, deliveries_to_delivered, deliveries_troubled, deliveries_late, deliveries_acked_unsent, journal_pkey
 -- List the attempts of some events, optionally to one endpoint, or else those of one endpoint. The times enclose the ids.
 with candidates as (
     select d.id from unnest($receipts::uuid[]) as r (id)
